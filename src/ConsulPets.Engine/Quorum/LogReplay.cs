@@ -25,20 +25,27 @@ internal sealed class LogReplay(
 
     // The Pod ends by itself after the script. If the script of a killed command waits at its output, the next command
     // deletes the Pod.
-    private const string HelperLife =
+    private const string KeepAliveScript =
         $"busy() {{ [ -d {HelperFolder}/consulpets-replay ] || grep -qsx cat /proc/[0-9]*/comm; }}; "
         + "sleep 60; while busy || { sleep 10; busy; }; do sleep 5; done";
 
     // Consul is down, so the repair does not wait for an autoscaler if a container that already runs can do the work.
-    private static readonly TimeSpan ShortStart = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ShortStartTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ObservedWorkload workload = set.Workload;
     private readonly List<string> failures = [];
 
     /// <summary>The start guard replaces the replay only in the folder in which it notices a recovery.</summary>
-    public static bool IsNeeded(ObservedServer server, ObservedPod pod) =>
-        ConsulVersions.DropsWritesAtStart(VersionOf(server))
-        && !(server.Start.IsGuarded && pod.DataFolder == PetSetVolumes.DataFolder);
+    public static bool IsNeeded(ObservedServer server, ObservedPod pod)
+    {
+        if (!ConsulVersions.DropsWritesAtStart(FindVersion(server)))
+        {
+            return false;
+        }
+
+        bool isProtectedByGuard = server.Start.IsGuarded && pod.DataFolder == PetSetVolumes.DataFolder;
+        return !isProtectedByGuard;
+    }
 
     /// <summary>
     /// Runs in a helper Pod. If that fails, for example because of a quota, it runs beside a server that has no data to
@@ -46,59 +53,61 @@ internal sealed class LogReplay(
     /// </summary>
     /// <param name="snapshot">Receives the folder of the snapshot as a tar archive.</param>
     /// <exception cref="ConsulPetsException">SnapshotUnwritable, and others.</exception>
-    public async Task RunAsync(SurvivorRoom room, Stream snapshot, CancellationToken cancellationToken)
+    public async Task RunAsync(SurvivorRoom memoryBudget, Stream snapshot, CancellationToken cancellationToken)
     {
-        ObservedPod own = set.Pods.First(pod => pod.Name == survivor.Pod);
-        List<ObservedPod> hosts =
+        ObservedPod survivorPod = set.Pods.First(pod => pod.Name == survivor.Pod);
+        List<ObservedPod> fallbackPods =
         [
             .. set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name && !server.HasData)).Take(1),
         ];
-        if (room.AllowsReplay(archive.DataBytes))
+        if (memoryBudget.AllowsReplay(archive.DataBytes))
         {
-            hosts.Add(own);
+            fallbackPods.Add(survivorPod);
         }
 
-        JsonElement json = await cluster.Api.FindInListAsync(
+        JsonElement podJson = await cluster.Api.FindInListAsync(
             KubernetesResource.Pods,
             workload.Namespace,
-            own.Name,
+            survivorPod.Name,
             cancellationToken
         )
             ?? throw new ConsulPetsException(
                 ErrorId.PetWasReplaced,
-                $"The Pod '{own.Name}' does not exist anymore.",
+                $"The Pod '{survivorPod.Name}' does not exist anymore.",
                 "Run the command again.",
-                own.Name
+                survivorPod.Name
             );
-        JsonElement container = ConsulContainer.Find(json.GetProperty("spec"));
-        string? license = await ServerLicense.ConfiguredPathAsync(cluster, workload, json, cancellationToken);
+        JsonElement container = ConsulContainer.Find(podJson.GetProperty("spec"));
+        string? license = await ServerLicense.ConfiguredPathAsync(cluster, workload, podJson, cancellationToken);
         string[] arguments =
         [
-            .. Arguments(),
+            .. BuildScriptArguments(),
             ConsulSigns.ProgramOf(container),
-            VersionOf(survivor)!.ToString(2),
+            FindVersion(survivor)!.ToString(2),
             license ?? string.Empty,
         ];
-        JsonObject helper = Helper(json, container, room, license);
-        bool isDone = await TryAsync(() =>
+        JsonObject helperPod = BuildHelperPod(podJson, container, memoryBudget, license);
+        TimeSpan startTimeout = fallbackPods.Count > 0 ? ShortStartTimeout : ShortPod.StartTimeout;
+        bool isDone = await TryReplayAsync(() =>
             ReadingPod.UseAsync(
                 cluster,
-                helper,
-                hosts.Count > 0 ? ShortStart : ShortPod.StartTimeout,
-                () => ReplayAsync(helper.Name(), ShortPod.ContainerOf(helper), HelperFolder),
-                state =>
-                    new(
-                        ErrorId.WaitTimedOut,
-                        Phrases.Sentence($"The Pod '{helper.Name()}' does not start: {state}"),
-                        string.Empty,
-                        helper.Name()
-                    ),
+                helperPod,
+                startTimeout,
+                () => ReplayAsync(helperPod.Name(), ShortPod.ContainerOf(helperPod), HelperFolder),
+                state => CreateNotStartedError(helperPod.Name(), state),
                 cancellationToken
             )
         );
-        foreach (ObservedPod host in hosts)
+        foreach (ObservedPod fallbackPod in fallbackPods)
         {
-            isDone = isDone || await TryAsync(() => ReplayAsync(host.Name, host.Container, host.DataFolder));
+            if (isDone)
+            {
+                break;
+            }
+
+            isDone = await TryReplayAsync(() =>
+                ReplayAsync(fallbackPod.Name, fallbackPod.Container, fallbackPod.DataFolder)
+            );
         }
 
         if (!isDone)
@@ -115,12 +124,15 @@ internal sealed class LogReplay(
             );
         }
 
-        async Task ReplayAsync(string pod, string name, string folder)
+        async Task ReplayAsync(string pod, string containerName, string folder)
         {
             cluster.OnWaiting?.Invoke($"recovering a copy of the Raft log of {survivor.Pod} in {pod}");
             snapshot.SetLength(0);
             await using var input = new GZipStream(File.OpenRead(archive.Path), CompressionMode.Decompress);
-            var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod, name) { Input = input };
+            var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod, containerName)
+            {
+                Input = input,
+            };
             await command.RunAsync(
                 ["sh", "-c", ShellScript.Command("log-replay.sh"), folder, .. arguments],
                 snapshot,
@@ -129,9 +141,17 @@ internal sealed class LogReplay(
         }
     }
 
-    private static Version? VersionOf(ObservedServer server) => ConsulBuild.Parse(server.Member!.Build)?.Number;
+    private static ConsulPetsException CreateNotStartedError(string podName, string state) =>
+        new(
+            ErrorId.WaitTimedOut,
+            Phrases.Sentence($"The Pod '{podName}' does not start: {state}"),
+            string.Empty,
+            podName
+        );
 
-    private async Task<bool> TryAsync(Func<Task> replay)
+    private static Version? FindVersion(ObservedServer server) => ConsulBuild.Parse(server.Member!.Build)?.Number;
+
+    private async Task<bool> TryReplayAsync(Func<Task> replay)
     {
         try
         {
@@ -146,7 +166,7 @@ internal sealed class LogReplay(
         }
     }
 
-    private string[] Arguments()
+    private string[] BuildScriptArguments()
     {
         // The family of the bind address and these settings decide which virtual IP addresses the proxies get.
         bool isIPv6 = survivor
@@ -167,10 +187,10 @@ internal sealed class LogReplay(
         ];
     }
 
-    private JsonObject Helper(JsonElement pod, JsonElement server, SurvivorRoom room, string? license)
+    private JsonObject BuildHelperPod(JsonElement pod, JsonElement server, SurvivorRoom memoryBudget, string? license)
     {
         JsonObject resources = HelperResources.OfBackup(server);
-        if (room.Limit is { } limit)
+        if (memoryBudget.Limit is { } limit)
         {
             resources["limits"]!["memory"] = FormattableString.Invariant(
                 $"{(limit.Bytes + SurvivorRoom.ForAgents) >> 20}Mi"
@@ -180,7 +200,7 @@ internal sealed class LogReplay(
         var container = new JsonObject
         {
             ["name"] = "task",
-            ["command"] = new JsonArray("sh", "-c", HelperLife),
+            ["command"] = new JsonArray("sh", "-c", KeepAliveScript),
             ["env"] = new JsonArray(),
             ["resources"] = resources,
             ["volumeMounts"] = new JsonArray(HelperPod.Mount("replay", HelperFolder)),

@@ -15,12 +15,12 @@ internal sealed partial class QuorumRepairer
     )
     {
         string server = decision.Target!;
-        ObservedServer? state = observation.Set.Servers.FirstOrDefault(candidate => candidate.Pod == server);
+        ObservedServer? observedServer = observation.Set.Servers.FirstOrDefault(candidate => candidate.Pod == server);
         watch.Add(observation.Set);
         switch (step)
         {
             case QuorumRepairStep.JoinServers:
-                return await JoinAsync(state!, decision.Others!, observation.Set, cancellationToken);
+                return await JoinAsync(observedServer!, decision.Others!, observation.Set, cancellationToken);
             case QuorumRepairStep.SetBootstrapExpect:
                 await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(
                     workload,
@@ -28,7 +28,7 @@ internal sealed partial class QuorumRepairer
                     cancellationToken
                 );
                 break;
-            case QuorumRepairStep.StartRepair when agreed is not { } end || state!.Log?.CompareTo(end) < 0:
+            case QuorumRepairStep.StartRepair when !HasConfirmedData(observedServer!):
                 throw new ConsulPetsException(
                     ErrorId.PetSetChanged,
                     "The data on the remaining servers changed after you confirmed. "
@@ -37,41 +37,43 @@ internal sealed partial class QuorumRepairer
                     server
                 );
             case QuorumRepairStep.StartRepair:
-                await Data.SaveAsync(observation.Set, state!, cancellationToken);
+                await Data.SaveAsync(observation.Set, observedServer!, cancellationToken);
                 return observation.Repaired == server
                     ? StepResult.Written
                     : await AnnotateAsync(step, server, cancellationToken);
             case QuorumRepairStep.WritePeersFile
-            or QuorumRepairStep.RestartServer when !Data.IsPrepared(observation.Set, state!):
+            or QuorumRepairStep.RestartServer when !Data.IsPrepared(observation.Set, observedServer!):
                 // This can take minutes, in which other servers can return. So the planner decides again.
-                await Data.PrepareAsync(observation.Set, state!, cancellationToken);
+                await Data.PrepareAsync(observation.Set, observedServer!, cancellationToken);
                 return StepResult.Written;
-            case QuorumRepairStep.WritePeersFile or QuorumRepairStep.RestartServer when Guarded() != trusted:
+            case QuorumRepairStep.WritePeersFile
+            or QuorumRepairStep.RestartServer when FindServerRelyingOnGuard() != serverRelyingOnGuard:
                 // After the restart, no run could find out whether the recovery has relied on the guard.
                 await cluster.AnnotateAsync(
                     workload,
-                    new JsonObject { [UnfinishedOperation.GuardedRepairAnnotation] = Guarded() },
+                    new JsonObject { [UnfinishedOperation.GuardedRepairAnnotation] = FindServerRelyingOnGuard() },
                     cancellationToken
                 );
                 return StepResult.Written;
             case QuorumRepairStep.WritePeersFile:
                 isRestarting = false;
-                unread = PodOf(observation.Set, server);
-                await Folder(observation.Set, server).WritePeersFileAsync(state!.Member!, cancellationToken);
-                await Data.InstallAsync(observation.Set, state, cancellationToken);
+                podWithPeersFile = GetPod(observation.Set, server);
+                await GetRaftFolder(observation.Set, server)
+                    .WritePeersFileAsync(observedServer!.Member!, cancellationToken);
+                await Data.InstallAsync(observation.Set, observedServer, cancellationToken);
                 break;
             case QuorumRepairStep.RemovePeersFile:
-                await Folder(observation.Set, server).RemovePeersFileAsync(cancellationToken);
+                await GetRaftFolder(observation.Set, server).RemovePeersFileAsync(cancellationToken);
                 Data.Forget();
-                unread = null;
+                podWithPeersFile = null;
                 break;
             case QuorumRepairStep.MovePeersFile:
                 return await MovePeersFileAsync(observation.Set, server, cancellationToken);
-            case QuorumRepairStep.RestartServer when IsTooSoon(server):
+            case QuorumRepairStep.RestartServer when !TryBeginAttempt(server):
                 return StepResult.Wait($"{server} is stopping");
             case QuorumRepairStep.RestartServer:
                 // An interrupted run can have written only the file.
-                await Data.InstallAsync(observation.Set, state!, cancellationToken);
+                await Data.InstallAsync(observation.Set, observedServer!, cancellationToken);
                 await RestartAsync(observation.Set, server, cancellationToken);
                 break;
             default:
@@ -81,35 +83,48 @@ internal sealed partial class QuorumRepairer
         Report(step, server);
         return StepResult.Written;
 
-        string? Guarded() =>
-            state!.Start.IsGuarded && !LogReplay.IsNeeded(state, PodOf(observation.Set, server)) ? server : null;
+        string? FindServerRelyingOnGuard() =>
+            observedServer!.Start.IsGuarded && !LogReplay.IsNeeded(observedServer, GetPod(observation.Set, server))
+                ? server
+                : null;
+    }
+
+    // Returns whether the user has confirmed a repair, and the server's log is not known to end before the confirmed
+    // one.
+    private bool HasConfirmedData(ObservedServer server)
+    {
+        if (confirmedLogEnd is null)
+        {
+            return false;
+        }
+
+        return server.Log is null || server.Log.Value.CompareTo(confirmedLogEnd.Value) >= 0;
     }
 
     private async Task<StepResult> JoinAsync(
         ObservedServer server,
-        IReadOnlyList<string> others,
+        IReadOnlyList<string> podNames,
         PetSetObservation set,
         CancellationToken cancellationToken
     )
     {
-        string names = string.Join(", ", others);
-        if (IsTooSoon($"{server.Pod} {names}"))
+        string names = string.Join(", ", podNames);
+        if (!TryBeginAttempt($"{server.Pod} {names}"))
         {
             return StepResult.Wait($"{names} must join {server.Pod}");
         }
 
-        ConsulClient agent = Agent(set, server.Pod);
+        ConsulClient agent = GetAgent(set, server.Pod);
         ConsulPetsException? failure = null;
         bool isJoined = false;
-        foreach (
-            ObservedServer other in set.Servers.Where(candidate =>
-                others.Contains(candidate.Pod) && candidate.Member is not null
-            )
-        )
+        IEnumerable<ObservedServer> serversToJoin = set.Servers.Where(candidate =>
+            podNames.Contains(candidate.Pod) && candidate.Member is not null
+        );
+        foreach (ObservedServer otherServer in serversToJoin)
         {
             try
             {
-                await agent.JoinAsync(other.Member!.GossipAddress, cancellationToken);
+                await agent.JoinAsync(otherServer.Member!.GossipAddress, cancellationToken);
                 isJoined = true;
             }
             catch (ConsulPetsException exception)
@@ -133,7 +148,8 @@ internal sealed partial class QuorumRepairer
 
         // This is not progress, because a member can be lost again.
         Report(QuorumRepairStep.JoinServers, server.Pod);
-        return StepResult.Wait($"{names} must join {server.Pod}{(isJoined ? string.Empty : $": {failure?.Message}")}");
+        string detail = isJoined ? string.Empty : $": {failure?.Message}";
+        return StepResult.Wait($"{names} must join {server.Pod}{detail}");
     }
 
     private async Task RestartAsync(PetSetObservation set, string server, CancellationToken cancellationToken)
@@ -141,7 +157,7 @@ internal sealed partial class QuorumRepairer
         isRestarting = true;
         try
         {
-            await Agent(set, server).LeaveAsync(cancellationToken);
+            await GetAgent(set, server).LeaveAsync(cancellationToken);
         }
         catch (ConsulPetsException exception)
         {
@@ -163,7 +179,7 @@ internal sealed partial class QuorumRepairer
     )
     {
         cluster.OnWaiting?.Invoke($"checking the volume of {server}");
-        ObservedPod pod = PodOf(set, server);
+        ObservedPod pod = GetPod(set, server);
         var helper = new VolumePod(cluster, workload, pod);
         if (!await helper.MovePeersFileAsync(cancellationToken))
         {
@@ -178,7 +194,7 @@ internal sealed partial class QuorumRepairer
             );
         }
 
-        cured.Add(server);
+        fixedServers.Add(server);
         Report(QuorumRepairStep.MovePeersFile, server);
         return StepResult.Written;
     }
@@ -202,21 +218,23 @@ internal sealed partial class QuorumRepairer
 
     private void Report(QuorumRepairStep step, string target) => cluster.OnWritten?.Invoke($"{step} {target}");
 
-    private static ObservedPod PodOf(PetSetObservation set, string server) => set.Pods.First(pod => pod.Name == server);
+    private static ObservedPod GetPod(PetSetObservation set, string server) =>
+        set.Pods.First(pod => pod.Name == server);
 
-    private ConsulClient Agent(PetSetObservation set, string server) => cluster.Agent(workload, PodOf(set, server));
+    private ConsulClient GetAgent(PetSetObservation set, string server) => cluster.Agent(workload, GetPod(set, server));
 
-    private RaftFolder Folder(PetSetObservation set, string server) => new(cluster.Api, workload, PodOf(set, server));
+    private RaftFolder GetRaftFolder(PetSetObservation set, string server) =>
+        new(cluster.Api, workload, GetPod(set, server));
 
-    // A server needs time to stop, or to appear in gossip.
-    private bool IsTooSoon(string attempt)
+    // Returns false if the last attempt is too recent. A server needs time to stop, or to appear in gossip.
+    private bool TryBeginAttempt(string attempt)
     {
-        if (attempts.TryGetValue(attempt, out long last) && clock.GetElapsedTime(last) < BetweenAttempts)
+        if (attemptTimes.TryGetValue(attempt, out long lastTime) && clock.GetElapsedTime(lastTime) < RetryInterval)
         {
-            return true;
+            return false;
         }
 
-        attempts[attempt] = clock.GetTimestamp();
-        return false;
+        attemptTimes[attempt] = clock.GetTimestamp();
+        return true;
     }
 }

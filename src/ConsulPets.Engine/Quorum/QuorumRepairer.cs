@@ -2,6 +2,7 @@ using System.Text.Json;
 using ConsulPets.Engine.Agents;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Raft;
+using ConsulPets.Keys;
 using ConsulPets.Quorum;
 
 namespace ConsulPets.Engine.Quorum;
@@ -12,22 +13,22 @@ namespace ConsulPets.Engine.Quorum;
 /// <param name="folder">The folder on this computer that receives the data of the survivors.</param>
 internal sealed partial class QuorumRepairer(ClusterConnection cluster, ObservedWorkload workload, string folder)
 {
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
     // With Consul's default timers, each round of an election takes up to 10 s.
-    private static readonly TimeSpan LongestElection = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ElectionTimeout = TimeSpan.FromMinutes(1);
     private readonly TimeProvider clock = cluster.Clock;
     private readonly ServerConfigMaps configuration = new(cluster.Api);
     private readonly SurvivorWatch watch = new(cluster, workload);
-    private readonly Dictionary<string, long> attempts = new(StringComparer.Ordinal);
-    private readonly HashSet<string> cured = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> attemptTimes = new(StringComparer.Ordinal);
+    private readonly HashSet<string> fixedServers = new(StringComparer.Ordinal);
     private bool isStarted;
     private bool onlyRejoins;
     private bool isRestarting;
     private bool hasEnded;
-    private RaftLog? agreed;
-    private ObservedPod? unread;
-    private string? trusted;
+    private RaftLog? confirmedLogEnd;
+    private ObservedPod? podWithPeersFile;
+    private string? serverRelyingOnGuard;
     private SurvivorData? data;
     private AgentReconnector agents = new(cluster, workload, before: null);
 
@@ -55,9 +56,9 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     )
     {
         QuorumRepairObservation observation = null!;
-        Decision<QuorumRepairStep> first = new();
+        Decision<QuorumRepairStep> firstDecision = new();
         PlanRefusal? refusal = null;
-        await new ClusterWaiter(cluster.Clock, timeout < LongestElection ? timeout : LongestElection)
+        await new ClusterWaiter(cluster.Clock, timeout < ElectionTimeout ? timeout : ElectionTimeout)
         {
             OnWaiting = cluster.OnWaiting,
             Pause = static () => TimeSpan.FromSeconds(1),
@@ -65,17 +66,20 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             async () =>
             {
                 observation = await ObserveAsync(cancellationToken);
-                first = QuorumRepairPlanner.Decide(observation);
-                refusal = QuorumRepairPlanner.StartRefusal(observation, first);
-                return refusal is null || QuorumRepairPlanner.CanPass(refusal, observation.Set)
-                    ? refusal?.Message
-                    : throw refusal.ToException(workload.FullName);
+                firstDecision = QuorumRepairPlanner.Decide(observation);
+                refusal = QuorumRepairPlanner.StartRefusal(observation, firstDecision);
+                if (refusal is not null && !QuorumRepairPlanner.CanPass(refusal, observation.Set))
+                {
+                    throw refusal.ToException(workload.FullName);
+                }
+
+                return refusal?.Message;
             },
             _ => refusal!.ToException(workload.FullName),
             cancellationToken
         );
         onlyRejoins = QuorumRepairPlanner.OnlyRejoins(observation);
-        bool writesWorkload = !first.IsDone && !onlyRejoins;
+        bool writesWorkload = !firstDecision.IsDone && !onlyRejoins;
         if (
             writesWorkload
             && await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken) is { } mutation
@@ -85,20 +89,20 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         }
 
         agents = new AgentReconnector(cluster, workload, observation.Set);
-        return (observation, first);
+        return (observation, firstDecision);
     }
 
-    /// <param name="confirmed">
+    /// <param name="confirmedLog">
     /// The end of the data that the user agreed to continue with. Null if no data is lost.
     /// </param>
     /// <param name="timeout">The maximum time without progress.</param>
     /// <exception cref="ConsulPetsException">
     /// The refusals of the planner, PetSetIsLocked, LeaseLost, WaitTimedOut, and others.
     /// </exception>
-    public async Task RunAsync(RaftLog? confirmed, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task RunAsync(RaftLog? confirmedLog, TimeSpan timeout, CancellationToken cancellationToken)
     {
         isStarted = true;
-        agreed = confirmed;
+        confirmedLogEnd = confirmedLog;
         var runner = new StepRunner(cluster, workload, "The repair of");
         try
         {
@@ -113,44 +117,44 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
 
         // The cleanup needs the Lease too. After the Lease is lost, the file can belong to another command, and the
         // runner refuses the request.
-        async Task RepairAsync(CancellationToken running)
+        async Task RepairAsync(CancellationToken leaseToken)
         {
             try
             {
-                await runner.RepeatAsync(NextAsync, timeout, null, running);
+                await runner.RepeatAsync(NextAsync, timeout, null, leaseToken);
             }
             finally
             {
-                await RemoveUnreadFileAsync();
+                await RemoveUnusedPeersFileAsync();
             }
 
             if (hasEnded)
             {
                 var comparer = new DataComparer(cluster) { TrustsGuard = true };
-                await runner.RepeatAsync(token => CompareAsync(comparer, token), timeout, null, running);
+                await runner.RepeatAsync(token => CompareAsync(comparer, token), timeout, null, leaseToken);
             }
         }
     }
 
     // The other servers can return before this server restarts. It would then form its own cluster. But if it is
     // already stopping, it needs the file: without it, it would have neither a leader nor its tokens.
-    private async Task RemoveUnreadFileAsync()
+    private async Task RemoveUnusedPeersFileAsync()
     {
-        if (isRestarting || unread is null)
+        if (isRestarting || podWithPeersFile is null)
         {
             return;
         }
 
-        using var atMost = new CancellationTokenSource(TimeSpan.FromSeconds(5), clock);
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(5), clock);
         try
         {
-            await new RaftFolder(cluster.Api, workload, unread).RemovePeersFileAsync(atMost.Token);
+            await new RaftFolder(cluster.Api, workload, podWithPeersFile).RemovePeersFileAsync(timeoutSource.Token);
         }
         catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
         {
             cluster.OnDetail?.Invoke($"Cannot remove the file peers.json: {exception.Message}");
             CleanupWarning =
-                $"The command cannot remove the file peers.json from {unread.Name}. "
+                $"The command cannot remove the file peers.json from {podWithPeersFile.Name}. "
                 + "If this server restarts with the file, it can form its own cluster. Unless another user is "
                 + $"repairing the set, run this command now: {new Suggestion.Repair().Text(workload)}";
             cluster.OnWarning?.Invoke(CleanupWarning);
@@ -160,11 +164,11 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     private async Task<StepResult> NextAsync(CancellationToken cancellationToken)
     {
         QuorumRepairObservation observation = await ObserveAsync(cancellationToken);
-        unread = observation.HasPeersFile switch
+        podWithPeersFile = observation.HasPeersFile switch
         {
             true => observation.Set.Pods.First(pod => pod.Name == observation.Repaired),
             false => null,
-            null => unread,
+            null => podWithPeersFile,
         };
         Decision<QuorumRepairStep> decision = QuorumRepairPlanner.Decide(observation);
         if (decision.Step is null && !decision.IsDone)
@@ -181,22 +185,26 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         {
             OnReplaced = server => Report(QuorumRepairStep.DeregisterNode, server),
         };
-        StepResult corrected = await corrector.NextAsync(cancellationToken);
-        if (corrected.IsDone)
+        StepResult catalogResult = await corrector.NextAsync(cancellationToken);
+        if (!catalogResult.IsDone)
         {
-            await agents.RunAsync(cancellationToken);
+            return catalogResult;
         }
 
-        return corrected.IsDone && decision.Step is not null
-            ? await AnnotateAsync(QuorumRepairStep.EndRepair, null, cancellationToken)
-            : corrected;
+        await agents.RunAsync(cancellationToken);
+        if (decision.Step is null)
+        {
+            return catalogResult;
+        }
+
+        return await AnnotateAsync(QuorumRepairStep.EndRepair, null, cancellationToken);
     }
 
     private async Task<StepResult> CompareAsync(DataComparer comparer, CancellationToken cancellationToken)
     {
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(
             workload,
-            new ConsulQuestions(EveryServer: trusted is not null),
+            new ConsulQuestions(EveryServer: serverRelyingOnGuard is not null),
             cancellationToken
         );
         if (!set.CanDropWrites)
@@ -210,38 +218,48 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
         }
 
-        return StepResult.Without(QuorumRepairPlanner.AfterRepair(set, comparer.For(set), trusted), workload);
+        return StepResult.Without(
+            QuorumRepairPlanner.AfterRepair(set, comparer.For(set), serverRelyingOnGuard),
+            workload
+        );
     }
 
     private async Task<QuorumRepairObservation> ObserveAsync(CancellationToken cancellationToken)
     {
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
-        ObservedWorkload current = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
+        ObservedWorkload currentWorkload = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
         PetSetObservation set = await cluster.Observer.ObserveAsync(
-            current,
+            currentWorkload,
             new ConsulQuestions(Leader: true, EveryServer: true),
             cancellationToken
         );
-        string? repaired = current.Repaired;
-        trusted = json.Annotations().GetValueOrDefault(UnfinishedOperation.GuardedRepairAnnotation);
+        string? serverUnderRepair = currentWorkload.Repaired;
+        serverRelyingOnGuard = json.Annotations().GetValueOrDefault(UnfinishedOperation.GuardedRepairAnnotation);
+        bool? hasPeersFile = false;
+        if (set.Servers.Any(server => server.Pod == serverUnderRepair))
+        {
+            hasPeersFile = await HasPeersFileAsync(set, serverUnderRepair!, cancellationToken);
+        }
+
+        Fact<GossipKeyUse>? gossipKeys = null;
+        if (set.Consul is { HasLeader: false } && new Survivors(set).Newest is { } newestSurvivor)
+        {
+            gossipKeys = await new GossipKeyReader(cluster).ReadAsync(set, cancellationToken, newestSurvivor.Pod);
+        }
+
         return new QuorumRepairObservation
         {
             Set = set with { LostServers = LostServers },
-            Repaired = repaired,
-            HasPeersFile = set.Servers.Any(server => server.Pod == repaired)
-                ? await HasPeersFileAsync(set, repaired!, cancellationToken)
-                : false,
+            Repaired = serverUnderRepair,
+            HasPeersFile = hasPeersFile,
             IsSaved = Data.IsSaved,
-            Cured = cured,
-            GossipKeys =
-                set.Consul is { HasLeader: false } && new Survivors(set).Newest is { } newest
-                    ? await new GossipKeyReader(cluster).ReadAsync(set, cancellationToken, newest.Pod)
-                    : null,
+            Cured = fixedServers,
+            GossipKeys = gossipKeys,
             Bootstrap = set.Consul is { HasLeader: true }
                 ? new([], null)
-                : await configuration.BootstrapAsync(current, json, cancellationToken),
-            IsStarted = isStarted || repaired is not null,
-            OnlyRejoins = onlyRejoins && repaired is null,
+                : await configuration.BootstrapAsync(currentWorkload, json, cancellationToken),
+            IsStarted = isStarted || serverUnderRepair is not null,
+            OnlyRejoins = onlyRejoins && serverUnderRepair is null,
         };
     }
 
@@ -253,7 +271,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     {
         try
         {
-            return await Folder(set, server).HasPeersFileAsync(cancellationToken);
+            return await GetRaftFolder(set, server).HasPeersFileAsync(cancellationToken);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodCommandFailed)
         {

@@ -12,10 +12,10 @@ namespace ConsulPets.Engine.Quorum;
 internal sealed partial record RaftArchive(string Path, long Bytes, long DataBytes, bool HasMeshWrites)
 {
     // A tar archive ends with two empty blocks, and TarReader stops after the first of them.
-    private const int Block = 512;
+    private const int BlockBytes = 512;
 
-    // Longer than each word of MeshWrite, which can lie across two reads.
-    private const int Overlap = 32;
+    // Longer than each match of MeshWritePattern, which can lie across two reads.
+    private const int OverlapBytes = 32;
 
     /// <summary>Reads the archive to its end, with constant memory.</summary>
     /// <exception cref="ConsulPetsException">SnapshotInvalid, if it is incomplete or has no Raft log.</exception>
@@ -36,25 +36,27 @@ internal sealed partial record RaftArchive(string Path, long Bytes, long DataByt
             bool hasMeshWrites = false;
             while (await tar.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
             {
-                if (
-                    entry.Length > 0
-                    && (entry.Name == "raft/raft.db" || entry.Name.StartsWith("raft/wal/", StringComparison.Ordinal))
-                )
+                bool isLogFile =
+                    entry.Name == "raft/raft.db" || entry.Name.StartsWith("raft/wal/", StringComparison.Ordinal);
+                if (isLogFile && entry.Length > 0)
                 {
                     hasLog = true;
-                    hasMeshWrites = hasMeshWrites || await FindMeshWriteAsync(entry.DataStream!, cancellationToken);
+                    hasMeshWrites = hasMeshWrites || await HasMeshWriteAsync(entry.DataStream!, cancellationToken);
                 }
             }
 
-            await content.ReadExactlyAsync(new byte[Block], cancellationToken);
+            await content.ReadExactlyAsync(new byte[BlockBytes], cancellationToken);
             return hasLog
-                ? new(path, bytes, bytes - zeros, hasMeshWrites)
-                : throw Invalid(server, "it contains no Raft log, which is 'raft.db' or the folder 'wal'");
+                ? new RaftArchive(path, bytes, bytes - zeros, hasMeshWrites)
+                : throw CreateInvalidArchiveError(
+                    server,
+                    "it contains no Raft log, which is 'raft.db' or the folder 'wal'"
+                );
         }
         catch (Exception exception)
             when (exception is EndOfStreamException or InvalidDataException or FormatException or OverflowException)
         {
-            throw Invalid(server, "it is incomplete or damaged");
+            throw CreateInvalidArchiveError(server, "it is incomplete or damaged");
         }
     }
 
@@ -74,23 +76,23 @@ internal sealed partial record RaftArchive(string Path, long Bytes, long DataByt
         return (size, zeros);
     }
 
-    private static async Task<bool> FindMeshWriteAsync(Stream log, CancellationToken cancellationToken)
+    private static async Task<bool> HasMeshWriteAsync(Stream log, CancellationToken cancellationToken)
     {
         byte[] buffer = new byte[32 * 1024];
-        while (await log.ReadAsync(buffer.AsMemory(Overlap), cancellationToken) is > 0 and var count)
+        while (await log.ReadAsync(buffer.AsMemory(OverlapBytes), cancellationToken) is > 0 and var count)
         {
-            if (MeshWrite().IsMatch(Encoding.Latin1.GetString(buffer, 0, Overlap + count)))
+            if (MeshWritePattern().IsMatch(Encoding.Latin1.GetString(buffer, 0, OverlapBytes + count)))
             {
                 return true;
             }
 
-            Array.Copy(buffer, count, buffer, 0, Overlap);
+            Array.Copy(buffer, count, buffer, 0, OverlapBytes);
         }
 
         return false;
     }
 
-    private static ConsulPetsException Invalid(string server, string problem) =>
+    private static ConsulPetsException CreateInvalidArchiveError(string server, string problem) =>
         new(
             ErrorId.SnapshotInvalid,
             $"The repair has not started, because the archive of the Raft folder of '{server}' cannot be used: "
@@ -106,5 +108,5 @@ internal sealed partial record RaftArchive(string Path, long Bytes, long DataByt
     [GeneratedRegex(
         @"service-(intentions|defaults|resolver|router|splitter)|connect-proxy|terminating-gateway|Mutation|Native\xC3"
     )]
-    private static partial Regex MeshWrite();
+    private static partial Regex MeshWritePattern();
 }

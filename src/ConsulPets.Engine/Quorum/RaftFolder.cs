@@ -32,14 +32,14 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     /// Returns whether the server will read a <c>peers.json</c> at its next start. It deletes the file then.
     /// </summary>
     public async Task<bool> HasPeersFileAsync(CancellationToken cancellationToken) =>
-        await ReadAsync("if [ -e \"$0/raft/peers.json\" ]; then echo yes; fi", cancellationToken) == "yes";
+        await RunForTextAsync("if [ -e \"$0/raft/peers.json\" ]; then echo yes; fi", cancellationToken) == "yes";
 
     /// <summary>Makes a server the only voter at its next start.</summary>
     public Task WritePeersFileAsync(ObservedMember server, CancellationToken cancellationToken)
     {
         // An incomplete file would prevent the server from starting.
         const string Script = "cd \"$0/raft\" && printf %s \"$1\" > peers.new && mv peers.new peers.json";
-        return ReadAsync(Script, cancellationToken, PeersOf(server));
+        return RunForTextAsync(Script, cancellationToken, PeersOf(server));
     }
 
     /// <summary>
@@ -47,7 +47,7 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     /// name.
     /// </summary>
     public Task RemovePeersFileAsync(CancellationToken cancellationToken) =>
-        ReadAsync(
+        RunForTextAsync(
             "rm -rf \"$0\"/consulpets-repair \"$0\"/raft/snapshots/*-repair && rm -f \"$0/raft/peers.json\"",
             cancellationToken
         );
@@ -57,12 +57,12 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     {
         const string Script =
             """if [ -d "$0/consulpets-repair/$1-repair" ] || [ -d "$0/raft/snapshots/$1-repair" ]; then echo yes; fi""";
-        return await ReadAsync(Script, cancellationToken, EndOf(server)) == "yes";
+        return await RunForTextAsync(Script, cancellationToken, EndOf(server)) == "yes";
     }
 
     /// <summary>
-    /// Unpacks that snapshot beside the folder. Consul prefers its name to that of any other snapshot with the same
-    /// index.
+    /// Unpacks the snapshot of <see cref="LogReplay"/> beside the folder. Consul prefers its name to that of any other
+    /// snapshot with the same index.
     /// </summary>
     public Task StoreSnapshotAsync(ObservedServer server, Stream snapshot, CancellationToken cancellationToken)
     {
@@ -76,13 +76,13 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         );
     }
 
-    /// <summary>Moves that snapshot into the folder, if there is one.</summary>
+    /// <summary>Moves the stored snapshot into the folder, if there is one.</summary>
     public Task InstallSnapshotAsync(ObservedServer server, CancellationToken cancellationToken)
     {
-        const string Script = """
-            cd "$0"; [ ! -d "consulpets-repair/$1-repair" ] || mv "consulpets-repair/$1-repair" raft/snapshots/ && rm -rf consulpets-repair
-            """;
-        return ReadAsync(Script, cancellationToken, EndOf(server));
+        const string Script =
+            """cd "$0"; [ ! -d "consulpets-repair/$1-repair" ] || """
+            + """mv "consulpets-repair/$1-repair" raft/snapshots/ && rm -rf consulpets-repair""";
+        return RunForTextAsync(Script, cancellationToken, EndOf(server));
     }
 
     /// <summary>
@@ -108,25 +108,28 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     {
         if (pod.MemoryLimit is not { } limit)
         {
-            return new(null, null);
+            return new SurvivorRoom(null, null);
         }
 
         // Version 2 of control groups has "anon", and version 1 has "rss".
         const string Script =
             "grep -shE '^(anon|rss|shmem) [0-9]+$' /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat; true";
-        string[] lines = (await ReadAsync(Script, cancellationToken)).Split(
-            '\n',
-            StringSplitOptions.RemoveEmptyEntries
-        );
-        return new(
-            limit,
-            lines.Length == 0
-                ? null
-                : lines.Sum(static line => long.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture))
-        );
+        string output = await RunForTextAsync(Script, cancellationToken);
+        string[] lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        if (lines.Length == 0)
+        {
+            return new SurvivorRoom(limit, null);
+        }
+
+        long usedBytes = lines.Sum(static line => long.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
+        return new SurvivorRoom(limit, usedBytes);
     }
 
-    private async Task<string> ReadAsync(string script, CancellationToken cancellationToken, params string[] arguments)
+    private async Task<string> RunForTextAsync(
+        string script,
+        CancellationToken cancellationToken,
+        params string[] arguments
+    )
     {
         using var output = new MemoryStream();
         await RunAsync(script, arguments, null, output, cancellationToken);

@@ -17,46 +17,48 @@ internal sealed class SurvivorData(
 {
     private readonly SurvivorSaver saver = new(folder, cluster.Clock);
     private readonly Dictionary<(string Pod, RaftLog? Log), RaftArchive> archives = [];
-    private (string Pod, RaftLog? Log)? prepared;
+    private (string Pod, RaftLog? Log)? preparedLog;
 
     public bool IsSaved { get; private set; }
 
     /// <exception cref="ConsulPetsException">
     /// SnapshotUnwritable, SnapshotInvalid, PodCommandFailed, and others.
     /// </exception>
-    public async Task SaveAsync(PetSetObservation set, ObservedServer newest, CancellationToken cancellationToken)
+    public async Task SaveAsync(
+        PetSetObservation set,
+        ObservedServer newestSurvivor,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<ObservedServer> servers = IsSaved ? [] : new Survivors(set).WithData;
-        Dictionary<string, ConsulPetsException> withoutArchive = [];
+        Dictionary<string, ConsulPetsException> archiveErrors = [];
         foreach (ObservedServer server in servers)
         {
             try
             {
-                await ArchiveAsync(set, server, cancellationToken);
+                await EnsureArchiveAsync(set, server, cancellationToken);
             }
             catch (ConsulPetsException exception)
                 when (exception.ErrorId is ErrorId.PodCommandFailed or ErrorId.SnapshotInvalid)
             {
                 // A snapshot is enough, unless the log must be recovered.
-                withoutArchive[server.Pod] = exception;
+                archiveErrors[server.Pod] = exception;
             }
         }
 
         // If the server has dropped writes at its last start, its own snapshot makes that permanent. So the recovered
         // copy must be on its volume first.
-        await PrepareAsync(set, newest, cancellationToken);
+        await PrepareAsync(set, newestSurvivor, cancellationToken);
         foreach (ObservedServer server in servers)
         {
-            if (
-                await cluster.TryAsync($"{server.Pod} provides no snapshot", () =>
-                    SnapshotAsync(set, server, cancellationToken)
-                ) is
-                { } path
-            )
+            string? path = await cluster.TryAsync($"{server.Pod} provides no snapshot", () =>
+                TrySaveSnapshotAsync(set, server, cancellationToken)
+            );
+            if (path is not null)
             {
                 await ReportAsync(path);
             }
-            else if (withoutArchive.TryGetValue(server.Pod, out ConsulPetsException? failure))
+            else if (archiveErrors.TryGetValue(server.Pod, out ConsulPetsException? failure))
             {
                 throw failure;
             }
@@ -66,7 +68,7 @@ internal sealed class SurvivorData(
     }
 
     public bool IsPrepared(PetSetObservation set, ObservedServer server) =>
-        !LogReplay.IsNeeded(server, PodOf(set, server)) || prepared == (PodOf(set, server).Uid, server.Log);
+        !LogReplay.IsNeeded(server, GetPod(set, server)) || preparedLog == (GetPod(set, server).Uid, server.Log);
 
     /// <summary>
     /// Puts the result of <see cref="LogReplay"/> beside the Raft folder, unless it is there, or the log has nothing
@@ -74,27 +76,31 @@ internal sealed class SurvivorData(
     /// </summary>
     public async Task PrepareAsync(PetSetObservation set, ObservedServer server, CancellationToken cancellationToken)
     {
-        RaftFolder data = FolderOf(set, server);
-        bool isMissing = !IsPrepared(set, server) && !await data.HasSnapshotAsync(server, cancellationToken);
-        if (isMissing && await ArchiveAsync(set, server, cancellationToken) is { HasMeshWrites: true } archive)
+        RaftFolder raftFolder = GetRaftFolder(set, server);
+        bool lacksSnapshot = !IsPrepared(set, server) && !await raftFolder.HasSnapshotAsync(server, cancellationToken);
+        if (lacksSnapshot)
         {
-            await ReplayAsync(set, server, archive, cancellationToken);
+            RaftArchive archive = await EnsureArchiveAsync(set, server, cancellationToken);
+            if (archive.HasMeshWrites)
+            {
+                await ReplayAsync(set, server, archive, cancellationToken);
+            }
         }
 
-        prepared = (PodOf(set, server).Uid, server.Log);
+        preparedLog = (GetPod(set, server).Uid, server.Log);
     }
 
     /// <summary>
-    /// Moves that result into the Raft folder. Like <c>peers.json</c>, it makes the server the only voter at its next
-    /// start.
+    /// Moves the prepared snapshot into the Raft folder. Like <c>peers.json</c>, it makes the server the only voter at
+    /// its next start.
     /// </summary>
     public Task InstallAsync(PetSetObservation set, ObservedServer server, CancellationToken cancellationToken) =>
-        LogReplay.IsNeeded(server, PodOf(set, server))
-            ? FolderOf(set, server).InstallSnapshotAsync(server, cancellationToken)
+        LogReplay.IsNeeded(server, GetPod(set, server))
+            ? GetRaftFolder(set, server).InstallSnapshotAsync(server, cancellationToken)
             : Task.CompletedTask;
 
-    /// <summary>Notes that <see cref="RaftFolder.RemovePeersFileAsync"/> has removed that result.</summary>
-    public void Forget() => prepared = null;
+    /// <summary>Notes that <see cref="RaftFolder.RemovePeersFileAsync"/> has removed the prepared snapshot.</summary>
+    public void Forget() => preparedLog = null;
 
     private async Task ReplayAsync(
         PetSetObservation set,
@@ -103,13 +109,13 @@ internal sealed class SurvivorData(
         CancellationToken cancellationToken
     )
     {
-        RaftFolder data = FolderOf(set, server);
-        SurvivorRoom room = await data.RoomAsync(cancellationToken);
+        RaftFolder raftFolder = GetRaftFolder(set, server);
+        SurvivorRoom memoryBudget = await raftFolder.RoomAsync(cancellationToken);
         try
         {
             await using FileStream snapshot = TemporaryPath.CreateStream(folder);
-            await new LogReplay(cluster, set, server, archive).RunAsync(room, snapshot, cancellationToken);
-            await data.StoreSnapshotAsync(server, snapshot, cancellationToken);
+            await new LogReplay(cluster, set, server, archive).RunAsync(memoryBudget, snapshot, cancellationToken);
+            await raftFolder.StoreSnapshotAsync(server, snapshot, cancellationToken);
         }
         catch (Exception exception)
             when (exception is ConsulPetsException { ErrorId: ErrorId.PodCommandFailed }
@@ -128,7 +134,7 @@ internal sealed class SurvivorData(
         }
     }
 
-    private async Task<RaftArchive> ArchiveAsync(
+    private async Task<RaftArchive> EnsureArchiveAsync(
         PetSetObservation set,
         ObservedServer server,
         CancellationToken cancellationToken
@@ -137,7 +143,7 @@ internal sealed class SurvivorData(
         if (!archives.TryGetValue((server.Pod, server.Log), out RaftArchive? archive))
         {
             cluster.OnWaiting?.Invoke($"saving the data of {server.Pod}");
-            archive = await saver.ArchiveAsync(server.Pod, FolderOf(set, server), cancellationToken);
+            archive = await saver.ArchiveAsync(server.Pod, GetRaftFolder(set, server), cancellationToken);
             archives[(server.Pod, server.Log)] = archive;
             await ReportAsync(archive.Path);
         }
@@ -145,14 +151,15 @@ internal sealed class SurvivorData(
         return archive;
     }
 
-    private async Task<string?> SnapshotAsync(
+    private async Task<string?> TrySaveSnapshotAsync(
         PetSetObservation set,
         ObservedServer server,
         CancellationToken cancellationToken
     )
     {
-        SurvivorRoom room = await FolderOf(set, server).RoomAsync(cancellationToken);
-        if (room with { Limit = room.Limit?.With(server.Start) } is { AllowsSnapshot: false })
+        SurvivorRoom memoryBudget = await GetRaftFolder(set, server).RoomAsync(cancellationToken);
+        memoryBudget = memoryBudget with { Limit = memoryBudget.Limit?.With(server.Start) };
+        if (!memoryBudget.AllowsSnapshot)
         {
             cluster.OnDetail?.Invoke(
                 $"{server.Pod} is not asked for a snapshot, because that could take it to its memory limit."
@@ -161,14 +168,14 @@ internal sealed class SurvivorData(
         }
 
         cluster.OnWaiting?.Invoke($"saving a snapshot of {server.Pod}");
-        return await saver.SnapshotAsync(cluster.Agent(workload, PodOf(set, server)), cancellationToken);
+        return await saver.SnapshotAsync(cluster.Agent(workload, GetPod(set, server)), cancellationToken);
     }
 
     private Task ReportAsync(string path) => onSaved?.Invoke(path) ?? Task.CompletedTask;
 
-    private static ObservedPod PodOf(PetSetObservation set, ObservedServer server) =>
+    private static ObservedPod GetPod(PetSetObservation set, ObservedServer server) =>
         set.Pods.First(pod => pod.Name == server.Pod);
 
-    private RaftFolder FolderOf(PetSetObservation set, ObservedServer server) =>
-        new(cluster.Api, workload, PodOf(set, server));
+    private RaftFolder GetRaftFolder(PetSetObservation set, ObservedServer server) =>
+        new(cluster.Api, workload, GetPod(set, server));
 }

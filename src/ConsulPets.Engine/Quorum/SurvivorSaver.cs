@@ -13,30 +13,30 @@ internal sealed class SurvivorSaver(string folder, TimeProvider clock)
     /// </summary>
     public async Task<string> SnapshotAsync(ConsulClient server, CancellationToken cancellationToken)
     {
-        ConsulSnapshot saved = await SnapshotFile.SaveAsync(
-            PathOf(server.Name, "snap"),
+        ConsulSnapshot snapshot = await SnapshotFile.SaveAsync(
+            BuildPath(server.Name, "snap"),
             overwrites: false,
             file => server.SaveSnapshotAsync(stale: true, file, null, cancellationToken),
             cancellationToken
         );
-        return saved.Path;
+        return snapshot.Path;
     }
 
     /// <summary>
     /// Saves the Raft folder. This computer compresses it, because the server can have a low CPU limit, or no gzip.
     /// </summary>
-    public Task<RaftArchive> ArchiveAsync(string server, RaftFolder data, CancellationToken cancellationToken)
+    public Task<RaftArchive> ArchiveAsync(string server, RaftFolder raftFolder, CancellationToken cancellationToken)
     {
-        string path = PathOf(server, "raft.tar.gz");
+        string path = BuildPath(server, "raft.tar.gz");
         return UserFile.WriteAsync(
             path,
             overwrites: false,
-            async temporary =>
+            async temporaryPath =>
             {
-                using FileStream file = UserFile.CreateSecret(temporary);
+                using FileStream file = UserFile.CreateSecret(temporaryPath);
                 await using (var gzip = new GZipStream(file, CompressionLevel.Fastest, leaveOpen: true))
                 {
-                    await data.CopyAsync(gzip, cancellationToken);
+                    await raftFolder.CopyAsync(gzip, cancellationToken);
                 }
 
                 file.Flush(flushToDisk: true);
@@ -47,9 +47,9 @@ internal sealed class SurvivorSaver(string folder, TimeProvider clock)
         );
     }
 
-    private string PathOf(string server, string extension) =>
-        Path.Combine(
-            folder,
-            $"{server}-{clock.GetUtcNow().ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture)}.{extension}"
-        );
+    private string BuildPath(string server, string extension)
+    {
+        string timestamp = clock.GetUtcNow().ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
+        return Path.Combine(folder, $"{server}-{timestamp}.{extension}");
+    }
 }

@@ -12,17 +12,18 @@ internal sealed class SurvivorWatch(ClusterConnection cluster, ObservedWorkload 
 
     public void Add(PetSetObservation set)
     {
-        foreach (
-            ObservedPod pod in set.Pods.Where(pod =>
-                set.Servers.Any(server => server.HasData && server.Pod == pod.Name)
-            )
-        )
+        foreach (ObservedPod pod in set.Pods)
         {
-            survivors.TryAdd(pod.Name, pod);
+            if (set.Servers.Any(server => server.HasData && server.Pod == pod.Name))
+            {
+                survivors.TryAdd(pod.Name, pod);
+            }
         }
     }
 
-    /// <summary>Returns the error with the end of a survivor before its message. Null if none has ended.</summary>
+    /// <summary>
+    /// Returns the error with a first sentence that says how a survivor has died. Null if all still run.
+    /// </summary>
     /// <param name="isRestarting">Whether the repair has asked a server to stop.</param>
     public async Task<ConsulPetsException?> ExplainAsync(
         ConsulPetsException error,
@@ -31,7 +32,7 @@ internal sealed class SurvivorWatch(ClusterConnection cluster, ObservedWorkload 
         CancellationToken cancellationToken
     )
     {
-        string? end = null;
+        string? exitReason = null;
         var waiter = new ClusterWaiter(cluster.Clock, timeout < ReportDelay ? timeout : ReportDelay)
         {
             Pause = static () => TimeSpan.FromSeconds(1),
@@ -39,31 +40,42 @@ internal sealed class SurvivorWatch(ClusterConnection cluster, ObservedWorkload 
         await cluster.TryAsync("cannot read the Pods of the survivors", () =>
             waiter.TryWaitAsync(CheckAsync, cancellationToken)
         );
-        return end is null
-            ? null
-            : new(error.ErrorId, $"{end} {error.Message}", error.Advice, error.Target, error)
-            {
-                HasCause = error.HasCause,
-            };
+        if (exitReason is null)
+        {
+            return null;
+        }
+
+        return new ConsulPetsException(
+            error.ErrorId,
+            $"{exitReason} {error.Message}",
+            error.Advice,
+            error.Target,
+            error
+        )
+        {
+            HasCause = error.HasCause,
+        };
 
         async Task<string?> CheckAsync()
         {
-            foreach (ObservedPod before in survivors.Values)
+            foreach (ObservedPod previousPod in survivors.Values)
             {
                 JsonElement? json = await cluster.Api.FindInListAsync(
                     KubernetesResource.Pods,
                     workload.Namespace,
-                    before.Name,
+                    previousPod.Name,
                     cancellationToken
                 );
-                end ??= SurvivorEnd.Describe(
-                    before,
-                    json is { } now ? WorkloadReader.Pod(now, before.Container) : null,
-                    isRestarting
-                );
+                if (exitReason is null)
+                {
+                    ObservedPod? currentPod = json is null
+                        ? null
+                        : WorkloadReader.Pod(json.Value, previousPod.Container);
+                    exitReason = SurvivorEnd.Describe(previousPod, currentPod, isRestarting);
+                }
             }
 
-            return end is null && survivors.Count > 0 ? "all survivors run" : null;
+            return exitReason is null && survivors.Count > 0 ? "all survivors run" : null;
         }
     }
 }
