@@ -10,8 +10,8 @@ namespace ConsulPets.Engine.Agents;
 /// </summary>
 internal sealed partial class AgentReader(ClusterConnection cluster)
 {
-    private const int MostAttempts = 3;
-    private static readonly TimeSpan LongestCommand = TimeSpan.FromMinutes(1);
+    private const int MaxAttempts = 3;
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(1);
 
     private IReadOnlyList<byte[]>? keys;
 
@@ -20,7 +20,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     {
         const string Script = """grep -E '^(alive:|not-alive:|leave)' "$0/serf/local.snapshot" """;
         string?[] histories = await Task.WhenAll(
-            Servers(set).Select(pod => RunAsync(set, pod, [Script, pod.DataFolder], cancellationToken))
+            Servers(set).Select(pod => TryRunScriptAsync(set, pod, [Script, pod.DataFolder], cancellationToken))
         );
         return [.. histories.OfType<string>().SelectMany(KnownAgent.InGossipHistory)];
     }
@@ -36,10 +36,15 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
 
         // An unknown agent has chosen the IDs, and a short text would match any data.
         string[] patterns = [.. ids.Where(id => Guid.TryParseExact(id, "D", out _)).Select(static id => $"-e{id}")];
-        foreach (ObservedPod pod in patterns.Length == 0 ? [] : Servers(set))
+        if (patterns.Length == 0)
+        {
+            return false;
+        }
+
+        foreach (ObservedPod pod in Servers(set))
         {
             string[] command = [Script.ReplaceLineEndings("\n"), pod.DataFolder, .. patterns];
-            if (await RunAsync(set, pod, command, cancellationToken) == "0")
+            if (await TryRunScriptAsync(set, pod, command, cancellationToken) == "0")
             {
                 return true;
             }
@@ -55,7 +60,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        keys ??= await KeysAsync(set, cancellationToken);
+        keys ??= await ReadKeysAsync(set, cancellationToken);
         if (keys is null)
         {
             return Array.ConvertAll(agents, static _ => new GossipAnswer(GossipAnswerKind.NotAsked));
@@ -93,15 +98,18 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
             command.Add(agent.Address.Port.ToString(CultureInfo.InvariantCulture));
         }
 
-        string? output = await RunAsync(set, Servers(set)[0], command, cancellationToken);
+        string? output = await TryRunScriptAsync(set, Servers(set)[0], command, cancellationToken);
         ILookup<string, string>? lines = output
             ?.Split('\n')
             .Select(static line => line.Split(' '))
             .ToLookup(static words => words[0], static words => words[^1]);
-        return [.. agents.Select((_, index) => Answer(lines?[index.ToString(CultureInfo.InvariantCulture)], keyring))];
+        return
+        [
+            .. agents.Select((_, index) => ParseAnswer(lines?[index.ToString(CultureInfo.InvariantCulture)], keyring)),
+        ];
     }
 
-    private static GossipAnswer Answer(IEnumerable<string>? lines, IReadOnlyList<byte[]> keyring)
+    private static GossipAnswer ParseAnswer(IEnumerable<string>? lines, IReadOnlyList<byte[]> keyring)
     {
         if (lines is null)
         {
@@ -109,13 +117,17 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         }
 
         string text = string.Concat(lines);
-        return text == "!"
-            ? new(GossipAnswerKind.NoConnection)
-            : GossipMessage.Read(Decode(text.Replace("!", null, StringComparison.Ordinal)), keyring);
+        if (text == "!")
+        {
+            return new GossipAnswer(GossipAnswerKind.NoConnection);
+        }
+
+        byte[] response = Decode(text.Replace("!", null, StringComparison.Ordinal));
+        return GossipMessage.Read(response, keyring);
     }
 
     // Returns null if the keys cannot be read. The file comes first, because the API waits for every member.
-    private async Task<IReadOnlyList<byte[]>?> KeysAsync(PetSetObservation set, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<byte[]>?> ReadKeysAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         if (set.Servers.Any(static server => server.EncryptsGossip is false))
         {
@@ -123,23 +135,28 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         }
 
         ObservedPod pod = Servers(set)[0];
-        string? file = await RunAsync(set, pod, ["cat \"$0/serf/local.keyring\"", pod.DataFolder], cancellationToken);
-        IEnumerable<string> texts = Base64().Matches(file ?? string.Empty).Select(static match => match.Value);
+        string? file = await TryRunScriptAsync(
+            set,
+            pod,
+            ["cat \"$0/serf/local.keyring\"", pod.DataFolder],
+            cancellationToken
+        );
+        IEnumerable<string> encodedKeys = Base64().Matches(file ?? string.Empty).Select(static match => match.Value);
         if (file is null)
         {
             IReadOnlyList<GossipPool>? pools = await cluster.ReadOptionalAsync(
-                deadline => cluster.Agent(set.Workload, pod).GossipPoolsAsync(deadline, isLocal: true),
+                timeoutToken => cluster.Agent(set.Workload, pod).GossipPoolsAsync(timeoutToken, isLocal: true),
                 cancellationToken
             );
-            texts = pools?.SelectMany(static pool => pool.Keys.Keys) ?? [];
+            encodedKeys = pools?.SelectMany(static pool => pool.Keys.Keys) ?? [];
         }
 
-        byte[][] found = [.. texts.Select(Decode).Where(static key => key.Length is 16 or 24 or 32)];
-        return found.Length > 0 ? found : null;
+        byte[][] validKeys = [.. encodedKeys.Select(Decode).Where(static key => key.Length is 16 or 24 or 32)];
+        return validKeys.Length > 0 ? validKeys : null;
     }
 
     // Returns null if the script fails.
-    private async Task<string?> RunAsync(
+    private async Task<string?> TryRunScriptAsync(
         PetSetObservation set,
         ObservedPod pod,
         IReadOnlyList<string> scriptAndArguments,
@@ -149,11 +166,11 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         PodCommand command = cluster.CommandIn(set.Workload, pod);
         for (int attempt = 1; ; attempt++)
         {
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            deadline.CancelAfter(LongestCommand);
+            using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeoutSource.CancelAfter(CommandTimeout);
             try
             {
-                return await command.ReadAsync(["sh", "-c", .. scriptAndArguments], deadline.Token);
+                return await command.ReadAsync(["sh", "-c", .. scriptAndArguments], timeoutSource.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -163,7 +180,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
             catch (ConsulPetsException exception) when (exception.ErrorId != ErrorId.LeaseLost)
             {
                 cluster.OnDetail?.Invoke($"cannot check the client agents: {exception.Message}");
-                if (attempt == MostAttempts || exception.ErrorId == ErrorId.KubernetesForbidden)
+                if (attempt == MaxAttempts || exception.ErrorId == ErrorId.KubernetesForbidden)
                 {
                     return null;
                 }

@@ -11,20 +11,20 @@ namespace ConsulPets.Engine.Agents;
 internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorkload workload, PetSetObservation? before)
 {
     // One answer usually lists all agents, and can be large. Only agents that are gone need many requests.
-    private const int FirstBatch = 4;
-    private const int LaterBatch = 48;
+    private const int FirstBatchSize = 4;
+    private const int LaterBatchSize = 48;
 
     // An agent accepts the new address of a server that did not leave only 30 seconds after it noticed the failure.
-    private static readonly TimeSpan LongestJoin = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(90);
 
     // An agent that started without servers tries to join every 30 seconds.
-    private static readonly TimeSpan LongestDoubt = TimeSpan.FromSeconds(35);
-    private static readonly TimeSpan LongestRegistration = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan UnprovenAgentTimeout = TimeSpan.FromSeconds(35);
+    private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(10);
 
     private readonly AgentReader reader = new(cluster);
     private readonly Dictionary<KnownAgent, AgentState> states = [];
-    private readonly HashSet<KnownAgent> joined = [];
-    private readonly HashSet<string> knownIds = [.. IdsOf(AgentRules.MembersOf(before))];
+    private readonly HashSet<KnownAgent> joinedAgents = [];
+    private readonly HashSet<string> knownIds = [.. GetNodeIds(AgentRules.MembersOf(before))];
     private readonly HashSet<string> searchedIds = [];
     private bool hasRun;
 
@@ -36,11 +36,11 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             return;
         }
 
-        long started = cluster.Clock.GetTimestamp();
-        await WaitAsync(LongestJoin, () => NextAsync(started, cancellationToken), cancellationToken);
-        if (Reconnected.Length > 0)
+        long startTime = cluster.Clock.GetTimestamp();
+        await WaitAsync(JoinTimeout, () => NextAsync(startTime, cancellationToken), cancellationToken);
+        if (ReconnectedAgents.Length > 0)
         {
-            await WaitAsync(LongestRegistration, () => RegistrationsAsync(cancellationToken), cancellationToken);
+            await WaitAsync(RegistrationTimeout, () => CheckRegistrationsAsync(cancellationToken), cancellationToken);
         }
 
         hasRun = true;
@@ -49,32 +49,37 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     /// <summary>Names the agents. A warning can end the script, so the caller releases its Lease first.</summary>
     public void Report()
     {
-        if (Reconnected.Length > 0)
+        if (ReconnectedAgents.Length > 0)
         {
-            cluster.OnNotice?.Invoke($"Reconnected these client agents: {AgentRules.Describe(Reconnected)}.");
+            cluster.OnNotice?.Invoke($"Reconnected these client agents: {AgentRules.Describe(ReconnectedAgents)}.");
         }
 
-        KnownAgent[] absent = [.. With(AgentState.Gone, AgentState.Foreign).Where(static agent => agent.IsRecent)];
-        if (absent.Length > 0)
+        KnownAgent[] absentAgents =
+        [
+            .. GetAgentsInState(AgentState.Gone, AgentState.Foreign).Where(static agent => agent.IsRecent),
+        ];
+        if (absentAgents.Length > 0)
         {
             cluster.OnNotice?.Invoke(
-                "These client agents were not joined, because their addresses do not respond, or belong to another "
-                    + $"agent or cluster now: {AgentRules.Describe(absent)}. If one of them still runs, restart it."
+                "These client agents were not joined, because their addresses do not respond, "
+                    + $"or belong to another agent or cluster now: {AgentRules.Describe(absentAgents)}. "
+                    + "If one of them still runs, restart it."
             );
         }
 
-        if (AgentRules.Warning(Pending, workload) is { } warning)
+        if (AgentRules.Warning(PendingAgents, workload) is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
         }
     }
 
-    private KnownAgent[] Pending => With(AgentState.Lost, AgentState.KnowsPreviousServer, AgentState.Unproven);
+    private KnownAgent[] PendingAgents =>
+        GetAgentsInState(AgentState.Lost, AgentState.KnowsPreviousServer, AgentState.Unproven);
 
-    private KnownAgent[] Reconnected => [.. With(AgentState.Connected).Where(joined.Contains)];
+    private KnownAgent[] ReconnectedAgents => [.. GetAgentsInState(AgentState.Connected).Where(joinedAgents.Contains)];
 
     // Returns the reason to continue, or null.
-    private async Task<string?> NextAsync(long started, CancellationToken cancellationToken)
+    private async Task<string?> NextAsync(long startTime, CancellationToken cancellationToken)
     {
         var questions = new ConsulQuestions(EveryServer: true);
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
@@ -93,60 +98,69 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         }
 
         await CheckPendingAsync(set, cancellationToken);
-        bool waitsForUnproven = cluster.Clock.GetElapsedTime(started) < LongestDoubt;
-        if (Pending.Any(agent => waitsForUnproven || states[agent] != AgentState.Unproven))
+        bool waitsForUnproven = cluster.Clock.GetElapsedTime(startTime) < UnprovenAgentTimeout;
+        if (PendingAgents.Any(agent => waitsForUnproven || states[agent] != AgentState.Unproven))
         {
-            return $"client agents must reconnect: {AgentRules.Describe(Pending)}";
+            return $"client agents must reconnect: {AgentRules.Describe(PendingAgents)}";
         }
 
-        return await CorrectLeavingAsync(set, cancellationToken);
+        return await RejoinLeavingServerAsync(set, cancellationToken);
     }
 
     private async Task CheckPendingAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        ObservedMember[] current = [.. AgentRules.MembersOf(set)];
-        knownIds.UnionWith(IdsOf(current));
-        HashSet<KnownAgent> remaining = [.. Pending];
-        for (int size = FirstBatch; remaining.Count > 0; size = LaterBatch)
+        ObservedMember[] currentMembers = [.. AgentRules.MembersOf(set)];
+        knownIds.UnionWith(GetNodeIds(currentMembers));
+        HashSet<KnownAgent> uncheckedAgents = [.. PendingAgents];
+        for (int size = FirstBatchSize; uncheckedAgents.Count > 0; size = LaterBatchSize)
         {
-            KnownAgent[] batch = [.. remaining.Take(size)];
+            KnownAgent[] batch = [.. uncheckedAgents.Take(size)];
             GossipAnswer[] answers = await reader.AskAsync(set, batch, cancellationToken);
             foreach ((KnownAgent agent, GossipAnswer answer) in batch.Zip(answers))
             {
-                if (!remaining.Contains(agent))
+                if (!uncheckedAgents.Contains(agent))
                 {
                     continue;
                 }
 
                 // Agents that gossip with each other share their servers, so one join connects all of them.
                 KnownAgent[] pool = answer.Members.Any(agent.Matches)
-                    ? [.. remaining.Where(other => answer.Members.Any(other.Matches))]
+                    ? [.. uncheckedAgents.Where(otherAgent => answer.Members.Any(otherAgent.Matches))]
                     : [agent];
-                AgentState state = AgentRules.StateOf(agent, answer, current, knownIds);
+                AgentState state = AgentRules.StateOf(agent, answer, currentMembers, knownIds);
                 if (state == AgentState.Lost)
                 {
-                    bool isProven = await IsProvenAsync(set, pool, answer, cancellationToken);
-                    bool isJoined = isProven && await JoinAsync(set, agent.Address.ToString(), cancellationToken);
-                    joined.UnionWith(isJoined ? pool : []);
-                    state = isJoined ? AgentState.Lost : AgentState.Unproven;
+                    bool hasKnownNodeId = await HasKnownNodeIdAsync(set, pool, answer, cancellationToken);
+                    bool isJoined = hasKnownNodeId && await JoinAsync(set, agent.Address.ToString(), cancellationToken);
+                    if (isJoined)
+                    {
+                        joinedAgents.UnionWith(pool);
+                    }
+                    else
+                    {
+                        state = AgentState.Unproven;
+                    }
                 }
 
-                remaining.ExceptWith(pool);
-                Array.ForEach(pool, member => states[member] = state);
+                uncheckedAgents.ExceptWith(pool);
+                foreach (KnownAgent member in pool)
+                {
+                    states[member] = state;
+                }
             }
         }
 
-        await DoubtRunningAgentsAsync(cancellationToken);
+        await MarkRunningAgentsUnprovenAsync(cancellationToken);
     }
 
-    private async Task<bool> IsProvenAsync(
+    private async Task<bool> HasKnownNodeIdAsync(
         PetSetObservation set,
         KnownAgent[] pool,
         GossipAnswer answer,
         CancellationToken cancellationToken
     )
     {
-        string[] ids = [.. IdsOf(pool.Take(LaterBatch).Select(agent => answer.Members.First(agent.Matches)))];
+        string[] ids = [.. GetNodeIds(pool.Take(LaterBatchSize).Select(agent => answer.Members.First(agent.Matches)))];
         if (ids.Any(knownIds.Contains))
         {
             return true;
@@ -155,7 +169,10 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         // The search can read all Raft data, so it is not repeated.
         bool wasRegistered = await reader.WasRegisteredAsync(set, [.. ids.Except(searchedIds)], cancellationToken);
         searchedIds.UnionWith(ids);
-        knownIds.UnionWith(wasRegistered ? ids : []);
+        if (wasRegistered)
+        {
+            knownIds.UnionWith(ids);
+        }
         return wasRegistered;
     }
 
@@ -180,27 +197,27 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         return isJoined;
     }
 
-    // A server can take over from an agent that another server has left. A further join sends a newer message.
-    private async Task<string?> CorrectLeavingAsync(PetSetObservation set, CancellationToken cancellationToken)
+    // An agent can pass on the outdated message that a server has left. Another join sends a newer message.
+    private async Task<string?> RejoinLeavingServerAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        ObservedMember? leaving = AgentRules
+        ObservedMember? leavingServer = AgentRules
             .MembersOf(set)
             .Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Leaving })
             .FirstOrDefault(member => AgentReader.Servers(set).Any(pod => pod.HasAddress(member.Address)));
-        if (leaving is null || states.Count == 0)
+        if (leavingServer is null || states.Count == 0)
         {
             return null;
         }
 
-        await JoinAsync(set, leaving.GossipAddress, cancellationToken);
-        return $"gossip must report {leaving.Name} as alive";
+        await JoinAsync(set, leavingServer.GossipAddress, cancellationToken);
+        return $"gossip must report {leavingServer.Name} as alive";
     }
 
     // An agent that accepts no connection is not gone if its Pod still runs. A NetworkPolicy can block the servers.
-    private async Task DoubtRunningAgentsAsync(CancellationToken cancellationToken)
+    private async Task MarkRunningAgentsUnprovenAsync(CancellationToken cancellationToken)
     {
-        KnownAgent[] gone = [.. With(AgentState.Gone).Where(static agent => agent.IsRecent)];
-        if (gone.Length == 0)
+        KnownAgent[] goneAgents = [.. GetAgentsInState(AgentState.Gone).Where(static agent => agent.IsRecent)];
+        if (goneAgents.Length == 0)
         {
             return;
         }
@@ -214,15 +231,18 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         );
         foreach (ObservedPod pod in pods.Select(WorkloadReader.Pod).Where(static pod => pod.Running && !pod.Deleting))
         {
-            if (Array.Find(gone, agent => agent.Name == pod.Name && pod.HasAddress($"{agent.Address}")) is { } running)
+            KnownAgent? runningAgent = Array.Find(goneAgents, agent =>
+                agent.Name == pod.Name && pod.HasAddress($"{agent.Address}")
+            );
+            if (runningAgent is not null)
             {
-                states[running] = AgentState.Unproven;
+                states[runningAgent] = AgentState.Unproven;
             }
         }
     }
 
     // The new leader has removed the agents from the catalog, and they register their services again within seconds.
-    private async Task<string?> RegistrationsAsync(CancellationToken cancellationToken)
+    private async Task<string?> CheckRegistrationsAsync(CancellationToken cancellationToken)
     {
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
         if (set.Consul is null)
@@ -231,8 +251,13 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         }
 
         IReadOnlyList<CatalogNode> nodes = await cluster.Agent(set).CatalogNodesAsync(cancellationToken);
-        HashSet<string> registered = [.. nodes.Where(static node => node.IsComplete).Select(static node => node.Name)];
-        return Reconnected.All(agent => registered.Contains(agent.Name)) ? null : "client agents must register again";
+        HashSet<string> registeredNames =
+        [
+            .. nodes.Where(static node => node.IsComplete).Select(static node => node.Name),
+        ];
+        return ReconnectedAgents.All(agent => registeredNames.Contains(agent.Name))
+            ? null
+            : "client agents must register again";
     }
 
     private Task<string?> WaitAsync(TimeSpan timeout, Func<Task<string?>> check, CancellationToken cancellationToken)
@@ -258,9 +283,9 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         }
     }
 
-    private KnownAgent[] With(params AgentState[] wanted) =>
-        [.. states.Keys.Where(agent => wanted.Contains(states[agent]))];
+    private KnownAgent[] GetAgentsInState(params AgentState[] desiredStates) =>
+        [.. states.Keys.Where(agent => desiredStates.Contains(states[agent]))];
 
-    private static IEnumerable<string> IdsOf(IEnumerable<ObservedMember> members) =>
+    private static IEnumerable<string> GetNodeIds(IEnumerable<ObservedMember> members) =>
         members.Select(static member => member.NodeId).OfType<string>();
 }

@@ -18,9 +18,9 @@ internal static class GossipMessage
     private const byte Encrypted = 10;
     private const byte Error = 13;
     private const byte EmptyMap = 0x80;
-    private const int Suspect = 1;
-    private const int LargestMessage = 20 * 1024 * 1024;
-    private const int LargestField = 1024;
+    private const int SuspectState = 1;
+    private const int MaxMessageBytes = 20 * 1024 * 1024;
+    private const int MaxFieldBytes = 1024;
 
     // An encrypted message has its type and length, a version, a nonce, the content, and a tag.
     private const byte EncryptionVersion = 1;
@@ -104,15 +104,15 @@ internal static class GossipMessage
 
     private static byte[] Decompress(byte[] message)
     {
-        PackedReader reader = AfterFirstByte(message);
+        PackedReader reader = CreateBodyReader(message);
         byte[] data = [];
-        reader.Fields(field => field == "Buf" ? data = reader.Bytes(LargestMessage) : null);
-        return Lzw.Decompress(data, LargestMessage);
+        reader.Fields(field => field == "Buf" ? data = reader.Bytes(MaxMessageBytes) : null);
+        return Lzw.Decompress(data, MaxMessageBytes);
     }
 
     private static List<ObservedMember> ReadMembers(byte[] message)
     {
-        PackedReader reader = AfterFirstByte(message);
+        PackedReader reader = CreateBodyReader(message);
         long count = 0;
         reader.Fields(field => field == "Nodes" ? count = reader.Number() : null);
         var members = new List<ObservedMember>();
@@ -135,9 +135,9 @@ internal static class GossipMessage
             field switch
             {
                 "Name" => name = reader.Text(),
-                "Addr" => address = reader.Bytes(LargestField),
+                "Addr" => address = reader.Bytes(MaxFieldBytes),
                 "Port" => port = reader.Number(),
-                "Meta" => metadata = reader.Bytes(LargestField),
+                "Meta" => metadata = reader.Bytes(MaxFieldBytes),
                 "State" => state = reader.Number(),
                 _ => null,
             }
@@ -148,17 +148,17 @@ internal static class GossipMessage
         }
 
         var tags = new Dictionary<string, string>();
-        PackedReader tagReader = AfterFirstByte(metadata);
+        PackedReader tagReader = CreateBodyReader(metadata);
         tagReader.Fields(tag => tags[tag] = tagReader.Text());
         var host = new IPAddress(address);
         host = host.IsIPv4MappedToIPv6 ? host.MapToIPv4() : host;
-        ConsulMemberStatus status = state <= Suspect ? ConsulMemberStatus.Alive : ConsulMemberStatus.Failed;
+        ConsulMemberStatus status = state <= SuspectState ? ConsulMemberStatus.Alive : ConsulMemberStatus.Failed;
         return new ObservedMember(name, host.ToString(), (int)port, status, tags, Protocol: 0);
     }
 
-    private static PackedReader AfterFirstByte(byte[] message)
+    private static PackedReader CreateBodyReader(byte[] message)
     {
-        var reader = new PackedReader(new MemoryStream(message), LargestField, CancellationToken.None);
+        var reader = new PackedReader(new MemoryStream(message), MaxFieldBytes, CancellationToken.None);
         reader.Byte();
         return reader;
     }

@@ -3,11 +3,11 @@ namespace ConsulPets.Engine.Agents;
 /// <summary>Reads the format of Go's <c>compress/lzw</c> with 8-bit literals and the lowest bit first.</summary>
 internal static class Lzw
 {
-    private const int Clear = 256;
-    private const int End = 257;
-    private const int FirstEntry = 258;
-    private const int FirstWidth = 9;
-    private const int LastWidth = 12;
+    private const int ClearCode = 256;
+    private const int EndCode = 257;
+    private const int FirstEntryCode = 258;
+    private const int MinCodeWidth = 9;
+    private const int MaxCodeWidth = 12;
 
     /// <exception cref="InvalidDataException">The data is damaged, or the result exceeds the limit.</exception>
     public static byte[] Decompress(byte[] data, int limit)
@@ -16,27 +16,27 @@ internal static class Lzw
 
         // Each code adds an entry to the table: its own output, and the first byte that follows.
         var entries = new List<(int Start, int Length)>();
-        int width = FirstWidth;
-        int position = 0;
+        int width = MinCodeWidth;
+        int bitPosition = 0;
         while (output.Count <= limit)
         {
-            int code = ReadCode(data, ref position, width);
-            if (code == End)
+            int code = ReadCode(data, ref bitPosition, width);
+            if (code == EndCode)
             {
                 return [.. output];
             }
 
-            if (code == Clear)
+            if (code == ClearCode)
             {
                 entries.Clear();
-                width = FirstWidth;
+                width = MinCodeWidth;
                 continue;
             }
 
             int start = output.Count;
             Append(code, entries, output);
             entries.Add((start, output.Count - start + 1));
-            if (End + entries.Count >= 1 << width && width < LastWidth)
+            if (EndCode + entries.Count >= 1 << width && width < MaxCodeWidth)
             {
                 width++;
             }
@@ -47,35 +47,35 @@ internal static class Lzw
 
     private static void Append(int code, List<(int Start, int Length)> entries, List<byte> output)
     {
-        if (code < Clear)
+        if (code < ClearCode)
         {
             output.Add((byte)code);
             return;
         }
 
-        if (code - FirstEntry >= entries.Count)
+        if (code - FirstEntryCode >= entries.Count)
         {
             throw new InvalidDataException("The data has an unknown code.");
         }
 
-        (int start, int length) = entries[code - FirstEntry];
+        (int start, int length) = entries[code - FirstEntryCode];
         for (int index = start; index < start + length; index++)
         {
             output.Add(output[index]);
         }
     }
 
-    private static int ReadCode(byte[] data, ref int position, int width)
+    private static int ReadCode(byte[] data, ref int bitPosition, int width)
     {
-        if (position + width > data.Length * 8)
+        if (bitPosition + width > data.Length * 8)
         {
             throw new InvalidDataException("The data is incomplete.");
         }
 
         int code = 0;
-        for (int bit = 0; bit < width; bit++, position++)
+        for (int bit = 0; bit < width; bit++, bitPosition++)
         {
-            code |= ((data[position / 8] >> (position % 8)) & 1) << bit;
+            code |= ((data[bitPosition / 8] >> (bitPosition % 8)) & 1) << bit;
         }
 
         return code;
