@@ -16,11 +16,11 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
     /// The names of PersistentVolumeClaims. Unbound ones are skipped, and the volume of a ready server is never
     /// written.
     /// </param>
-    /// <param name="task">The end of the names of the Pods.</param>
+    /// <param name="nameSuffix">The end of the names of the Pods.</param>
     /// <param name="script">It finds the volume in <c>$0</c>.</param>
     public async Task<(string Claim, ShortPodResult Result)[]> RunAsync(
         IReadOnlyCollection<string> claims,
-        string task,
+        string nameSuffix,
         string script,
         CancellationToken cancellationToken
     )
@@ -30,7 +30,7 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
             return [];
         }
 
-        IReadOnlyList<JsonElement> present = await cluster.Api.ListAsync(
+        IReadOnlyList<JsonElement> liveClaims = await cluster.Api.ListAsync(
             KubernetesResource.Claims,
             namespaceName,
             null,
@@ -44,20 +44,29 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
             null,
             cancellationToken
         );
-        ObservedPod[] users = [.. pods.Select(WorkloadReader.Pod).Where(pod => pod.Claims.Any(claims.Contains))];
-        return await Task.WhenAll(
-            from claim in present
-            where claims.Contains(claim.Name()) && claim.Text("status", "phase") == "Bound"
-            let user = users.FirstOrDefault(pod => pod.Claims.Contains(claim.Name()))
-            where IsReadOnly || user is not { Ready: true }
-            select RunAsync(claim, task, script, user?.Node, cancellationToken)
-        );
+        ObservedPod[] mountingPods = [.. pods.Select(WorkloadReader.Pod).Where(pod => pod.Claims.Any(claims.Contains))];
+        var runs = new List<Task<(string, ShortPodResult)>>();
+        foreach (JsonElement claim in liveClaims)
+        {
+            if (!claims.Contains(claim.Name()) || claim.Text("status", "phase") != "Bound")
+            {
+                continue;
+            }
+
+            ObservedPod? mountingPod = mountingPods.FirstOrDefault(pod => pod.Claims.Contains(claim.Name()));
+            if (IsReadOnly || mountingPod is not { Ready: true })
+            {
+                runs.Add(RunAsync(claim, nameSuffix, script, mountingPod?.Node, cancellationToken));
+            }
+        }
+
+        return await Task.WhenAll(runs);
     }
 
     // A volume that a Pod uses can usually be mounted only on the node of that Pod.
     private async Task<(string, ShortPodResult)> RunAsync(
         JsonElement claim,
-        string task,
+        string nameSuffix,
         string script,
         string? node,
         CancellationToken cancellationToken
@@ -71,7 +80,7 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
         }
 
         JsonObject pod = HelperPod.ForCommand(
-            $"{name}-{task}",
+            $"{name}-{nameSuffix}",
             namespaceName,
             HelperPod.Owner(KubernetesResource.Claims, claim),
             template,
@@ -86,13 +95,9 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
 
         try
         {
-            return (
-                name,
-                await new ShortPod(cluster with { OnWaiting = cluster.OnDetail }).RunAsync(
-                    Sidecars.Refuse(pod),
-                    cancellationToken
-                )
-            );
+            var runner = new ShortPod(cluster with { OnWaiting = cluster.OnDetail });
+            ShortPodResult result = await runner.RunAsync(Sidecars.Refuse(pod), cancellationToken);
+            return (name, result);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid)

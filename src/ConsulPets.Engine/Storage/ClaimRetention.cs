@@ -34,10 +34,10 @@ internal static class ClaimRetention
         );
         await new ClusterWaiter(cluster.Clock, ControllerTimeout) { Events = events }.WaitAsync(
             () => ReleaseNextAsync(cluster, namespaceName, name, cancellationToken),
-            left => new ConsulPetsException(
+            waitReason => new ConsulPetsException(
                 ErrorId.WaitTimedOut,
                 $"Kubernetes would delete the volumes of '{namespaceName}/{name}' with the StatefulSet, "
-                    + $"and the retention policy could not be changed in time: {left}.",
+                    + $"and the retention policy could not be changed in time: {waitReason}.",
                 "Retry. If the error persists, check that the kube-controller-manager runs.",
                 $"{namespaceName}/{name}"
             ),
@@ -82,8 +82,8 @@ internal static class ClaimRetention
         }
 
         JsonElement? policy = set.Find("spec", Policy);
-        bool isDeleting = policy?.Text("whenDeleted") == "Delete" || policy?.Text("whenScaled") == "Delete";
-        if (isDeleting)
+        bool deletesClaims = policy?.Text("whenDeleted") == "Delete" || policy?.Text("whenScaled") == "Delete";
+        if (deletesClaims)
         {
             var patch = new JsonObject
             {
@@ -106,33 +106,32 @@ internal static class ClaimRetention
 
         string[] templates = [.. set.Items("spec", "volumeClaimTemplates").Select(KubernetesJson.Name)];
         string uid = set.Uid();
-        JsonElement[] owned =
-        [
-            .. (await new PetSetClaims(cluster, namespaceName, name).ListAsync(templates, cancellationToken)).Where(
-                claim => claim.Owners().Any(IsOwner)
-            ),
-        ];
+        var setClaims = new PetSetClaims(cluster, namespaceName, name);
+        IReadOnlyList<JsonElement> claims = await setClaims.ListAsync(templates, cancellationToken);
+        JsonElement[] ownedClaims = [.. claims.Where(claim => claim.Owners().Any(IsSetOrPod))];
 
         // Before the controller has seen the new policy, it would take the claims back.
-        bool isKnown = set.Number("status", "observedGeneration") >= set.Number("metadata", "generation");
-        if (!isKnown && (owned.Length > 0 || set.Annotations().ContainsKey(Annotation)))
+        long? observedGeneration = set.Number("status", "observedGeneration");
+        long? generation = set.Number("metadata", "generation");
+        bool isPolicyObserved =
+            observedGeneration is not null && generation is not null && observedGeneration.Value >= generation.Value;
+        if (!isPolicyObserved && (ownedClaims.Length > 0 || set.Annotations().ContainsKey(Annotation)))
         {
             return "the controller has not seen the new retention policy";
         }
 
-        foreach (JsonElement claim in owned)
+        foreach (JsonElement claim in ownedClaims)
         {
+            IEnumerable<JsonObject?> otherOwners = claim
+                .Owners()
+                .Where(owner => !IsSetOrPod(owner))
+                .Select(static owner => JsonObject.Create(owner));
             var patch = new JsonObject
             {
                 ["metadata"] = new JsonObject
                 {
                     ["resourceVersion"] = claim.ResourceVersion(),
-                    ["ownerReferences"] = new JsonArray([
-                        .. claim
-                            .Owners()
-                            .Where(owner => !IsOwner(owner))
-                            .Select(static owner => JsonObject.Create(owner)),
-                    ]),
+                    ["ownerReferences"] = new JsonArray([.. otherOwners]),
                 },
             };
             await cluster.Api.TryMergeAsync(
@@ -144,9 +143,9 @@ internal static class ClaimRetention
             );
         }
 
-        return owned.Length == 0 ? null : string.Join(", ", owned.Select(KubernetesJson.Name));
+        return ownedClaims.Length == 0 ? null : string.Join(", ", ownedClaims.Select(KubernetesJson.Name));
 
         // With the policy for removed servers, the owner is the Pod.
-        bool IsOwner(JsonElement owner) => owner.Text("uid") == uid || owner.Text("kind") == "Pod";
+        bool IsSetOrPod(JsonElement owner) => owner.Text("uid") == uid || owner.Text("kind") == "Pod";
     }
 }

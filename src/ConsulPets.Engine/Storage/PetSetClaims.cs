@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Storage;
 
 /// <summary>The PersistentVolumeClaims of a pet set, even if the set no longer exists.</summary>
-internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceName, string set)
+internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceName, string setName)
 {
     private readonly KubernetesApi api = cluster.Api;
 
@@ -25,7 +25,7 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
         [
             .. claims
                 .Where(claim =>
-                    templates.Any(template => PetName.ClaimOrdinal(claim.Name(), template, set) is not null)
+                    templates.Any(template => PetName.ClaimOrdinal(claim.Name(), template, setName) is not null)
                 )
                 .OrderBy(KubernetesJson.Name, PetNameOrder.Instance),
         ];
@@ -39,7 +39,7 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
         CancellationToken cancellationToken
     )
     {
-        Dictionary<string, string> selector = PetSetLabels.Selector(set);
+        Dictionary<string, string> selector = PetSetLabels.Selector(setName);
         IReadOnlyList<JsonElement> pods = await api.ListAsync(
             KubernetesResource.Pods,
             namespaceName,
@@ -47,14 +47,10 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
             null,
             cancellationToken
         );
-        return
-        [
-            .. pods.Where(pod =>
-                WorkloadReader.OwnerUid(pod) is null
-                && !pod.IsDeleting()
-                && (Uses(pod, claims) || selector.All(pod.Labels().Contains))
-            ),
-        ];
+        IEnumerable<JsonElement> orphans = pods.Where(static pod =>
+            WorkloadReader.OwnerUid(pod) is null && !pod.IsDeleting()
+        );
+        return [.. orphans.Where(pod => MountsAnyClaim(pod, claims) || selector.All(pod.Labels().Contains))];
     }
 
     /// <summary>
@@ -64,28 +60,28 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
     /// <exception cref="ConsulPetsException">VolumesInUse.</exception>
     public async Task CheckUnusedAsync(IReadOnlyList<string> claims, CancellationToken cancellationToken)
     {
-        JsonElement[] running =
-        [
-            .. (await UsersAsync(claims, cancellationToken)).Where(static pod => !pod.IsDeleting()),
-        ];
+        IReadOnlyList<JsonElement> pods = await ListMountingPodsAsync(claims, cancellationToken);
+        JsonElement[] runningPods = [.. pods.Where(static pod => !pod.IsDeleting())];
         if (
-            running.Any(IsOwned)
-            && await api.FindInListAsync(KubernetesResource.StatefulSets, namespaceName, set, cancellationToken) is null
+            runningPods.Any(IsOwnedBySet)
+            && await api.FindInListAsync(KubernetesResource.StatefulSets, namespaceName, setName, cancellationToken)
+                is null
         )
         {
             // Kubernetes is about to delete the Pods of a StatefulSet that is gone.
-            running = [.. running.Where(pod => !IsOwned(pod))];
+            runningPods = [.. runningPods.Where(pod => !IsOwnedBySet(pod))];
         }
 
-        string[] users = [.. running.Select(KubernetesJson.Name)];
-        if (users.Length > 0)
+        string[] podNames = [.. runningPods.Select(KubernetesJson.Name)];
+        if (podNames.Length > 0)
         {
             throw new ConsulPetsException(
                 ErrorId.VolumesInUse,
-                $"Pods use the volumes of '{set}', so the volumes cannot be deleted: {string.Join(", ", users)}.",
-                Advice.Run("To continue with these servers", $"New-ConsulPetSet {set} -AdoptVolumes")
-                    + Advice.Run(". To delete the servers", $"Remove-ConsulPetSet {set}"),
-                $"{namespaceName}/{set}"
+                $"Pods use the volumes of '{setName}', so the volumes cannot be deleted: "
+                    + $"{string.Join(", ", podNames)}.",
+                Advice.Run("To continue with these servers", $"New-ConsulPetSet {setName} -AdoptVolumes")
+                    + Advice.Run(". To delete the servers", $"Remove-ConsulPetSet {setName}"),
+                $"{namespaceName}/{setName}"
             );
         }
     }
@@ -108,16 +104,17 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
             async () =>
             {
                 await CheckUnusedAsync(claims, cancellationToken);
-                string[] users = [.. (await UsersAsync(claims, cancellationToken)).Select(KubernetesJson.Name)];
-                return users.Length == 0 ? null : string.Join(", ", users);
+                IReadOnlyList<JsonElement> pods = await ListMountingPodsAsync(claims, cancellationToken);
+                string[] podNames = [.. pods.Select(KubernetesJson.Name)];
+                return podNames.Length == 0 ? null : string.Join(", ", podNames);
             },
-            left => new ConsulPetsException(
+            remainingPods => new ConsulPetsException(
                 ErrorId.WaitTimedOut,
                 FormattableString.Invariant(
-                    $"These Pods still use the volumes after {timeout.TotalSeconds:0} seconds: {left}."
+                    $"These Pods still use the volumes after {timeout.TotalSeconds:0} seconds: {remainingPods}."
                 ),
                 "Wait until Kubernetes has deleted the Pods, then run the command again.",
-                left
+                remainingPods
             ),
             cancellationToken
         );
@@ -147,31 +144,31 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
         await new ClusterWaiter(cluster.Clock, timeout) { Events = events, OnWaiting = cluster.OnWaiting }.WaitAsync(
             async () =>
             {
-                IReadOnlyList<JsonElement> present = await api.ListAsync(
+                IReadOnlyList<JsonElement> liveClaims = await api.ListAsync(
                     KubernetesResource.Claims,
                     namespaceName,
                     null,
                     null,
                     cancellationToken
                 );
-                string[] left = [.. present.Select(KubernetesJson.Name).Intersect(claims)];
-                return left.Length == 0 ? null : string.Join(", ", left);
+                string[] remainingClaims = [.. liveClaims.Select(KubernetesJson.Name).Intersect(claims)];
+                return remainingClaims.Length == 0 ? null : string.Join(", ", remainingClaims);
             },
-            left => new ConsulPetsException(
+            remainingClaims => new ConsulPetsException(
                 ErrorId.WaitTimedOut,
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"Kubernetes has not deleted these volumes within {timeout.TotalSeconds:0} seconds, "
-                        + $"because Pods use them: {left}."
+                        + $"because Pods use them: {remainingClaims}."
                 ),
                 "Delete the Pods that use the volumes, then run the command again.",
-                left
+                remainingClaims
             ),
             cancellationToken
         );
     }
 
-    private async Task<IReadOnlyList<JsonElement>> UsersAsync(
+    private async Task<IReadOnlyList<JsonElement>> ListMountingPodsAsync(
         IReadOnlyList<string> claims,
         CancellationToken cancellationToken
     )
@@ -185,13 +182,15 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
         );
         return
         [
-            .. pods.Where(pod => pod.Text("status", "phase") is not ("Succeeded" or "Failed") && Uses(pod, claims)),
+            .. pods.Where(pod =>
+                pod.Text("status", "phase") is not ("Succeeded" or "Failed") && MountsAnyClaim(pod, claims)
+            ),
         ];
     }
 
-    private bool IsOwned(JsonElement pod) =>
-        pod.Owners().Any(owner => owner.Text("kind") == "StatefulSet" && owner.Text("name") == set);
+    private bool IsOwnedBySet(JsonElement pod) =>
+        pod.Owners().Any(owner => owner.Text("kind") == "StatefulSet" && owner.Text("name") == setName);
 
-    private static bool Uses(JsonElement pod, IReadOnlyList<string> claims) =>
+    private static bool MountsAnyClaim(JsonElement pod, IReadOnlyList<string> claims) =>
         pod.Items("spec", "volumes").Any(volume => claims.Contains(volume.Text("persistentVolumeClaim", "claimName")));
 }

@@ -5,29 +5,32 @@ internal static class StorageClassCheck
     /// <exception cref="ConsulPetsException">StorageClassNotFound.</exception>
     public static async Task RunAsync(
         ClusterConnection cluster,
-        string name,
-        string set,
+        string className,
+        string setName,
         CancellationToken cancellationToken
     )
     {
         try
         {
-            if (await cluster.Api.FindAsync(KubernetesResource.StorageClasses, null, name, cancellationToken) is null)
+            if (
+                await cluster.Api.FindAsync(KubernetesResource.StorageClasses, null, className, cancellationToken)
+                is null
+            )
             {
                 throw new ConsulPetsException(
                     ErrorId.StorageClassNotFound,
-                    $"The cluster has no StorageClass '{name}', so it cannot create the volumes of '{set}'.",
+                    $"The cluster has no StorageClass '{className}', so it cannot create the volumes of '{setName}'.",
                     Advice.Run(
                         "Specify an existing StorageClass, or omit -StorageClass. To list them",
                         $"kubectl get storageclass"
                     ),
-                    name
+                    className
                 );
             }
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            cluster.OnDetail?.Invoke($"cannot check the StorageClass '{name}': {exception.Message}");
+            cluster.OnDetail?.Invoke($"cannot check the StorageClass '{className}': {exception.Message}");
         }
     }
 }

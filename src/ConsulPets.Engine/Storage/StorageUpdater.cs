@@ -14,22 +14,22 @@ internal sealed class StorageUpdater(
     string? size,
     string? storageClass
 )
-    : PlannedChange<StorageStep, (StorageObservation Observation, StorageSettings Wanted, JsonObject Set)>(
+    : PlannedChange<StorageStep, (StorageObservation Observation, StorageSettings Desired, JsonObject Set)>(
         cluster,
         workload,
         "The change of the volumes of"
     )
 {
     // The reason in the refusal (kubernetes, plugin/pkg/admission/storage/persistentvolume/resize/admission.go).
-    private const string NotExpandable = "must support resize";
+    private const string NotExpandableMessage = "must support resize";
 
     private readonly KubernetesApi api = cluster.Api;
     private readonly StatefulSetCopy copy = new(cluster, workload.Namespace, workload.Name);
-    private readonly Dictionary<string, bool> expandable = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, bool> canExpandByClaim = new(StringComparer.Ordinal);
 
-    /// <returns>The wanted settings, the current state, and the tool that also manages the set.</returns>
+    /// <returns>The desired settings, the current state, and the tool that also manages the set.</returns>
     /// <exception cref="ConsulPetsException">PetSetHasNoVolumes, StorageClassNotFound, and others.</exception>
-    public async Task<(StorageSettings Wanted, StorageObservation Observation, ManagingTool? Tool)> PlanAsync(
+    public async Task<(StorageSettings Desired, StorageObservation Observation, ManagingTool? Tool)> PlanAsync(
         CancellationToken cancellationToken
     )
     {
@@ -38,28 +38,28 @@ internal sealed class StorageUpdater(
             await StorageClassCheck.RunAsync(Cluster, storageClass, Workload.Name, cancellationToken);
         }
 
-        (StorageObservation observation, StorageSettings wanted, JsonObject set) = await ObserveAsync(
+        (StorageObservation observation, StorageSettings desiredSettings, JsonObject set) = await ObserveAsync(
             cancellationToken
         );
-        if (observation.Template?.Meets(wanted) == false)
+        if (observation.Template is { } templateSettings && !templateSettings.Meets(desiredSettings))
         {
             await CheckAdmissionAsync(set, cancellationToken);
         }
 
-        return (wanted, observation, ManagingTool.Of(JsonSerializer.SerializeToElement(set)));
+        return (desiredSettings, observation, ManagingTool.Of(JsonSerializer.SerializeToElement(set)));
     }
 
     protected override Decision<StorageStep> Decide(
-        (StorageObservation Observation, StorageSettings Wanted, JsonObject Set) found
-    ) => StoragePlanner.Decide(found.Wanted, found.Observation);
+        (StorageObservation Observation, StorageSettings Desired, JsonObject Set) state
+    ) => StoragePlanner.Decide(state.Desired, state.Observation);
 
     protected override async Task<StepResult> WriteAsync(
         Decision<StorageStep> decision,
-        (StorageObservation Observation, StorageSettings Wanted, JsonObject Set) found,
+        (StorageObservation Observation, StorageSettings Desired, JsonObject Set) state,
         CancellationToken cancellationToken
     )
     {
-        JsonObject set = found.Set;
+        JsonObject set = state.Set;
         switch (decision.Step)
         {
             case StorageStep.SaveStatefulSet:
@@ -90,7 +90,7 @@ internal sealed class StorageUpdater(
             case StorageStep.CreateStatefulSet:
                 await copy.CreateStatefulSetAsync(cancellationToken);
                 break;
-            case StorageStep.DeleteCopy when !await RestoreOwnersAsync(cancellationToken):
+            case StorageStep.DeleteCopy when !await TryRestoreFieldOwnersAsync(cancellationToken):
                 return StepResult.Wait("checking the set again because it changed");
             case StorageStep.DeleteCopy:
                 await copy.DeleteAsync(cancellationToken);
@@ -100,7 +100,7 @@ internal sealed class StorageUpdater(
                     KubernetesResource.Claims,
                     Workload.Namespace,
                     decision.Target!,
-                    Expansion(DataTemplate(set)),
+                    BuildExpansionPatch(GetDataClaimTemplate(set)),
                     cancellationToken
                 );
                 break;
@@ -109,26 +109,29 @@ internal sealed class StorageUpdater(
         return StepResult.Written;
     }
 
-    /// <returns>The observation, the wanted settings, and the StatefulSet as it will be.</returns>
+    /// <returns>The observation, the desired settings, and the StatefulSet as it will be.</returns>
     protected override async Task<(
         StorageObservation Observation,
-        StorageSettings Wanted,
+        StorageSettings Desired,
         JsonObject Set
     )> ObserveAsync(CancellationToken cancellationToken)
     {
-        JsonObject? saved = await copy.FindAsync(cancellationToken);
-        JsonElement? live = await api.FindAsync(
+        JsonObject? savedSet = await copy.FindAsync(cancellationToken);
+        JsonElement? liveSet = await api.FindAsync(
             KubernetesResource.StatefulSets,
             Workload.Namespace,
             Workload.Name,
             cancellationToken
         );
-        JsonObject set = live is { } found
-            ? CopyOf(found)
-            : saved?.DeepClone().AsObject() ?? throw PetSetObserver.NotFound(Workload.Namespace, Workload.Name);
-        JsonObject template = DataTemplate(set);
-        StorageSettings current = SettingsOf(template);
-        (JsonElement Claim, int Ordinal)[] claims = await ClaimsAsync(template.Name(), cancellationToken);
+        if (liveSet is null && savedSet is null)
+        {
+            throw PetSetObserver.NotFound(Workload.Namespace, Workload.Name);
+        }
+
+        JsonObject set = liveSet is null ? savedSet!.DeepClone().AsObject() : CopyForRecreation(liveSet.Value);
+        JsonObject template = GetDataClaimTemplate(set);
+        StorageSettings currentSettings = ParseSettings(template);
+        (JsonElement Claim, int Ordinal)[] claims = await ListClaimsAsync(template.Name(), cancellationToken);
 
         // Volumes that were expanded without the StatefulSet must not shrink.
         JsonNode requests = template["spec"]!["resources"]!["requests"]!;
@@ -144,22 +147,29 @@ internal sealed class StorageUpdater(
         }
 
         // A rollout needs the status of its StatefulSet, which would be lost. So a later run replaces the StatefulSet.
-        StorageSettings wanted = SettingsOf(template) with { StorageClass = storageClass };
-        OperationState? operation = live is { } running
-            ? OperationAnnotation.Read(running.Annotations(), Workload.Kind, Workload.FullName)
+        StorageSettings desiredSettings = ParseSettings(template) with { StorageClass = storageClass };
+        OperationState? operation = liveSet is { } statefulSet
+            ? OperationAnnotation.Read(statefulSet.Annotations(), Workload.Kind, Workload.FullName)
             : null;
-        bool isInUse = operation is { Kind: not OperationKind.Reset };
-        var observation = new StorageObservation(
-            live is null ? null
-                : isInUse ? wanted
-                : current,
-            live?.IsDeleting() == true,
-            saved is null || isInUse ? StatefulSetCopyState.Missing
-                : JsonNode.DeepEquals(saved, set) ? StatefulSetCopyState.Current
-                : StatefulSetCopyState.Outdated,
-            await VolumesAsync(template, claims, cancellationToken)
-        );
-        return (observation, wanted, set);
+        bool hasRollout = operation is { Kind: not OperationKind.Reset };
+        StorageSettings? templateSettings = null;
+        if (liveSet is not null)
+        {
+            templateSettings = hasRollout ? desiredSettings : currentSettings;
+        }
+
+        StatefulSetCopyState copyState = StatefulSetCopyState.Missing;
+        if (savedSet is not null && !hasRollout)
+        {
+            copyState = JsonNode.DeepEquals(savedSet, set)
+                ? StatefulSetCopyState.Current
+                : StatefulSetCopyState.Outdated;
+        }
+
+        bool isDeleting = liveSet is not null && liveSet.Value.IsDeleting();
+        IReadOnlyList<DataVolume> volumes = await ObserveVolumesAsync(template, claims, cancellationToken);
+        var observation = new StorageObservation(templateSettings, isDeleting, copyState, volumes);
+        return (observation, desiredSettings, set);
     }
 
     // Servers whose volumes are full cannot be updated first.
@@ -183,14 +193,20 @@ internal sealed class StorageUpdater(
     }
 
     // The creator of an object owns all its fields, so that Helm and other tools could no longer change them.
-    private async Task<bool> RestoreOwnersAsync(CancellationToken cancellationToken) =>
-        (await copy.FindAsync(cancellationToken))?["metadata"]!["managedFields"] is not JsonArray { Count: > 0 } owners
-        || await new WorkloadWriter(Cluster, Workload).PatchWithoutRolloutAsync(
-            new FieldOwners(await Cluster.GetAsync(Workload, cancellationToken)).Patch(owners),
-            cancellationToken
-        );
+    private async Task<bool> TryRestoreFieldOwnersAsync(CancellationToken cancellationToken)
+    {
+        JsonObject? savedSet = await copy.FindAsync(cancellationToken);
+        if (savedSet?["metadata"]!["managedFields"] is not JsonArray { Count: > 0 } owners)
+        {
+            return true;
+        }
 
-    private async Task<(JsonElement Claim, int Ordinal)[]> ClaimsAsync(
+        JsonElement liveSet = await Cluster.GetAsync(Workload, cancellationToken);
+        JsonObject patch = new FieldOwners(liveSet).Patch(owners);
+        return await new WorkloadWriter(Cluster, Workload).PatchWithoutRolloutAsync(patch, cancellationToken);
+    }
+
+    private async Task<(JsonElement Claim, int Ordinal)[]> ListClaimsAsync(
         string template,
         CancellationToken cancellationToken
     )
@@ -211,7 +227,7 @@ internal sealed class StorageUpdater(
         ];
     }
 
-    private async Task<IReadOnlyList<DataVolume>> VolumesAsync(
+    private async Task<IReadOnlyList<DataVolume>> ObserveVolumesAsync(
         JsonObject template,
         IEnumerable<(JsonElement Claim, int Ordinal)> claims,
         CancellationToken cancellationToken
@@ -221,34 +237,28 @@ internal sealed class StorageUpdater(
         foreach ((JsonElement claim, int ordinal) in claims)
         {
             string name = claim.Name();
-            StorageSettings settings = SettingsOf(JsonObject.Create(claim)!);
-            bool isSmaller =
-                settings.Size < SettingsOf(template).Size && settings.HasClassOf(new StorageSettings(0, storageClass));
-            if (isSmaller && claim.Text("status", "phase") == "Pending")
+            StorageSettings settings = ParseSettings(JsonObject.Create(claim)!);
+            StorageSettings desiredSettings = ParseSettings(template) with { StorageClass = storageClass };
+            bool needsExpansion =
+                settings.Size < desiredSettings.Size && settings.HasClassOf(new StorageSettings(0, storageClass));
+            if (needsExpansion && claim.Text("status", "phase") == "Pending")
             {
                 // Kubernetes cannot expand it before a Pod uses it.
                 continue;
             }
 
-            if (
-                claim.IsDeleting()
-                && (isSmaller || settings.Meets(SettingsOf(template) with { StorageClass = storageClass }))
-            )
+            if (claim.IsDeleting() && (needsExpansion || settings.Meets(desiredSettings)))
             {
-                // Its successor gets the size. With another class or a larger size, it counts, because its server can
-                // keep running on it.
+                // The claim that replaces this one gets the desired size. A deleted claim with another class or a
+                // larger size is still listed, because its server can keep running on it.
                 continue;
             }
 
-            volumes.Add(
-                new DataVolume(
-                    name,
-                    FormattableString.Invariant($"{Workload.Name}-{ordinal}"),
-                    settings,
-                    Quantity.Parse(claim.Text("status", "capacity", "storage")) ?? 0,
-                    settings.Size < SettingsOf(template).Size && await CanExpandAsync(name, template, cancellationToken)
-                )
-            );
+            string podName = FormattableString.Invariant($"{Workload.Name}-{ordinal}");
+            var capacity = Quantity.Parse(claim.Text("status", "capacity", "storage")) ?? 0;
+            bool canExpand =
+                settings.Size < desiredSettings.Size && await CanExpandAsync(name, template, cancellationToken);
+            volumes.Add(new DataVolume(name, podName, settings, capacity, canExpand));
         }
 
         return volumes;
@@ -257,7 +267,7 @@ internal sealed class StorageUpdater(
     // Asks with a dry run, because many accounts cannot read storage classes.
     private async Task<bool> CanExpandAsync(string claim, JsonObject template, CancellationToken cancellationToken)
     {
-        if (!expandable.TryGetValue(claim, out bool canExpand))
+        if (!canExpandByClaim.TryGetValue(claim, out bool canExpand))
         {
             try
             {
@@ -265,51 +275,56 @@ internal sealed class StorageUpdater(
                     KubernetesResource.Claims,
                     Workload.Namespace,
                     claim,
-                    Expansion(template),
+                    BuildExpansionPatch(template),
                     cancellationToken
                 );
                 canExpand = true;
             }
             catch (ConsulPetsException exception)
-                when (exception.Message.Contains(NotExpandable, StringComparison.Ordinal)) { }
+                when (exception.Message.Contains(NotExpandableMessage, StringComparison.Ordinal))
+            {
+                canExpand = false;
+            }
 
-            expandable[claim] = canExpand;
+            canExpandByClaim[claim] = canExpand;
         }
 
         return canExpand;
     }
 
-    private static JsonObject Expansion(JsonObject template) =>
+    private static JsonObject BuildExpansionPatch(JsonObject template) =>
         new() { ["spec"] = new JsonObject { ["resources"] = template["spec"]!["resources"]!.DeepClone() } };
 
-    private JsonObject DataTemplate(JsonObject set) =>
-        (
+    private JsonObject GetDataClaimTemplate(JsonObject set)
+    {
+        IEnumerable<JsonObject> mountedTemplates =
             from mount in set.ObjectsAt("spec.template.spec.containers[].volumeMounts[]")
             join template in set.ObjectsAt("spec.volumeClaimTemplates[]")
                 on (string?)mount["name"] equals (string?)template["metadata"]!["name"]
-            select template
-        ).FirstOrDefault()
-        ?? throw new ConsulPetsException(
-            ErrorId.PetSetHasNoVolumes,
-            $"'{Workload.Name}' has no volumeClaimTemplates.",
-            "Change the volumes in the source of the set.",
-            Workload.FullName
-        );
+            select template;
+        return mountedTemplates.FirstOrDefault()
+            ?? throw new ConsulPetsException(
+                ErrorId.PetSetHasNoVolumes,
+                $"'{Workload.Name}' has no volumeClaimTemplates.",
+                "Change the volumes in the source of the set.",
+                Workload.FullName
+            );
+    }
 
-    private static StorageSettings SettingsOf(JsonObject claim) =>
+    private static StorageSettings ParseSettings(JsonObject claim) =>
         new(
             Quantity.Parse((string?)claim["spec"]!["resources"]?["requests"]?["storage"]) ?? 0,
             (string?)claim["spec"]!["storageClassName"]
         );
 
     /// <summary>Returns what is needed to create a StatefulSet again.</summary>
-    private static JsonObject CopyOf(JsonElement statefulSet)
+    private static JsonObject CopyForRecreation(JsonElement statefulSet)
     {
         JsonObject set = JsonObject.Create(statefulSet)!.DeepClone().AsObject();
         set.Remove("status");
         set["apiVersion"] = KubernetesResource.StatefulSets.ApiVersion;
         set["kind"] = KubernetesResource.StatefulSets.Kind;
-        string[] assigned =
+        string[] generatedFields =
         [
             "uid",
             "resourceVersion",
@@ -319,7 +334,7 @@ internal sealed class StorageUpdater(
             "selfLink",
             "finalizers",
         ];
-        foreach (string field in assigned)
+        foreach (string field in generatedFields)
         {
             set["metadata"]!.AsObject().Remove(field);
         }

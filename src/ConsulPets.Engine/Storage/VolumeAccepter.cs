@@ -23,15 +23,15 @@ internal sealed class VolumeAccepter(ClusterConnection cluster)
     )
     {
         var pods = new ClaimPods(cluster, namespaceName, template);
-        foreach (
-            (string name, ShortPodResult result) in await pods.RunAsync(claims, "start", Script, cancellationToken)
-        )
+        (string, ShortPodResult)[] results = await pods.RunAsync(claims, "start", Script, cancellationToken);
+        foreach ((string name, ShortPodResult result) in results)
         {
-            if (result is { ExitCode: not 0, Output: [_, ..] problem })
+            bool succeeded = result.ExitCode == 0;
+            if (!succeeded && result.Output.Length > 0)
             {
                 // Most volumes are not too old, and one lost node must not keep the other servers from starting.
                 cluster.OnWarning?.Invoke(
-                    $"The age of the data in {name} was not checked: {problem.TrimEnd('.')}. "
+                    $"The age of the data in {name} was not checked: {result.Output.TrimEnd('.')}. "
                         + "If its server stopped more than 7 days ago, Consul can refuse to start. Do not delete the "
                         + "data. Fix the reported problem, then restart the server with Restart-ConsulPet."
                 );

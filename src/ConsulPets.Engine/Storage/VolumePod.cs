@@ -39,7 +39,7 @@ internal sealed class VolumePod(ClusterConnection cluster, ObservedWorkload work
             );
         }
 
-        JsonObject task = HelperPod.ForCommand(
+        JsonObject helperPod = HelperPod.ForCommand(
             Name,
             workload.Namespace,
             HelperPod.Owner(KubernetesResource.Pods, pod),
@@ -48,18 +48,20 @@ internal sealed class VolumePod(ClusterConnection cluster, ObservedWorkload work
             ["sh", "-c", Script, server.DataFolder],
             (JsonObject.Create(volume)!, JsonObject.Create(mount)!)
         );
-        task["spec"]!["nodeName"] = pod.Text("spec", "nodeName");
+        helperPod["spec"]!["nodeName"] = pod.Text("spec", "nodeName");
         ShortPodResult result = await new ShortPod(cluster with { OnWaiting = null }).RunAsync(
-            Sidecars.Refuse(task),
+            Sidecars.Refuse(helperPod),
             cancellationToken
         );
-        return result.ExitCode is { } code
-            ? code == 0
-            : throw new ConsulPetsException(
-                ErrorId.PodCommandFailed,
-                $"The Pod '{Name}', which checks the volume of {server.Name}, failed: {result.Output.TrimEnd('.')}.",
-                Advice.Run("To check the volume", $"kubectl describe pod {server.Name}").In(workload.Scope),
-                server.Name
-            );
+        if (result.ExitCode is { } exitCode)
+        {
+            return exitCode == 0;
+        }
+        throw new ConsulPetsException(
+            ErrorId.PodCommandFailed,
+            $"The Pod '{Name}', which checks the volume of {server.Name}, failed: {result.Output.TrimEnd('.')}.",
+            Advice.Run("To check the volume", $"kubectl describe pod {server.Name}").In(workload.Scope),
+            server.Name
+        );
     }
 }
