@@ -56,9 +56,10 @@ internal sealed class HelpBuild(string assembly, string docs, string output, IRe
         problems.AddRange(pairs.SelectMany(pair => PageChecks.Check(pair.Cmdlet, pair.Page)));
         if (problems.Count > 0)
         {
-            foreach (
-                Problem problem in problems.OrderBy(each => each.Path, StringComparer.Ordinal).ThenBy(each => each.Line)
-            )
+            IEnumerable<Problem> sortedProblems = problems
+                .OrderBy(problem => problem.Path, StringComparer.Ordinal)
+                .ThenBy(problem => problem.Line);
+            foreach (Problem problem in sortedProblems)
             {
                 errors.WriteLine(problem);
             }

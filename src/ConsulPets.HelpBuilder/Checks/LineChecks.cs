@@ -11,13 +11,13 @@ internal static partial class LineChecks
         string[] lines = text.ReplaceLineEndings("\n").Split('\n');
         for (int index = 0; index < lines.Length; index++)
         {
-            Match unfinished = Unfinished().Match(lines[index]);
-            if (unfinished.Success)
+            Match placeholder = PlaceholderPattern().Match(lines[index]);
+            if (placeholder.Success)
             {
                 yield return new Problem(
                     path,
                     index + 1,
-                    $"'{unfinished.Value}' is a placeholder; replace it with text"
+                    $"'{placeholder.Value}' is a placeholder; replace it with text"
                 );
             }
 
@@ -32,5 +32,5 @@ internal static partial class LineChecks
         line.Any(character => !char.IsSurrogate(character) && !XmlConvert.IsXmlChar(character));
 
     [GeneratedRegex(@"\{\{|\bTODO\b")]
-    private static partial Regex Unfinished();
+    private static partial Regex PlaceholderPattern();
 }

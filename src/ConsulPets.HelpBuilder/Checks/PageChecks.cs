@@ -6,19 +6,19 @@ namespace ConsulPets.HelpBuilder.Checks;
 /// <summary>Checks that a page matches its cmdlet.</summary>
 internal static class PageChecks
 {
-    private const int LongestSynopsis = 200;
-    private const int FewestExamples = 2;
+    private const int MaxSynopsisLength = 200;
+    private const int MinExamples = 2;
 
     public static IEnumerable<Problem> Check(CmdletDeclaration cmdlet, HelpPage page) =>
         [
-            .. Synopsis(page),
-            .. MissingParameters(cmdlet, page),
-            .. DescribedParameters(cmdlet, page),
-            .. Examples(page),
-            .. Outputs(cmdlet, page),
+            .. CheckSynopsis(page),
+            .. FindMissingParameters(cmdlet, page),
+            .. CheckDescribedParameters(cmdlet, page),
+            .. CheckExamples(page),
+            .. CheckOutputs(cmdlet, page),
         ];
 
-    private static IEnumerable<Problem> Synopsis(HelpPage page)
+    private static IEnumerable<Problem> CheckSynopsis(HelpPage page)
     {
         if (page.Synopsis.Length == 0)
         {
@@ -28,17 +28,17 @@ internal static class PageChecks
                 "the synopsis is empty; write one paragraph under the title"
             );
         }
-        else if (page.Synopsis.Length > LongestSynopsis)
+        else if (page.Synopsis.Length > MaxSynopsisLength)
         {
             yield return new Problem(
                 page.Path,
                 page.SynopsisLine,
-                $"the synopsis has {page.Synopsis.Length} characters; shorten it to {LongestSynopsis}"
+                $"the synopsis has {page.Synopsis.Length} characters; shorten it to {MaxSynopsisLength}"
             );
         }
     }
 
-    private static IEnumerable<Problem> MissingParameters(CmdletDeclaration cmdlet, HelpPage page) =>
+    private static IEnumerable<Problem> FindMissingParameters(CmdletDeclaration cmdlet, HelpPage page) =>
         cmdlet
             .ShownParameters.Where(parameter => page.Find(parameter.Name) is null)
             .Select(parameter => new Problem(
@@ -47,35 +47,38 @@ internal static class PageChecks
                 $"parameter -{parameter.Name} is not described; add '### -{parameter.Name}' under '## Parameters'"
             ));
 
-    private static IEnumerable<Problem> DescribedParameters(CmdletDeclaration cmdlet, HelpPage page)
+    private static IEnumerable<Problem> CheckDescribedParameters(CmdletDeclaration cmdlet, HelpPage page)
     {
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        foreach (HelpParameter described in page.Parameters)
+        var describedNames = new HashSet<string>(StringComparer.Ordinal);
+        foreach (HelpParameter entry in page.Parameters)
         {
-            ParameterDeclaration? parameter = cmdlet.Parameters.FirstOrDefault(each => each.Name == described.Name);
+            ParameterDeclaration? parameter = cmdlet.Parameters.FirstOrDefault(candidate =>
+                candidate.Name == entry.Name
+            );
+            bool isDuplicate = !describedNames.Add(entry.Name);
             string? message = parameter switch
             {
                 null => "does not exist; delete or rename the heading",
                 { IsHidden: true } => "is hidden (DontShow); delete the heading",
-                _ when !seen.Add(described.Name) => "is described twice; join the texts",
-                _ when described.Paragraphs.Count == 0 => "is not described; write its text under the heading",
+                _ when isDuplicate => "is described twice; join the texts",
+                _ when entry.Paragraphs.Count == 0 => "is not described; write its text under the heading",
                 _ => null,
             };
             if (message is not null)
             {
-                yield return new Problem(page.Path, described.Line, $"parameter -{described.Name} {message}");
+                yield return new Problem(page.Path, entry.Line, $"parameter -{entry.Name} {message}");
             }
         }
     }
 
-    private static IEnumerable<Problem> Examples(HelpPage page)
+    private static IEnumerable<Problem> CheckExamples(HelpPage page)
     {
-        if (page.Examples.Count < FewestExamples)
+        if (page.Examples.Count < MinExamples)
         {
             yield return new Problem(
                 page.Path,
                 page.ExamplesLine,
-                $"the page has {page.Examples.Count} of at least {FewestExamples} examples; add to '## Examples'"
+                $"the page has {page.Examples.Count} of at least {MinExamples} examples; add to '## Examples'"
             );
         }
 
@@ -89,7 +92,7 @@ internal static class PageChecks
         }
     }
 
-    private static IEnumerable<Problem> Outputs(CmdletDeclaration cmdlet, HelpPage page) =>
+    private static IEnumerable<Problem> CheckOutputs(CmdletDeclaration cmdlet, HelpPage page) =>
         cmdlet
             .OutputTypes.Where(type => type != "System.Void" && !page.Outputs.Any(output => output.Name == type))
             .Select(type => new Problem(

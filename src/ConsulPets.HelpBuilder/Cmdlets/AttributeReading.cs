@@ -10,7 +10,7 @@ internal static class AttributeReading
             .GetCustomAttributesData()
             .Where(attribute => attribute.AttributeType.FullName == $"System.Management.Automation.{typeName}");
 
-    public static T Named<T>(this CustomAttributeData attribute, string name, T otherwise)
+    public static T Named<T>(this CustomAttributeData attribute, string name, T defaultValue)
     {
         foreach (CustomAttributeNamedArgument argument in attribute.NamedArguments)
         {
@@ -20,14 +20,14 @@ internal static class AttributeReading
             }
         }
 
-        return otherwise;
+        return defaultValue;
     }
 
     /// <summary>Returns the arguments of the constructor. The elements of an array are separate.</summary>
     public static IEnumerable<object> ConstructorValues(this CustomAttributeData attribute) =>
         attribute
             .ConstructorArguments.SelectMany(argument =>
-                argument.Value is IEnumerable<CustomAttributeTypedArgument> many ? many : [argument]
+                argument.Value is IEnumerable<CustomAttributeTypedArgument> elements ? elements : [argument]
             )
             .Select(argument => argument.Value)
             .OfType<object>();

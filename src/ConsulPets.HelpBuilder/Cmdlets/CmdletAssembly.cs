@@ -8,15 +8,15 @@ namespace ConsulPets.HelpBuilder.Cmdlets;
 /// </summary>
 internal static class CmdletAssembly
 {
-    public static IReadOnlyList<CmdletDeclaration> Read(string assembly, IReadOnlyList<string> references)
+    public static IReadOnlyList<CmdletDeclaration> Read(string assemblyPath, IReadOnlyList<string> references)
     {
-        string fullPath = Path.GetFullPath(assembly);
+        string fullPath = Path.GetFullPath(assemblyPath);
         using var context = new MetadataLoadContext(
             new PathAssemblyResolver([
                 fullPath,
-                .. references.SelectMany(Assemblies),
-                .. Assemblies(Path.GetDirectoryName(fullPath)!),
-                .. Assemblies(RuntimeEnvironment.GetRuntimeDirectory()),
+                .. references.SelectMany(ListAssemblyFiles),
+                .. ListAssemblyFiles(Path.GetDirectoryName(fullPath)!),
+                .. ListAssemblyFiles(RuntimeEnvironment.GetRuntimeDirectory()),
             ])
         );
         return
@@ -30,6 +30,6 @@ internal static class CmdletAssembly
         ];
     }
 
-    private static string[] Assemblies(string reference) =>
+    private static string[] ListAssemblyFiles(string reference) =>
         Directory.Exists(reference) ? Directory.GetFiles(reference, "*.dll") : [reference];
 }

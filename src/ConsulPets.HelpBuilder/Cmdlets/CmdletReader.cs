@@ -13,32 +13,34 @@ internal static class CmdletReader
             return null;
         }
 
-        IEnumerable<ParameterDeclaration> standard = cmdlet.Named("SupportsShouldProcess", false)
+        IEnumerable<ParameterDeclaration> standardParameters = cmdlet.Named("SupportsShouldProcess", false)
             ? StandardParameters.ShouldProcess
             : [];
+        IEnumerable<ParameterDeclaration> parameters = ReadProperties(type)
+            .Select(ParameterReader.Read)
+            .OfType<ParameterDeclaration>()
+            .Concat(standardParameters)
+            .OrderBy(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
+        IEnumerable<string> outputTypes = type.Attributes("OutputTypeAttribute")
+            .SelectMany(ReadOutputTypes)
+            .Distinct(StringComparer.Ordinal);
         return new CmdletDeclaration(
-            (string)cmdlet.ConstructorArguments[0].Value!,
-            (string)cmdlet.ConstructorArguments[1].Value!,
+            Verb: (string)cmdlet.ConstructorArguments[0].Value!,
+            Noun: (string)cmdlet.ConstructorArguments[1].Value!,
             cmdlet.Named<string?>("DefaultParameterSetName", null),
-            [
-                .. Properties(type)
-                    .Select(ParameterReader.Read)
-                    .OfType<ParameterDeclaration>()
-                    .Concat(standard)
-                    .OrderBy(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase),
-            ],
-            [.. type.Attributes("OutputTypeAttribute").SelectMany(OutputTypes).Distinct(StringComparer.Ordinal)]
+            [.. parameters],
+            [.. outputTypes]
         );
     }
 
     // A property of a class hides a property of its base class.
-    private static Dictionary<string, PropertyInfo>.ValueCollection Properties(Type type)
+    private static Dictionary<string, PropertyInfo>.ValueCollection ReadProperties(Type type)
     {
         var properties = new Dictionary<string, PropertyInfo>(StringComparer.OrdinalIgnoreCase);
-        for (Type? level = type; level is not null; level = level.BaseType)
+        for (Type? currentType = type; currentType is not null; currentType = currentType.BaseType)
         {
             foreach (
-                PropertyInfo property in level.GetProperties(
+                PropertyInfo property in currentType.GetProperties(
                     BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly
                 )
             )
@@ -50,6 +52,6 @@ internal static class CmdletReader
         return properties.Values;
     }
 
-    private static IEnumerable<string> OutputTypes(CustomAttributeData attribute) =>
+    private static IEnumerable<string> ReadOutputTypes(CustomAttributeData attribute) =>
         attribute.ConstructorValues().Select(value => value as string ?? TypeNames.Full((Type)value));
 }

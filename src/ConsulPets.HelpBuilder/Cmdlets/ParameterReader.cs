@@ -20,7 +20,7 @@ internal static class ParameterReader
             TypeName = TypeNames.Short(type),
             IsSwitch = type.FullName == ParameterDeclaration.SwitchType,
             IsArray = type.IsArray,
-            Values = Values(property, type),
+            Values = ReadAllowedValues(property, type),
             Aliases =
             [
                 .. property
@@ -32,11 +32,11 @@ internal static class ParameterReader
             IsHidden =
                 property.Attributes("HiddenAttribute").Any()
                 || attributes.All(attribute => attribute.Named("DontShow", false)),
-            Usages = [.. attributes.Select(Usage)],
+            Usages = [.. attributes.Select(ReadUsage)],
         };
     }
 
-    private static ParameterUsage Usage(CustomAttributeData attribute)
+    private static ParameterUsage ReadUsage(CustomAttributeData attribute)
     {
         int position = attribute.Named("Position", int.MinValue);
         return new ParameterUsage
@@ -51,15 +51,18 @@ internal static class ParameterReader
     }
 
     // [ValidateSet] narrows an enumeration, so it has priority.
-    private static string[] Values(PropertyInfo property, Type type)
+    private static string[] ReadAllowedValues(PropertyInfo property, Type type)
     {
-        string[] allowed =
+        string[] validateSetValues =
         [
             .. property.Attributes("ValidateSetAttribute").SelectMany(set => set.ConstructorValues()).OfType<string>(),
         ];
-        Type element = TypeNames.WithoutNullable(type.IsArray ? type.GetElementType()! : type);
-        return allowed.Length > 0 || !element.IsEnum
-            ? allowed
-            : [.. element.GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => field.Name)];
+        Type elementType = TypeNames.WithoutNullable(type.IsArray ? type.GetElementType()! : type);
+        if (validateSetValues.Length > 0 || !elementType.IsEnum)
+        {
+            return validateSetValues;
+        }
+
+        return [.. elementType.GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => field.Name)];
     }
 }

@@ -5,7 +5,7 @@ internal static class ParameterSets
     /// <summary>Returns the names of the sets, with the default set first.</summary>
     public static IReadOnlyList<string> Names(CmdletDeclaration cmdlet)
     {
-        string[] named =
+        string[] names =
         [
             .. cmdlet
                 .Parameters.SelectMany(parameter => parameter.Usages)
@@ -13,10 +13,16 @@ internal static class ParameterSets
                 .Append(cmdlet.DefaultParameterSet ?? ParameterUsage.AllSets)
                 .Where(name => name != ParameterUsage.AllSets)
                 .Distinct(StringComparer.OrdinalIgnoreCase)
-                .OrderByDescending(name => IsSame(name, cmdlet.DefaultParameterSet))
-                .ThenBy(name => name, StringComparer.Ordinal),
+                .Order(StringComparer.Ordinal),
         ];
-        return named.Length > 0 ? named : [ParameterUsage.AllSets];
+        if (names.Length == 0)
+        {
+            return [ParameterUsage.AllSets];
+        }
+
+        IEnumerable<string> defaultSet = names.Where(name => IsSameName(name, cmdlet.DefaultParameterSet));
+        IEnumerable<string> otherSets = names.Where(name => !IsSameName(name, cmdlet.DefaultParameterSet));
+        return [.. defaultSet, .. otherSets];
     }
 
     /// <summary>
@@ -24,22 +30,22 @@ internal static class ParameterSets
     /// </summary>
     public static IEnumerable<(ParameterDeclaration Parameter, ParameterUsage Usage)> Members(
         CmdletDeclaration cmdlet,
-        string set
+        string setName
     ) =>
         cmdlet
-            .ShownParameters.Select(parameter => (Parameter: parameter, Usage: UsageIn(parameter, set)))
+            .ShownParameters.Select(parameter => (Parameter: parameter, Usage: FindUsage(parameter, setName)))
             .Where(member => member.Usage is not null)
-            .Select(member => (member.Parameter, member.Usage!))
-            .OrderBy(member => member.Item2.Position ?? int.MaxValue)
-            .ThenBy(member => StandardParameters.ShouldProcess.Contains(member.Parameter))
+            .Select(member => (member.Parameter, Usage: member.Usage!))
+            .OrderBy(member => member.Usage.Position ?? int.MaxValue)
+            .ThenBy(member => RankStandardParametersLast(member.Parameter))
             .ThenBy(member => member.Parameter.Name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the usage in the default set, with the pipeline input of all sets.</summary>
     public static ParameterUsage Summary(CmdletDeclaration cmdlet, ParameterDeclaration parameter)
     {
-        ParameterUsage main = UsageIn(parameter, cmdlet.DefaultParameterSet ?? ParameterUsage.AllSets)
+        ParameterUsage defaultUsage = FindUsage(parameter, cmdlet.DefaultParameterSet ?? ParameterUsage.AllSets)
             ?? parameter.Usages[0];
-        return main with
+        return defaultUsage with
         {
             FromPipeline = parameter.Usages.Any(usage => usage.FromPipeline),
             FromPipelineByPropertyName = parameter.Usages.Any(usage => usage.FromPipelineByPropertyName),
@@ -47,9 +53,13 @@ internal static class ParameterSets
         };
     }
 
-    private static ParameterUsage? UsageIn(ParameterDeclaration parameter, string set) =>
-        parameter.Usages.FirstOrDefault(usage => IsSame(usage.SetName, set))
+    private static ParameterUsage? FindUsage(ParameterDeclaration parameter, string setName) =>
+        parameter.Usages.FirstOrDefault(usage => IsSameName(usage.SetName, setName))
         ?? parameter.Usages.FirstOrDefault(usage => usage.SetName == ParameterUsage.AllSets);
 
-    private static bool IsSame(string name, string? other) => name.Equals(other, StringComparison.OrdinalIgnoreCase);
+    private static int RankStandardParametersLast(ParameterDeclaration parameter) =>
+        StandardParameters.ShouldProcess.Contains(parameter) ? 1 : 0;
+
+    private static bool IsSameName(string name, string? otherName) =>
+        name.Equals(otherName, StringComparison.OrdinalIgnoreCase);
 }

@@ -4,9 +4,9 @@ namespace ConsulPets.HelpBuilder.Cmdlets;
 internal static class StandardParameters
 {
     public static IReadOnlyList<ParameterDeclaration> ShouldProcess { get; } =
-    [Switch("Confirm", "cf"), Switch("WhatIf", "wi")];
+    [CreateSwitch("Confirm", "cf"), CreateSwitch("WhatIf", "wi")];
 
-    private static ParameterDeclaration Switch(string name, string alias) =>
+    private static ParameterDeclaration CreateSwitch(string name, string alias) =>
         new()
         {
             Name = name,

@@ -9,26 +9,29 @@ internal static class TypeNames
             : type;
 
     /// <summary>Returns the name without namespaces: String[].</summary>
-    public static string Short(Type type) => Write(type, part => part.Name);
+    public static string Short(Type type) => Format(type, part => part.Name);
 
     /// <summary>Returns the name with namespaces: System.String[].</summary>
-    public static string Full(Type type) => Write(type, part => part.FullName ?? part.Name);
+    public static string Full(Type type) => Format(type, part => part.FullName ?? part.Name);
 
-    private static string Write(Type type, Func<Type, string> name)
+    private static string Format(Type type, Func<Type, string> getName)
     {
         if (type.IsArray)
         {
-            return $"{Write(type.GetElementType()!, name)}[{new string(',', type.GetArrayRank() - 1)}]";
+            string elementName = Format(type.GetElementType()!, getName);
+            string commas = new(',', type.GetArrayRank() - 1);
+            return $"{elementName}[{commas}]";
         }
 
         if (!type.IsGenericType)
         {
-            return name(type);
+            return getName(type);
         }
 
-        string definition = name(type.GetGenericTypeDefinition());
-        int mark = definition.IndexOf('`', StringComparison.Ordinal);
-        IEnumerable<string> arguments = type.GetGenericArguments().Select(argument => Write(argument, name));
-        return $"{(mark < 0 ? definition : definition[..mark])}<{string.Join(", ", arguments)}>";
+        string definition = getName(type.GetGenericTypeDefinition());
+        int backtickIndex = definition.IndexOf('`', StringComparison.Ordinal);
+        IEnumerable<string> arguments = type.GetGenericArguments().Select(argument => Format(argument, getName));
+        string baseName = backtickIndex < 0 ? definition : definition[..backtickIndex];
+        return $"{baseName}<{string.Join(", ", arguments)}>";
     }
 }

@@ -13,19 +13,20 @@ internal static class MamlCommand
             new XAttribute(XNamespace.Xmlns + "maml", Prose),
             new XAttribute(XNamespace.Xmlns + "command", Command),
             new XAttribute(XNamespace.Xmlns + "dev", Dev),
-            Details(cmdlet, page),
-            MamlText.Description(page.Description.Concat(SeeAlso(page))),
-            Syntax(cmdlet, page),
-            Parameters(cmdlet, page),
-            new XElement(Command + "inputTypes", page.Inputs.Select(type => Type(Command + "inputType", type))),
-            new XElement(Command + "returnValues", page.Outputs.Select(type => Type(Command + "returnValue", type))),
-            page.Notes.Count == 0
-                ? null
-                : new XElement(Prose + "alertSet", MamlText.Paragraphs(Prose + "alert", page.Notes)),
-            new XElement(Command + "examples", page.Examples.Select(Example))
+            CreateDetails(cmdlet, page),
+            MamlText.Description(page.Description.Concat(FormatLinks(page))),
+            CreateSyntax(cmdlet, page),
+            CreateParameters(cmdlet, page),
+            new XElement(Command + "inputTypes", page.Inputs.Select(type => CreateType(Command + "inputType", type))),
+            new XElement(
+                Command + "returnValues",
+                page.Outputs.Select(type => CreateType(Command + "returnValue", type))
+            ),
+            CreateNotes(page),
+            new XElement(Command + "examples", page.Examples.Select(CreateExample))
         );
 
-    private static XElement Details(CmdletDeclaration cmdlet, HelpPage page) =>
+    private static XElement CreateDetails(CmdletDeclaration cmdlet, HelpPage page) =>
         new(
             Command + "details",
             new XElement(Command + "name", cmdlet.Name),
@@ -34,23 +35,29 @@ internal static class MamlCommand
             new XElement(Command + "noun", cmdlet.Noun)
         );
 
-    private static XElement Syntax(CmdletDeclaration cmdlet, HelpPage page) =>
-        new(
-            Command + "syntax",
-            ParameterSets
-                .Names(cmdlet)
-                .Select(set => new XElement(
-                    Command + "syntaxItem",
-                    new XElement(Prose + "name", cmdlet.Name),
-                    ParameterSets
-                        .Members(cmdlet, set)
-                        .Select(member =>
-                            MamlParameter.InSyntax(member.Parameter, member.Usage, page.Find(member.Parameter.Name)!)
-                        )
-                ))
-        );
+    private static XElement? CreateNotes(HelpPage page) =>
+        page.Notes.Count == 0
+            ? null
+            : new XElement(Prose + "alertSet", MamlText.Paragraphs(Prose + "alert", page.Notes));
 
-    private static XElement Parameters(CmdletDeclaration cmdlet, HelpPage page) =>
+    private static XElement CreateSyntax(CmdletDeclaration cmdlet, HelpPage page)
+    {
+        var syntax = new XElement(Command + "syntax");
+        foreach (string setName in ParameterSets.Names(cmdlet))
+        {
+            var item = new XElement(Command + "syntaxItem", new XElement(Prose + "name", cmdlet.Name));
+            foreach ((ParameterDeclaration parameter, ParameterUsage usage) in ParameterSets.Members(cmdlet, setName))
+            {
+                item.Add(MamlParameter.InSyntax(parameter, usage, page.Find(parameter.Name)!));
+            }
+
+            syntax.Add(item);
+        }
+
+        return syntax;
+    }
+
+    private static XElement CreateParameters(CmdletDeclaration cmdlet, HelpPage page) =>
         new(
             Command + "parameters",
             cmdlet.ShownParameters.Select(parameter =>
@@ -58,11 +65,11 @@ internal static class MamlCommand
             )
         );
 
-    private static XElement Type(XName name, HelpType type) =>
+    private static XElement CreateType(XName name, HelpType type) =>
         new(name, MamlText.Type(type.Name), MamlText.Description(type.Paragraphs));
 
     // Without the empty paragraph, Get-Help shows the next title directly under the text.
-    private static XElement Example(HelpExample example) =>
+    private static XElement CreateExample(HelpExample example) =>
         new(
             Command + "example",
             new XElement(Prose + "title", $"---------- {example.Title} ----------"),
@@ -71,6 +78,6 @@ internal static class MamlCommand
         );
 
     // With any entry in 'relatedLinks', Get-Help suggests -Online. The cmdlets have no online page.
-    private static string[] SeeAlso(HelpPage page) =>
+    private static string[] FormatLinks(HelpPage page) =>
         page.Links.Count == 0 ? [] : [$"See also: {string.Join(", ", page.Links)}"];
 }

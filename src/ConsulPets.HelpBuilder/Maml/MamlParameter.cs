@@ -10,56 +10,65 @@ internal static class MamlParameter
 {
     /// <summary>Returns a parameter for a line of syntax, where a switch has no value.</summary>
     public static XElement InSyntax(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text) =>
-        Create(parameter, usage, text, parameter.IsSwitch ? null : Value(parameter));
+        Create(parameter, usage, text, parameter.IsSwitch ? null : CreateValue(parameter));
 
     /// <summary>Returns a parameter for the list, where a switch has an optional value.</summary>
     public static XElement InList(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text) =>
-        Create(parameter, usage, text, Value(parameter));
+        Create(parameter, usage, text, CreateValue(parameter));
 
     private static XElement Create(
         ParameterDeclaration parameter,
         ParameterUsage usage,
         HelpParameter text,
         XElement? value
-    ) =>
-        new(
+    )
+    {
+        bool takesManyValues = parameter.IsArray || usage.FromRemainingArguments;
+        string position = usage.Position?.ToString(CultureInfo.InvariantCulture) ?? "named";
+        string aliases = parameter.Aliases.Count > 0 ? string.Join(", ", parameter.Aliases) : "none";
+        string implicitDefault = parameter.IsSwitch ? "False" : "None";
+        return new XElement(
             Command + "parameter",
-            new XAttribute("required", Flag(usage.IsMandatory)),
-            new XAttribute("variableLength", Flag(parameter.IsArray || usage.FromRemainingArguments)),
-            new XAttribute("globbing", Flag(parameter.SupportsWildcards)),
-            new XAttribute("pipelineInput", PipelineInput(usage)),
-            new XAttribute("position", usage.Position?.ToString(CultureInfo.InvariantCulture) ?? "named"),
-            new XAttribute("aliases", parameter.Aliases.Count > 0 ? string.Join(", ", parameter.Aliases) : "none"),
+            new XAttribute("required", FormatBoolean(usage.IsMandatory)),
+            new XAttribute("variableLength", FormatBoolean(takesManyValues)),
+            new XAttribute("globbing", FormatBoolean(parameter.SupportsWildcards)),
+            new XAttribute("pipelineInput", DescribePipelineInput(usage)),
+            new XAttribute("position", position),
+            new XAttribute("aliases", aliases),
             new XElement(Prose + "name", parameter.Name),
             MamlText.Description(text.Paragraphs),
-            ValueGroup(parameter),
+            CreateValueGroup(parameter),
             value,
             MamlText.Type(parameter.TypeName),
-            new XElement(Dev + "defaultValue", text.Default ?? (parameter.IsSwitch ? "False" : "None"))
+            new XElement(Dev + "defaultValue", text.Default ?? implicitDefault)
         );
+    }
 
-    private static XElement Value(ParameterDeclaration parameter) =>
+    private static XElement CreateValue(ParameterDeclaration parameter) =>
         new(
             Command + "parameterValue",
-            new XAttribute("required", Flag(!parameter.IsSwitch)),
-            new XAttribute("variableLength", Flag(parameter.IsArray)),
+            new XAttribute("required", FormatBoolean(!parameter.IsSwitch)),
+            new XAttribute("variableLength", FormatBoolean(parameter.IsArray)),
             parameter.TypeName
         );
 
-    private static XElement? ValueGroup(ParameterDeclaration parameter) =>
-        parameter.Values.Count == 0
-            ? null
-            : new XElement(
-                Command + "parameterValueGroup",
-                parameter.Values.Select(value => new XElement(
-                    Command + "parameterValue",
-                    new XAttribute("required", "false"),
-                    new XAttribute("variableLength", "false"),
-                    value
-                ))
-            );
+    private static XElement? CreateValueGroup(ParameterDeclaration parameter)
+    {
+        if (parameter.Values.Count == 0)
+        {
+            return null;
+        }
 
-    private static string PipelineInput(ParameterUsage usage)
+        IEnumerable<XElement> values = parameter.Values.Select(value => new XElement(
+            Command + "parameterValue",
+            new XAttribute("required", "false"),
+            new XAttribute("variableLength", "false"),
+            value
+        ));
+        return new XElement(Command + "parameterValueGroup", values);
+    }
+
+    private static string DescribePipelineInput(ParameterUsage usage)
     {
         var inputs = new List<string>();
         if (usage.FromPipeline)
@@ -80,5 +89,5 @@ internal static class MamlParameter
         return inputs.Count > 0 ? $"true ({string.Join(", ", inputs)})" : "false";
     }
 
-    private static string Flag(bool value) => value ? "true" : "false";
+    private static string FormatBoolean(bool value) => value ? "true" : "false";
 }

@@ -36,8 +36,8 @@ internal sealed record HelpPage
     public required IReadOnlyList<string> Links { get; init; }
 
     /// <summary>Returns the text of a parameter: the page's own, or the shared one.</summary>
-    public HelpParameter? Find(string parameter) =>
-        Parameters.Concat(SharedParameters).FirstOrDefault(each => each.Name == parameter);
+    public HelpParameter? Find(string name) =>
+        Parameters.Concat(SharedParameters).FirstOrDefault(parameter => parameter.Name == name);
 }
 
 /// <summary>An about topic.</summary>

@@ -7,7 +7,7 @@ namespace ConsulPets.HelpBuilder.Pages;
 internal static partial class PageFolder
 {
     public static IReadOnlyList<HelpTopic> ReadTopics(string folder, ICollection<Problem> problems) =>
-        Read(folder, TopicName(), problems, (path, name, text) =>
+        Read(folder, TopicFilePattern(), problems, (path, name, text) =>
             new TopicReader(name, new BlockText(path, problems)).Read(text)
         );
 
@@ -16,7 +16,7 @@ internal static partial class PageFolder
         IReadOnlyList<HelpParameter> sharedParameters,
         ICollection<Problem> problems
     ) =>
-        Read(folder, CmdletName(), problems, (path, name, text) =>
+        Read(folder, CmdletFilePattern(), problems, (path, name, text) =>
             new PageReader(path, name, sharedParameters, problems).Read(text)
         );
 
@@ -25,18 +25,17 @@ internal static partial class PageFolder
 
     private static List<T> Read<T>(
         string folder,
-        Regex names,
+        Regex fileNamePattern,
         ICollection<Problem> problems,
-        Func<string, string, string, T> read
+        Func<string, string, string, T> parse
     )
     {
         var pages = new List<T>();
-        foreach (
-            string file in Directory
-                .GetFiles(folder, "*.md")
-                .Where(file => names.IsMatch(Path.GetFileName(file)))
-                .Order(StringComparer.Ordinal)
-        )
+        IEnumerable<string> files = Directory
+            .GetFiles(folder, "*.md")
+            .Where(file => fileNamePattern.IsMatch(Path.GetFileName(file)))
+            .Order(StringComparer.Ordinal);
+        foreach (string file in files)
         {
             string name = Path.GetFileNameWithoutExtension(file);
             string path = PathOf(folder, name);
@@ -46,15 +45,15 @@ internal static partial class PageFolder
                 problems.Add(problem);
             }
 
-            pages.Add(read(path, name, text));
+            pages.Add(parse(path, name, text));
         }
 
         return pages;
     }
 
     [GeneratedRegex(@"^about_\w+\.md$")]
-    private static partial Regex TopicName();
+    private static partial Regex TopicFilePattern();
 
     [GeneratedRegex(@"^[A-Za-z]+-[A-Za-z0-9]+\.md$")]
-    private static partial Regex CmdletName();
+    private static partial Regex CmdletFilePattern();
 }

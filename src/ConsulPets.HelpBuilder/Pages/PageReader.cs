@@ -11,7 +11,7 @@ internal sealed class PageReader(
     ICollection<Problem> problems
 )
 {
-    private const string DefaultMark = "Default:";
+    private const string DefaultPrefix = "Default:";
     private static readonly string[] SectionNames =
     [
         "Description",
@@ -26,13 +26,15 @@ internal sealed class PageReader(
 
     public HelpPage Read(string markdown)
     {
-        PageSection title = Title(PageSection.Read(markdown));
+        PageSection title = ReadTitle(PageSection.Read(markdown));
         CheckSections(title);
-        PageSection[] sections = [.. SectionNames.Select(sectionName => Find(title, sectionName))];
+        PageSection parameters = GetSectionOrEmpty(title, "Parameters");
+        PageSection examples = GetSectionOrEmpty(title, "Examples");
+        PageSection outputs = GetSectionOrEmpty(title, "Outputs");
+        IEnumerable<LinkInline> links = GetSectionOrEmpty(title, "Related")
+            .Blocks.SelectMany(block => block.Descendants<LinkInline>());
         Block? synopsis = title.Blocks.FirstOrDefault();
-        foreach (
-            Block block in title.Blocks.Skip(1).Where(block => block is not (HtmlBlock or LinkReferenceDefinitionGroup))
-        )
+        foreach (Block block in title.Blocks.Skip(1).Where(IsText))
         {
             Report(block.Line + 1, "only the first paragraph is the synopsis; move the rest under '## Description'");
         }
@@ -43,17 +45,17 @@ internal sealed class PageReader(
             Name = name,
             Synopsis = synopsis is ParagraphBlock paragraph ? PlainText.Of(paragraph.Inline) : string.Empty,
             SynopsisLine = synopsis is null ? title.Line : synopsis.Line + 1,
-            Description = Flat(sections[0]),
-            Parameters = [.. Entries(sections[1]).Select(OwnParameter)],
-            ParametersLine = sections[1].Line,
+            Description = Flatten(GetSectionOrEmpty(title, "Description")),
+            Parameters = [.. ReadSubsections(parameters).Select(CheckAndReadParameter)],
+            ParametersLine = parameters.Line,
             SharedParameters = sharedParameters,
-            Examples = [.. Entries(sections[2]).Select(Example)],
-            ExamplesLine = sections[2].Line,
-            Inputs = [.. Entries(sections[3]).Select(Type)],
-            Outputs = [.. Entries(sections[4]).Select(Type)],
-            OutputsLine = sections[4].Line,
-            Notes = Flat(sections[5]),
-            Links = [.. sections[6].Blocks.SelectMany(block => block.Descendants<LinkInline>()).Select(Link)],
+            Examples = [.. ReadSubsections(examples).Select(ReadExample)],
+            ExamplesLine = examples.Line,
+            Inputs = [.. ReadSubsections(GetSectionOrEmpty(title, "Inputs")).Select(ReadType)],
+            Outputs = [.. ReadSubsections(outputs).Select(ReadType)],
+            OutputsLine = outputs.Line,
+            Notes = Flatten(GetSectionOrEmpty(title, "Notes")),
+            Links = [.. links.Select(FormatLink)],
         };
     }
 
@@ -62,10 +64,10 @@ internal sealed class PageReader(
     /// </summary>
     public static HelpParameter Parameter(PageSection section, BlockText blockText)
     {
-        string[] lines = section.Blocks.LastOrDefault() is ParagraphBlock last
-            ? PlainText.Of(last.Inline, "\n").Split('\n')
+        string[] lines = section.Blocks.LastOrDefault() is ParagraphBlock lastParagraph
+            ? PlainText.Of(lastParagraph.Inline, "\n").Split('\n')
             : [string.Empty];
-        if (!lines[^1].StartsWith(DefaultMark, StringComparison.Ordinal))
+        if (!lines[^1].StartsWith(DefaultPrefix, StringComparison.Ordinal))
         {
             return new HelpParameter(
                 section.Title.TrimStart('-'),
@@ -82,11 +84,11 @@ internal sealed class PageReader(
             section.Title.TrimStart('-'),
             section.Line,
             [.. paragraphs.Where(paragraph => paragraph.Length > 0)],
-            lines[^1][DefaultMark.Length..].Trim()
+            lines[^1][DefaultPrefix.Length..].Trim()
         );
     }
 
-    private PageSection Title(PageSection page)
+    private PageSection ReadTitle(PageSection page)
     {
         PageSection? title = page.Sections.FirstOrDefault(section => section.Level == 1);
         if (title is null || title.Title != name)
@@ -107,7 +109,7 @@ internal sealed class PageReader(
 
     private void CheckSections(PageSection title)
     {
-        var seen = new HashSet<string>(StringComparer.Ordinal);
+        var sectionTitles = new HashSet<string>(StringComparer.Ordinal);
         foreach (PageSection section in title.Sections)
         {
             if (section.Level != 2 || !SectionNames.Contains(section.Title, StringComparer.Ordinal))
@@ -117,26 +119,26 @@ internal sealed class PageReader(
                     $"'{section.Title}' is not a section of a page; use {string.Join(", ", SectionNames)}"
                 );
             }
-            else if (!seen.Add(section.Title))
+            else if (!sectionTitles.Add(section.Title))
             {
                 Report(section.Line, $"the page already has a section '{section.Title}'; join them");
             }
         }
     }
 
-    private static PageSection Find(PageSection title, string sectionName) =>
+    private static PageSection GetSectionOrEmpty(PageSection title, string sectionName) =>
         title.Sections.FirstOrDefault(section => section.Level == 2 && section.Title == sectionName)
         ?? new PageSection(sectionName, 2, title.Line);
 
-    private IReadOnlyList<string> Flat(PageSection section) =>
+    private IReadOnlyList<string> Flatten(PageSection section) =>
         [
             .. _blockText.Paragraphs(section.Blocks),
             .. section.Sections.SelectMany(child => _blockText.Paragraphs(child.Blocks).Prepend(child.Title)),
         ];
 
-    private List<PageSection> Entries(PageSection section)
+    private List<PageSection> ReadSubsections(PageSection section)
     {
-        foreach (Block block in section.Blocks.Where(block => block is not (HtmlBlock or LinkReferenceDefinitionGroup)))
+        foreach (Block block in section.Blocks.Where(IsText))
         {
             Report(
                 block.Line + 1,
@@ -147,7 +149,7 @@ internal sealed class PageReader(
         return section.Sections;
     }
 
-    private HelpParameter OwnParameter(PageSection section)
+    private HelpParameter CheckAndReadParameter(PageSection section)
     {
         if (!section.Title.StartsWith('-'))
         {
@@ -157,7 +159,7 @@ internal sealed class PageReader(
         return Parameter(section, _blockText);
     }
 
-    private HelpExample Example(PageSection section)
+    private HelpExample ReadExample(PageSection section)
     {
         FencedCodeBlock? code = section
             .Blocks.OfType<FencedCodeBlock>()
@@ -170,13 +172,15 @@ internal sealed class PageReader(
         );
     }
 
-    private HelpType Type(PageSection section) => new(section.Title, _blockText.Paragraphs(section.Blocks));
+    private HelpType ReadType(PageSection section) => new(section.Title, _blockText.Paragraphs(section.Blocks));
 
     // The text of a link to another page is a name that Get-Help finds.
-    private static string Link(LinkInline link) =>
+    private static string FormatLink(LinkInline link) =>
         link.Url!.StartsWith("http", StringComparison.Ordinal)
             ? $"{PlainText.Of(link)}: {link.Url}"
             : PlainText.Of(link);
+
+    private static bool IsText(Block block) => block is not (HtmlBlock or LinkReferenceDefinitionGroup);
 
     private void Report(int line, string message) => problems.Add(new Problem(path, line, message));
 }

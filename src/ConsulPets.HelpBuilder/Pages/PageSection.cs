@@ -7,7 +7,7 @@ namespace ConsulPets.HelpBuilder.Pages;
 internal sealed record PageSection(string Title, int Level, int Line)
 {
     // Deeper headings are text.
-    private const int DeepestLevel = 3;
+    private const int MaxLevel = 3;
 
     private static readonly MarkdownPipeline Pipeline = new MarkdownPipelineBuilder().UsePipeTables().Build();
 
@@ -19,23 +19,23 @@ internal sealed record PageSection(string Title, int Level, int Line)
     public static PageSection Read(string markdown)
     {
         var page = new PageSection(string.Empty, 0, 1);
-        var open = new Stack<PageSection>([page]);
+        var openSections = new Stack<PageSection>([page]);
         foreach (Block block in Markdown.Parse(markdown, Pipeline))
         {
-            if (block is not HeadingBlock { Level: <= DeepestLevel } heading)
+            if (block is not HeadingBlock { Level: <= MaxLevel } heading)
             {
-                open.Peek().Blocks.Add(block);
+                openSections.Peek().Blocks.Add(block);
                 continue;
             }
 
-            while (open.Peek().Level >= heading.Level)
+            while (openSections.Peek().Level >= heading.Level)
             {
-                open.Pop();
+                openSections.Pop();
             }
 
             var section = new PageSection(PlainText.Of(heading.Inline), heading.Level, heading.Line + 1);
-            open.Peek().Sections.Add(section);
-            open.Push(section);
+            openSections.Peek().Sections.Add(section);
+            openSections.Push(section);
         }
 
         return page;

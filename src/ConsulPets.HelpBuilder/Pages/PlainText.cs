@@ -29,8 +29,8 @@ internal static class PlainText
             case HtmlEntityInline entity:
                 text.Append(entity.Transcoded.AsSpan());
                 break;
-            case LineBreakInline end:
-                text.Append(end.IsHard ? "\n" : lineBreak);
+            case LineBreakInline lineEnd:
+                text.Append(lineEnd.IsHard ? "\n" : lineBreak);
                 break;
 
             // A <name> that is not marked as code looks like HTML.

@@ -11,35 +11,25 @@ internal sealed class TopicReader(string name, BlockText blockText)
         PageSection title = PageSection.Read(markdown).Sections[0];
 
         // Get-Help takes the fifth line as the synopsis, so the first paragraph has to be short.
-        string[] lines =
-        [
-            "TOPIC",
-            Indent + name,
-            string.Empty,
-            "SHORT DESCRIPTION",
-            .. Lines(title, Indent),
-            .. title.Sections.SelectMany(section =>
-                Lines(section, Indent)
-                    .Concat(section.Sections.SelectMany(Entry))
-                    .Prepend(section.Title.ToUpperInvariant())
-            ),
-        ];
-        return new HelpTopic(
-            name,
-            string.Join('\n', lines),
-            [
-                .. title
-                    .Sections.SelectMany(section => section.Sections)
-                    .Where(section => section.Title.StartsWith('-'))
-                    .Select(section => PageReader.Parameter(section, blockText)),
-            ]
-        );
+        List<string> lines = ["TOPIC", Indent + name, string.Empty, "SHORT DESCRIPTION", .. FormatLines(title, Indent)];
+        foreach (PageSection section in title.Sections)
+        {
+            lines.Add(section.Title.ToUpperInvariant());
+            lines.AddRange(FormatLines(section, Indent));
+            lines.AddRange(section.Sections.SelectMany(FormatSubsection));
+        }
+
+        IEnumerable<HelpParameter> parameters = title
+            .Sections.SelectMany(section => section.Sections)
+            .Where(section => section.Title.StartsWith('-'))
+            .Select(section => PageReader.Parameter(section, blockText));
+        return new HelpTopic(name, string.Join('\n', lines), [.. parameters]);
     }
 
-    private IEnumerable<string> Entry(PageSection section) =>
-        Lines(section, Indent + Indent).Prepend(Indent + section.Title);
+    private IEnumerable<string> FormatSubsection(PageSection section) =>
+        FormatLines(section, Indent + Indent).Prepend(Indent + section.Title);
 
-    private IEnumerable<string> Lines(PageSection section, string indent) =>
+    private IEnumerable<string> FormatLines(PageSection section, string indent) =>
         blockText
             .Paragraphs(section.Blocks)
             .SelectMany(paragraph =>
@@ -48,12 +38,17 @@ internal sealed class TopicReader(string name, BlockText blockText)
 
     private static IEnumerable<string> Wrap(string line)
     {
-        // The text of a list item stays beside its mark.
+        // The wrapped lines of a list item are indented past its dash.
         string indent = new(' ', line.Length - line.TrimStart(' ', '-').Length);
-        while (line.Length > Columns && line.LastIndexOf(' ', Columns) is var space && space > indent.Length)
+        while (line.Length > Columns)
         {
-            yield return line[..space];
-            line = indent + line[(space + 1)..];
+            int spaceIndex = line.LastIndexOf(' ', Columns);
+            if (spaceIndex <= indent.Length)
+            {
+                break;
+            }
+            yield return line[..spaceIndex];
+            line = indent + line[(spaceIndex + 1)..];
         }
 
         yield return line.TrimEnd();
