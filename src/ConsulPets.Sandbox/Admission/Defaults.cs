@@ -16,14 +16,14 @@ internal static class Defaults
     private static readonly string[] Probes = ["livenessProbe", "readinessProbe", "startupProbe"];
 
     // A path applies only where its parent exists. "[]" stands for each item of a list.
-    private static readonly (string Path, JsonNode Value)[] PodSpec =
+    private static readonly (string Path, JsonNode Value)[] PodSpecDefaults =
     [
         ("dnsPolicy", "ClusterFirst"),
         ("restartPolicy", "Always"),
         ("schedulerName", "default-scheduler"),
         ("securityContext", new JsonObject()),
         ("terminationGracePeriodSeconds", 30),
-        .. new[] { "containers[]", "initContainers[]" }.SelectMany(Container),
+        .. new[] { "containers[]", "initContainers[]" }.SelectMany(GetContainerDefaults),
         ("volumes[].configMap.defaultMode", 420),
         ("volumes[].secret.defaultMode", 420),
         ("volumes[].projected.defaultMode", 420),
@@ -34,13 +34,13 @@ internal static class Defaults
         ("volumes[].hostPath.type", ""),
     ];
 
-    private static readonly Dictionary<string, (string Path, JsonNode Value)[]> Kinds = new()
+    private static readonly Dictionary<string, (string Path, JsonNode Value)[]> DefaultsByKind = new()
     {
         ["Pod"] =
         [
             ("spec.enableServiceLinks", true),
             ("status", new JsonObject { ["phase"] = "Pending" }),
-            .. PodSpec.Select(static field => ($"spec.{field.Path}", field.Value)),
+            .. PodSpecDefaults.Select(static field => ($"spec.{field.Path}", field.Value)),
         ],
         ["StatefulSet"] =
         [
@@ -67,7 +67,7 @@ internal static class Defaults
             ("spec.volumeClaimTemplates[].kind", "PersistentVolumeClaim"),
             ("spec.volumeClaimTemplates[].spec.volumeMode", "Filesystem"),
             ("spec.volumeClaimTemplates[].status", new JsonObject { ["phase"] = "Pending" }),
-            .. PodSpec.Select(static field => ($"spec.template.spec.{field.Path}", field.Value)),
+            .. PodSpecDefaults.Select(static field => ($"spec.template.spec.{field.Path}", field.Value)),
         ],
         ["DaemonSet"] =
         [
@@ -83,7 +83,7 @@ internal static class Defaults
             ("spec.updateStrategy.type", "RollingUpdate"),
             ("spec.updateStrategy.rollingUpdate.maxUnavailable", 1),
             ("spec.updateStrategy.rollingUpdate.maxSurge", 0),
-            .. PodSpec.Select(static field => ($"spec.template.spec.{field.Path}", field.Value)),
+            .. PodSpecDefaults.Select(static field => ($"spec.template.spec.{field.Path}", field.Value)),
         ],
         ["Service"] =
         [
@@ -115,9 +115,9 @@ internal static class Defaults
     /// <exception cref="ApiException">A Pod names a service account that does not exist.</exception>
     public static void Fill(ObjectStore store, ResourceKind kind, JsonObject json, JsonObject? live)
     {
-        foreach ((string path, JsonNode value) in Kinds.GetValueOrDefault(kind.Kind, []))
+        foreach ((string path, JsonNode value) in DefaultsByKind.GetValueOrDefault(kind.Kind, []))
         {
-            Fill(json, path, value);
+            SetIfMissing(json, path, value);
         }
 
         switch (kind.Kind)
@@ -137,10 +137,10 @@ internal static class Defaults
                 FillService(json.Make("spec"), live);
                 break;
             case "Secret":
-                EncodeStrings(json);
+                EncodeStringData(json);
                 break;
             case "PersistentVolumeClaim" when live is null && json.At("spec", "storageClassName") is null:
-                json.Make("spec").Put("storageClassName", DefaultClassName(store));
+                json.Make("spec").Put("storageClassName", FindDefaultStorageClass(store));
                 break;
             case "Namespace":
                 FillNamespace(json, live);
@@ -148,7 +148,7 @@ internal static class Defaults
         }
     }
 
-    private static IEnumerable<(string Path, JsonNode Value)> Container(string container) =>
+    private static IEnumerable<(string Path, JsonNode Value)> GetContainerDefaults(string container) =>
         [
             ($"{container}.terminationMessagePath", "/dev/termination-log"),
             ($"{container}.terminationMessagePolicy", "File"),
@@ -170,24 +170,31 @@ internal static class Defaults
             ),
         ];
 
-    private static void Fill(JsonObject json, string path, JsonNode value)
+    private static void SetIfMissing(JsonObject json, string path, JsonNode value)
     {
-        if (path.Split('.', 2) is not [string name, string rest])
+        string[] segments = path.Split('.', 2);
+        if (segments.Length == 1)
         {
-            if (json[path] is null or JsonObject { Count: 0 } || json.Text(path) is "")
+            bool isMissing = json[path] is null or JsonObject { Count: 0 } || json.Text(path) is "";
+            if (isMissing)
             {
                 json[path] = value.DeepClone();
             }
+
+            return;
         }
-        else if (json.Part(name) is { } part)
+
+        string name = segments[0];
+        string remainingPath = segments[1];
+        if (json.Part(name) is { } child)
         {
-            Fill(part, rest, value);
+            SetIfMissing(child, remainingPath, value);
         }
         else if (name.EndsWith("[]", StringComparison.Ordinal))
         {
             foreach (JsonObject item in json.Items(name[..^2]))
             {
-                Fill(item, rest, value);
+                SetIfMissing(item, remainingPath, value);
             }
         }
     }
@@ -195,7 +202,8 @@ internal static class Defaults
     private static void FillPodSpec(JsonObject spec)
     {
         // Kubernetes still writes the old name of this field.
-        if ((spec.Text("serviceAccountName") ?? spec.Text("serviceAccount")) is { Length: > 0 } account)
+        string? account = spec.Text("serviceAccountName") ?? spec.Text("serviceAccount");
+        if (!string.IsNullOrEmpty(account))
         {
             spec["serviceAccountName"] = account;
             spec["serviceAccount"] = account;
@@ -203,17 +211,17 @@ internal static class Defaults
 
         foreach (JsonObject container in spec.Items("initContainers").Concat(spec.Items("containers")))
         {
-            container["imagePullPolicy"] ??= IsLatest(container.Text("image") ?? string.Empty)
-                ? "Always"
-                : "IfNotPresent";
+            string image = container.Text("image") ?? string.Empty;
+            container["imagePullPolicy"] ??= IsLatest(image) ? "Always" : "IfNotPresent";
         }
 
-        foreach (
-            JsonObject volume in spec.Items("volumes")
-                .Where(static volume => volume.All(static field => field.Key == "name"))
-        )
+        foreach (JsonObject volume in spec.Items("volumes"))
         {
-            volume["emptyDir"] = new JsonObject();
+            bool hasOnlyName = volume.All(static field => field.Key == "name");
+            if (hasOnlyName)
+            {
+                volume["emptyDir"] = new JsonObject();
+            }
         }
     }
 
@@ -247,7 +255,7 @@ internal static class Defaults
         }
     }
 
-    private static void EncodeStrings(JsonObject secret)
+    private static void EncodeStringData(JsonObject secret)
     {
         foreach ((string key, string text) in secret.Map("stringData"))
         {
@@ -257,7 +265,7 @@ internal static class Defaults
         secret.Remove("stringData");
     }
 
-    private static string? DefaultClassName(ObjectStore store) =>
+    private static string? FindDefaultStorageClass(ObjectStore store) =>
         store
             .List(ResourceKinds.StorageClasses.Group, ResourceKinds.StorageClasses.Plural)
             .Items.FirstOrDefault(static item => item.Json.Text("metadata", "annotations", DefaultClass) == "true")

@@ -10,7 +10,7 @@ namespace ConsulPets.Sandbox.Admission;
 internal static class PodAdmission
 {
     private const string TokenFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
-    private const string TokenVolume = "kube-api-access-";
+    private const string TokenVolumePrefix = "kube-api-access-";
 
     public static void Admit(ObjectStore store, JsonObject pod)
     {
@@ -19,7 +19,7 @@ internal static class PodAdmission
             string taint in (ReadOnlySpan<string>)["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]
         )
         {
-            if (!spec.Items("tolerations").Any(toleration => Covers(toleration, taint)))
+            if (!spec.Items("tolerations").Any(toleration => Tolerates(toleration, taint)))
             {
                 Append(
                     spec,
@@ -42,26 +42,31 @@ internal static class PodAdmission
         // In a new namespace, the default account can still be missing. The sandbox does not wait for it.
         if (account is null && name != "default")
         {
-            string why =
+            string reason =
                 $"error looking up service account {namespaceName}/{name}: serviceaccount \"{name}\" not found";
-            throw ApiException.Forbidden(ResourceKinds.Pods, pod.Text("metadata", "name") ?? string.Empty, why);
+            throw ApiException.Forbidden(ResourceKinds.Pods, pod.Text("metadata", "name") ?? string.Empty, reason);
         }
 
         spec["serviceAccountName"] = name;
         spec["serviceAccount"] = name;
-        if (spec.Truth("automountServiceAccountToken") ?? account.Truth("automountServiceAccountToken") ?? true)
+        bool accountMountsToken = account.Truth("automountServiceAccountToken") ?? true;
+        bool shouldMountToken = spec.Truth("automountServiceAccountToken") ?? accountMountsToken;
+        if (shouldMountToken)
         {
             MountToken(spec);
         }
     }
 
-    private static bool Covers(JsonObject toleration, string taint) =>
-        (toleration.Text("key") is null or "" || toleration.Text("key") == taint)
-        && toleration.Text("effect") is null or "" or "NoExecute";
+    private static bool Tolerates(JsonObject toleration, string taint)
+    {
+        string? key = toleration.Text("key");
+        bool matchesKey = string.IsNullOrEmpty(key) || key == taint;
+        return matchesKey && toleration.Text("effect") is null or "" or "NoExecute";
+    }
 
     private static void MountToken(JsonObject spec)
     {
-        JsonObject[] containers =
+        JsonObject[] containersWithoutToken =
         [
             .. spec.Items("initContainers")
                 .Concat(spec.Items("containers"))
@@ -69,32 +74,33 @@ internal static class PodAdmission
                     container.Items("volumeMounts").All(static mount => mount.Text("mountPath") != TokenFolder)
                 ),
         ];
-        if (containers.Length == 0)
+        if (containersWithoutToken.Length == 0)
         {
             return;
         }
 
-        string volume = TokenVolume + ObjectRegistry.RandomSuffix();
-        foreach (JsonObject container in containers)
+        string volumeName = TokenVolumePrefix + ObjectRegistry.RandomSuffix();
+        foreach (JsonObject container in containersWithoutToken)
         {
             Append(
                 container,
                 "volumeMounts",
                 new JsonObject
                 {
-                    ["name"] = volume,
+                    ["name"] = volumeName,
                     ["readOnly"] = true,
                     ["mountPath"] = TokenFolder,
                 }
             );
         }
 
+        const string NamespaceField = """{ "apiVersion": "v1", "fieldPath": "metadata.namespace" }""";
         JsonNode sources = JsonNode.Parse(
-            """
+            $$"""
             [
               { "serviceAccountToken": { "expirationSeconds": 3607, "path": "token" } },
               { "configMap": { "name": "kube-root-ca.crt", "items": [{ "key": "ca.crt", "path": "ca.crt" }] } },
-              { "downwardAPI": { "items": [{ "path": "namespace", "fieldRef": { "apiVersion": "v1", "fieldPath": "metadata.namespace" } }] } }
+              { "downwardAPI": { "items": [{ "path": "namespace", "fieldRef": {{NamespaceField}} }] } }
             ]
             """
         )!;
@@ -103,15 +109,15 @@ internal static class PodAdmission
             "volumes",
             new JsonObject
             {
-                ["name"] = volume,
+                ["name"] = volumeName,
                 ["projected"] = new JsonObject { ["defaultMode"] = 420, ["sources"] = sources },
             }
         );
     }
 
-    private static void Append(JsonObject json, string list, JsonObject item)
+    private static void Append(JsonObject json, string listName, JsonObject item)
     {
-        json[list] ??= new JsonArray();
-        json[list]!.AsArray().Add(item);
+        json[listName] ??= new JsonArray();
+        json[listName]!.AsArray().Add(item);
     }
 }

@@ -10,10 +10,10 @@ namespace ConsulPets.Sandbox.Admission;
 internal sealed class ServiceAddresses(byte block)
 {
     private const int FirstNetwork = 200;
-    private const int Networks = 50;
-    private const int Hosts = 254;
+    private const int NetworkCount = 50;
+    private const int HostsPerNetwork = 254;
 
-    private int last = -1;
+    private int lastIndex = -1;
 
     /// <summary>The fields of a Service that are allocated unless the manifest has them.</summary>
     internal static string[] Fields { get; } = ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"];
@@ -27,23 +27,25 @@ internal sealed class ServiceAddresses(byte block)
             return;
         }
 
-        spec["clusterIP"] ??= Next([.. services.Select(static other => other.Json.Text("spec", "clusterIP"))]);
+        spec["clusterIP"] ??= TakeNextAddress([
+            .. services.Select(static otherService => otherService.Json.Text("spec", "clusterIP")),
+        ]);
         spec["clusterIPs"] ??= new JsonArray(spec.Text("clusterIP"));
         spec["ipFamilies"] ??= new JsonArray("IPv4");
         spec["ipFamilyPolicy"] ??= "SingleStack";
     }
 
-    // Counting up keeps Services apart that are created at the same time, before either is stored.
-    private string Next(HashSet<string?> used)
+    // The counter gives different addresses to two Services that are created at once, before either is stored.
+    private string TakeNextAddress(HashSet<string?> usedAddresses)
     {
-        for (int attempt = 0; attempt < Networks * Hosts; attempt++)
+        for (int attempt = 0; attempt < NetworkCount * HostsPerNetwork; attempt++)
         {
-            uint index = (uint)Interlocked.Increment(ref last) % (Networks * Hosts);
+            uint index = (uint)Interlocked.Increment(ref lastIndex) % (NetworkCount * HostsPerNetwork);
             string address = string.Create(
                 CultureInfo.InvariantCulture,
-                $"127.{block}.{FirstNetwork + (index / Hosts)}.{1 + (index % Hosts)}"
+                $"127.{block}.{FirstNetwork + (index / HostsPerNetwork)}.{1 + (index % HostsPerNetwork)}"
             );
-            if (!used.Contains(address))
+            if (!usedAddresses.Contains(address))
             {
                 return address;
             }

@@ -6,7 +6,7 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Admission;
 
 /// <summary>
-/// Refuses the invalid objects that users of the module are most likely to send: bad names, labels, and amounts,
+/// Refuses the invalid objects that users of the module are most likely to send: bad names, labels, and quantities,
 /// missing parts, and changes of immutable fields. A real cluster refuses more.
 /// </summary>
 internal static partial class Validation
@@ -16,7 +16,7 @@ internal static partial class Validation
     private const string KeyRule = "name part must consist of alphanumeric characters, '-', '_' or '.'";
     private const string ValueRule =
         "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.'";
-    private const string AmountRule =
+    private const string QuantityRule =
         "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
     private static readonly string[] MutableFields =
@@ -35,165 +35,194 @@ internal static partial class Validation
     /// <summary>Returns the problems of an object that already has its defaults.</summary>
     public static IReadOnlyList<FieldProblem> Problems(ResourceKind kind, JsonObject json, JsonObject? live)
     {
-        List<FieldProblem> problems = [.. Metadata(kind, json)];
+        List<FieldProblem> problems = [.. CheckMetadata(kind, json)];
         JsonObject? spec = json.Part("spec");
         switch (kind.Kind)
         {
             case "Pod":
-                problems.AddRange(PodSpec(spec, "spec"));
+                problems.AddRange(CheckPodSpec(spec, "spec"));
                 break;
             case "StatefulSet" or "DaemonSet":
-                problems.AddRange(Workload(spec, live.Part("spec"), kind == ResourceKinds.StatefulSets));
+                problems.AddRange(CheckWorkload(spec, live.Part("spec"), kind == ResourceKinds.StatefulSets));
                 break;
-            case "Service"
-                when spec.Text("clusterIP") != "None"
-                    && spec.Text("type") != "ExternalName"
-                    && !spec.Items("ports").Any():
-                problems.Add(Required("spec.ports"));
+            case "Service" when NeedsPorts(spec) && !spec.Items("ports").Any():
+                problems.Add(CreateRequiredProblem("spec.ports"));
                 break;
             case "PersistentVolumeClaim":
-                problems.AddRange(Amounts(spec, "spec"));
+                problems.AddRange(CheckQuantities(spec, "spec"));
                 break;
         }
 
         return problems;
     }
 
-    private static IEnumerable<FieldProblem> Metadata(ResourceKind kind, JsonObject json)
+    private static bool NeedsPorts(JsonObject? serviceSpec) =>
+        serviceSpec.Text("clusterIP") != "None" && serviceSpec.Text("type") != "ExternalName";
+
+    private static IEnumerable<FieldProblem> CheckMetadata(ResourceKind kind, JsonObject json)
     {
         string name = json.Text("metadata", "name") ?? string.Empty;
-        bool isRight =
-            kind.Group == ResourceKinds.Roles.Group ? !name.Contains('/', StringComparison.Ordinal)
-            : kind == ResourceKinds.Services ? HostForm().IsMatch(name)
-            : name.Length <= 253 && SubdomainForm().IsMatch(name);
-        IEnumerable<FieldProblem> problems = Labels(json.Map("metadata", "labels"), "metadata.labels");
-        return isRight ? problems : problems.Prepend(Invalid("metadata.name", name, NameRule));
+        IEnumerable<FieldProblem> problems = CheckLabels(json.Map("metadata", "labels"), "metadata.labels");
+        return IsValidName(kind, name)
+            ? problems
+            : problems.Prepend(CreateInvalidProblem("metadata.name", name, NameRule));
     }
 
-    private static IEnumerable<FieldProblem> Labels(IReadOnlyDictionary<string, string> labels, string path)
+    private static bool IsValidName(ResourceKind kind, string name)
+    {
+        if (kind.Group == ResourceKinds.Roles.Group)
+        {
+            return !name.Contains('/', StringComparison.Ordinal);
+        }
+
+        if (kind == ResourceKinds.Services)
+        {
+            return DnsLabelPattern().IsMatch(name);
+        }
+
+        return name.Length <= 253 && SubdomainPattern().IsMatch(name);
+    }
+
+    private static IEnumerable<FieldProblem> CheckLabels(IReadOnlyDictionary<string, string> labels, string path)
     {
         foreach ((string key, string value) in labels)
         {
-            if (!LabelKeyForm().IsMatch(key))
+            if (!LabelKeyPattern().IsMatch(key))
             {
-                yield return Invalid(path, key, KeyRule);
+                yield return CreateInvalidProblem(path, key, KeyRule);
             }
 
-            if (!LabelValueForm().IsMatch(value))
+            if (!LabelValuePattern().IsMatch(value))
             {
-                yield return Invalid(path, value, ValueRule);
+                yield return CreateInvalidProblem(path, value, ValueRule);
             }
         }
     }
 
-    private static IEnumerable<FieldProblem> Workload(JsonObject? spec, JsonObject? live, bool isStatefulSet)
+    private static IEnumerable<FieldProblem> CheckWorkload(JsonObject? spec, JsonObject? liveSpec, bool isStatefulSet)
     {
         IReadOnlyDictionary<string, string> labels = spec.Map("template", "metadata", "labels");
         if (spec.Part("selector") is not { Count: > 0 } selector)
         {
-            yield return Required("spec.selector");
+            yield return CreateRequiredProblem("spec.selector");
         }
         else if (!ObjectSelector.OfManifest(selector).Matches(labels))
         {
-            yield return Invalid(
+            yield return CreateInvalidProblem(
                 "spec.template.metadata.labels",
                 string.Join(',', labels.Keys),
                 "`selector` does not match template `labels`"
             );
         }
 
-        if (live is not null && !JsonNode.DeepEquals(spec?["selector"], live["selector"]))
+        if (liveSpec is not null && !JsonNode.DeepEquals(spec?["selector"], liveSpec["selector"]))
         {
-            yield return Invalid(
+            yield return CreateInvalidProblem(
                 "spec.selector",
                 spec?["selector"]?.ToJsonString() ?? string.Empty,
                 "field is immutable"
             );
         }
-        else if (live is not null && isStatefulSet && !JsonNode.DeepEquals(Immutable(spec), Immutable(live)))
+        else if (
+            liveSpec is not null
+            && isStatefulSet
+            && !JsonNode.DeepEquals(CopyImmutableFields(spec), CopyImmutableFields(liveSpec))
+        )
         {
             yield return new FieldProblem("FieldValueForbidden", "spec", $"Forbidden: {ImmutableRule}");
         }
 
-        foreach (
-            FieldProblem problem in Labels(labels, "spec.template.labels")
-                .Concat(PodSpec(spec.Part("template", "spec"), "spec.template.spec"))
-        )
+        IEnumerable<FieldProblem> labelProblems = CheckLabels(labels, "spec.template.labels");
+        IEnumerable<FieldProblem> podProblems = CheckPodSpec(spec.Part("template", "spec"), "spec.template.spec");
+        foreach (FieldProblem problem in labelProblems.Concat(podProblems))
         {
             yield return problem;
         }
     }
 
-    private static JsonObject Immutable(JsonObject? spec) =>
+    private static JsonObject CopyImmutableFields(JsonObject? spec) =>
         new(
             (spec ?? [])
                 .Where(static field => !MutableFields.Contains(field.Key))
                 .Select(static field => KeyValuePair.Create(field.Key, field.Value?.DeepClone()))
         );
 
-    private static IEnumerable<FieldProblem> PodSpec(JsonObject? spec, string path)
+    private static IEnumerable<FieldProblem> CheckPodSpec(JsonObject? spec, string path)
     {
         if (!spec.Items("containers").Any())
         {
-            yield return Required($"{path}.containers");
+            yield return CreateRequiredProblem($"{path}.containers");
         }
 
         foreach ((int index, JsonObject container) in spec.Items("containers").Index())
         {
-            string place = FormattableString.Invariant($"{path}.containers[{index}]");
+            string containerPath = FormattableString.Invariant($"{path}.containers[{index}]");
             foreach (string field in (string[])["name", "image"])
             {
                 if (container.Text(field) is null or "")
                 {
-                    yield return Required($"{place}.{field}");
+                    yield return CreateRequiredProblem($"{containerPath}.{field}");
                 }
             }
 
-            foreach (FieldProblem problem in Amounts(container, place))
+            foreach (FieldProblem problem in CheckQuantities(container, containerPath))
             {
                 yield return problem;
             }
         }
     }
 
-    private static IEnumerable<FieldProblem> Amounts(JsonObject? json, string path) =>
-        from part in (string[])["requests", "limits"]
-        from amount in json.Map("resources", part)
-        where !AmountForm().IsMatch(amount.Value)
-        select Invalid($"{path}.resources.{part}[{amount.Key}]", amount.Value, AmountRule);
+    private static IEnumerable<FieldProblem> CheckQuantities(JsonObject? json, string path)
+    {
+        foreach (string section in (string[])["requests", "limits"])
+        {
+            foreach ((string resource, string quantity) in json.Map("resources", section))
+            {
+                if (!QuantityPattern().IsMatch(quantity))
+                {
+                    yield return CreateInvalidProblem(
+                        $"{path}.resources.{section}[{resource}]",
+                        quantity,
+                        QuantityRule
+                    );
+                }
+            }
+        }
+    }
 
-    private static FieldProblem Required(string field) => new("FieldValueRequired", field, "Required value");
+    private static FieldProblem CreateRequiredProblem(string field) =>
+        new("FieldValueRequired", field, "Required value");
 
-    private static FieldProblem Invalid(string field, string value, string rule) =>
+    private static FieldProblem CreateInvalidProblem(string field, string value, string rule) =>
         new("FieldValueInvalid", field, $"Invalid value: \"{value}\": {rule}");
 
     [GeneratedRegex(
         @"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\z",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex SubdomainForm();
+    private static partial Regex SubdomainPattern();
 
     [GeneratedRegex(
         @"^[a-z]([-a-z0-9]{0,61}[a-z0-9])?\z",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex HostForm();
+    private static partial Regex DnsLabelPattern();
 
     [GeneratedRegex(
         @"^([-a-z0-9.]{1,253}/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?\z",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex LabelKeyForm();
+    private static partial Regex LabelKeyPattern();
 
     [GeneratedRegex(
         @"^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?\z",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex LabelValueForm();
+    private static partial Regex LabelValuePattern();
 
     [GeneratedRegex(
         @"^[+-]?[0-9]*\.?[0-9]+([numkMGTPE]|[KMGTPE]i|[eE][+-]?[0-9]+)?\z",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex AmountForm();
+    private static partial Regex QuantityPattern();
 }
