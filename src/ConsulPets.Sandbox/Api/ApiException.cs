@@ -17,21 +17,21 @@ internal sealed class ApiException(int code, string reason, string message, Json
     public JsonObject? Details { get; } = details;
 
     public static ApiException NotFound(ResourceKind kind, string name) =>
-        new(404, "NotFound", $"{kind.QualifiedName} \"{name}\" not found", About(kind, name));
+        new(404, "NotFound", $"{kind.QualifiedName} \"{name}\" not found", CreateDetails(kind, name));
 
     public static ApiException AlreadyExists(ResourceKind kind, string name) =>
-        new(409, "AlreadyExists", $"{kind.QualifiedName} \"{name}\" already exists", About(kind, name));
+        new(409, "AlreadyExists", $"{kind.QualifiedName} \"{name}\" already exists", CreateDetails(kind, name));
 
     public static ApiException Conflict(
         ResourceKind kind,
         string name,
-        string why = "the object has been modified; please apply your changes to the latest version and try again"
+        string cause = "the object has been modified; please apply your changes to the latest version and try again"
     ) =>
         new(
             409,
             "Conflict",
-            $"Operation cannot be fulfilled on {kind.QualifiedName} \"{name}\": {why}",
-            About(kind, name)
+            $"Operation cannot be fulfilled on {kind.QualifiedName} \"{name}\": {cause}",
+            CreateDetails(kind, name)
         );
 
     /// <summary>Refuses a deletion whose precondition names another object or version.</summary>
@@ -39,31 +39,29 @@ internal sealed class ApiException(int code, string reason, string message, Json
         ResourceKind kind,
         string name,
         string field,
-        string asked,
-        string found,
-        string why
+        string expectedValue,
+        string actualValue,
+        string cause
     ) =>
         Conflict(
             kind,
             name,
-            $"the {field} in the precondition ({asked}) does not match the {field} in record ({found}). "
-                + $"The object might have been {why}"
+            $"the {field} in the precondition ({expectedValue}) does not match the {field} in record ({actualValue}). "
+                + $"The object might have been {cause}"
         );
 
-    public static ApiException Forbidden(ResourceKind kind, string name, string why) =>
-        new(
-            403,
-            "Forbidden",
-            $"{kind.QualifiedName}{(name.Length == 0 ? string.Empty : $" \"{name}\"")} is forbidden: {why}",
-            About(kind, name)
-        );
+    public static ApiException Forbidden(ResourceKind kind, string name, string cause)
+    {
+        string subject = name.Length == 0 ? kind.QualifiedName : $"{kind.QualifiedName} \"{name}\"";
+        return new ApiException(403, "Forbidden", $"{subject} is forbidden: {cause}", CreateDetails(kind, name));
+    }
 
     public static ApiException BadRequest(string message) => new(400, "BadRequest", message);
 
     public static ApiException Invalid(ResourceKind kind, string name, IReadOnlyList<FieldProblem> problems)
     {
         string[] texts = [.. problems.Select(static problem => $"{problem.Field}: {problem.Message}")];
-        JsonObject details = About(kind, name);
+        JsonObject details = CreateDetails(kind, name);
         details["causes"] = new JsonArray([
             .. problems.Select(static problem => new JsonObject
             {
@@ -96,7 +94,7 @@ internal sealed class ApiException(int code, string reason, string message, Json
             ["code"] = Code,
         };
 
-    private static JsonObject About(ResourceKind kind, string name) =>
+    private static JsonObject CreateDetails(ResourceKind kind, string name) =>
         new()
         {
             ["name"] = name,

@@ -32,10 +32,10 @@ internal sealed record ApiServerSettings(
 /// <summary>The API server: HTTPS on 127.0.0.1 only.</summary>
 internal sealed class ApiServer : IAsyncDisposable
 {
-    private const int LongestHeaders = 1024 * 1024;
+    private const int MaxHeaderBytes = 1024 * 1024;
     private readonly WebApplication application;
-    private readonly CancellationTokenSource stopping = new();
-    private readonly RequestHandler requests;
+    private readonly CancellationTokenSource shutdownSource = new();
+    private readonly RequestHandler requestHandler;
 
     private ApiServer(ApiServerSettings settings)
     {
@@ -50,14 +50,14 @@ internal sealed class ApiServer : IAsyncDisposable
             .ConfigureKestrel(options => Configure(options, settings));
         application = builder.Build();
         Tokens = new ServiceAccountTokens(settings.Registry);
-        requests = new RequestHandler(
+        requestHandler = new RequestHandler(
             settings,
             Tokens,
             application.Services.GetRequiredService<IHttpForwarder>(),
-            stopping.Token
+            shutdownSource.Token
         );
         application.UseWebSockets();
-        application.Run(requests.AnswerAsync);
+        application.Run(requestHandler.AnswerAsync);
     }
 
     public Uri Address => new(application.Urls.Single());
@@ -82,11 +82,11 @@ internal sealed class ApiServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Watches and streams have no end of their own, and the server would wait for them.
-        await stopping.CancelAsync();
+        await shutdownSource.CancelAsync();
         await application.StopAsync();
         await application.DisposeAsync();
-        requests.Dispose();
-        stopping.Dispose();
+        requestHandler.Dispose();
+        shutdownSource.Dispose();
     }
 
     private static void Configure(KestrelServerOptions options, ApiServerSettings settings)
@@ -99,9 +99,9 @@ internal sealed class ApiServer : IAsyncDisposable
         options.Limits.MinResponseDataRate = null;
 
         // The command of an exec is part of the URL and can be long.
-        options.Limits.MaxRequestLineSize = LongestHeaders;
-        options.Limits.MaxRequestBufferSize = 2 * LongestHeaders;
-        options.Limits.MaxRequestHeadersTotalSize = LongestHeaders;
+        options.Limits.MaxRequestLineSize = MaxHeaderBytes;
+        options.Limits.MaxRequestBufferSize = 2 * MaxHeaderBytes;
+        options.Limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
 
         // All watches of a client share one connection.
         options.Limits.Http2.MaxStreamsPerConnection = 1000;

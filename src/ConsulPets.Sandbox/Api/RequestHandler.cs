@@ -17,7 +17,7 @@ namespace ConsulPets.Sandbox.Api;
 internal sealed class RequestHandler : IDisposable
 {
     private readonly ApiServerSettings settings;
-    private readonly CancellationToken stopping;
+    private readonly CancellationToken shutdownToken;
     private readonly Authenticator authenticator;
     private readonly ClientCertificates clientCertificates = new();
     private readonly RoleBasedAccess access;
@@ -30,11 +30,11 @@ internal sealed class RequestHandler : IDisposable
         ApiServerSettings settings,
         ServiceAccountTokens tokens,
         IHttpForwarder forwarder,
-        CancellationToken stopping
+        CancellationToken shutdownToken
     )
     {
         this.settings = settings;
-        this.stopping = stopping;
+        this.shutdownToken = shutdownToken;
         authenticator = new Authenticator(settings.AdministratorToken, tokens);
         access = new RoleBasedAccess(settings.Registry);
         reader = new ObjectReader(settings.Registry);
@@ -47,14 +47,14 @@ internal sealed class RequestHandler : IDisposable
 
     public async Task AnswerAsync(HttpContext context)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        context.RequestAborted = ended.Token;
+        using var abortSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, shutdownToken);
+        context.RequestAborted = abortSource.Token;
         try
         {
             await RouteAsync(context);
         }
         catch (Exception exception)
-            when (ended.IsCancellationRequested
+            when (abortSource.IsCancellationRequested
                 && exception is OperationCanceledException or IOException or SocketException
             )
         {
@@ -69,14 +69,14 @@ internal sealed class RequestHandler : IDisposable
         catch (Exception exception)
         {
             context.Response.Clear();
-            await Answers.SendAsync(context, Refusal(exception));
+            await Answers.SendAsync(context, ToApiException(exception));
         }
     }
 
-    private static ApiException Refusal(Exception exception) =>
+    private static ApiException ToApiException(Exception exception) =>
         exception switch
         {
-            ApiException refusal => refusal,
+            ApiException apiException => apiException,
             RevisionExpiredException => new ApiException(410, "Expired", exception.Message),
             _ => new ApiException(
                 500,
@@ -94,23 +94,27 @@ internal sealed class RequestHandler : IDisposable
         if (request.Path.StartsWith("/sandbox/", StringComparison.Ordinal))
         {
             RoleBasedAccess.RequireAdministrator(user, request);
-            if (request.Path == "/sandbox/credentials" && HttpMethods.IsPost(context.Request.Method))
-            {
-                await Answers.SendAsync(
-                    context,
-                    200,
-                    clientCertificates.Issue(context.Request.Query["user"].ToString())
-                );
-            }
-            else if (settings.AdministratorRoutes is null || !await settings.AdministratorRoutes(context))
-            {
-                throw ApiException.UnknownResource();
-            }
-
+            await AnswerSandboxRequestAsync(context, request);
             return;
         }
 
         await settings.Faults.PassAsync(context, request, () => AnswerAsync(context, request, user));
+    }
+
+    private async Task AnswerSandboxRequestAsync(HttpContext context, RequestInfo request)
+    {
+        if (request.Path == "/sandbox/credentials" && HttpMethods.IsPost(context.Request.Method))
+        {
+            string userName = context.Request.Query["user"].ToString();
+            await Answers.SendAsync(context, 200, clientCertificates.Issue(userName));
+            return;
+        }
+
+        bool isAnswered = settings.AdministratorRoutes is not null && await settings.AdministratorRoutes(context);
+        if (!isAnswered)
+        {
+            throw ApiException.UnknownResource();
+        }
     }
 
     private Task AnswerAsync(HttpContext context, RequestInfo request, User user)

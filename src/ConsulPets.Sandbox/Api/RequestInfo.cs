@@ -8,8 +8,8 @@ namespace ConsulPets.Sandbox.Api;
 
 /// <summary>
 /// What a request asks for, as access rules and faults see it. The verb is that of the API, such as <c>list</c>, or the
-/// HTTP method in lowercase for a path without a resource. <c>Path</c> and <c>Rest</c>, which follows <c>proxy</c>, are
-/// percent-encoded as they were sent.
+/// HTTP method in lowercase for a path without a resource. <c>Path</c> and <see cref="Rest"/>, which follows
+/// <c>proxy</c>, are percent-encoded as they were sent.
 /// </summary>
 internal sealed partial record RequestInfo(
     string Verb,
@@ -31,33 +31,33 @@ internal sealed partial record RequestInfo(
 
     public static RequestInfo Read(HttpRequest request)
     {
-        string path = PathOf(request);
-        Match match = ResourcePath().Match(path);
+        string path = GetRawPath(request);
+        Match match = ResourcePathPattern().Match(path);
         if (!match.Success)
         {
             return new RequestInfo(request.Method.ToLowerInvariant(), path);
         }
 
-        string resource = Part(match, "resource");
-        string name = Part(match, "name");
-        string subresource = Part(match, "subresource");
+        string resource = DecodeGroup(match, "resource");
+        string name = DecodeGroup(match, "name");
+        string subresource = DecodeGroup(match, "subresource");
         return new RequestInfo(
-            VerbOf(request, isCollection: name.Length == 0, isObject: subresource.Length == 0),
+            GetVerb(request, isCollection: name.Length == 0, hasNoSubresource: subresource.Length == 0),
             path,
-            Part(match, "group"),
-            Part(match, "version"),
+            DecodeGroup(match, "group"),
+            DecodeGroup(match, "version"),
             resource,
-            resource == "namespaces" ? name : Part(match, "namespace"),
+            resource == "namespaces" ? name : DecodeGroup(match, "namespace"),
             name,
             subresource,
             match.Groups["rest"].Value
         );
     }
 
-    private static string VerbOf(HttpRequest request, bool isCollection, bool isObject) =>
+    private static string GetVerb(HttpRequest request, bool isCollection, bool hasNoSubresource) =>
         request.Method switch
         {
-            "GET" or "HEAD" when isObject && request.Query.Flag("watch") => "watch",
+            "GET" or "HEAD" when hasNoSubresource && request.Query.Flag("watch") => "watch",
             "GET" or "HEAD" => isCollection ? "list" : "get",
             "POST" => "create",
             "PUT" => "update",
@@ -67,18 +67,19 @@ internal sealed partial record RequestInfo(
         };
 
     // The decoded path would hide which slashes separate its parts.
-    private static string PathOf(HttpRequest request)
+    private static string GetRawPath(HttpRequest request)
     {
         string target = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         return target.Split('?', 2)[0];
     }
 
-    private static string Part(Match match, string name) => Uri.UnescapeDataString(match.Groups[name].Value);
+    private static string DecodeGroup(Match match, string name) => Uri.UnescapeDataString(match.Groups[name].Value);
 
     [GeneratedRegex(
-        "^/(?:api/(?<version>[^/]+)|apis/(?<group>[^/]+)/(?<version>[^/]+))(?:/namespaces/(?<namespace>[^/]+)(?=/[^/]))?"
+        "^/(?:api/(?<version>[^/]+)|apis/(?<group>[^/]+)/(?<version>[^/]+))"
+            + "(?:/namespaces/(?<namespace>[^/]+)(?=/[^/]))?"
             + "/(?<resource>[^/]+)(?:/(?<name>[^/]+)(?:/(?<subresource>[^/]+)(?<rest>/.*)?)?)?/?$",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex ResourcePath();
+    private static partial Regex ResourcePathPattern();
 }

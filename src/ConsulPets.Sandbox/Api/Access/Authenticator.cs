@@ -20,12 +20,18 @@ internal sealed class Authenticator(string administratorToken, ServiceAccountTok
 
     public User? Identify(string authorization)
     {
-        string token = authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
-            ? authorization[Scheme.Length..].Trim()
-            : string.Empty;
-        return token.Length == 0 ? null
-            : Tokens.AreEqual(token, administratorToken) ? Administrator
-            : tokens.Find(token);
+        if (!authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
+        string token = authorization[Scheme.Length..].Trim();
+        if (token.Length == 0)
+        {
+            return null;
+        }
+
+        return Tokens.AreEqual(token, administratorToken) ? Administrator : tokens.Find(token);
     }
 }
 
@@ -34,32 +40,42 @@ internal sealed class Authenticator(string administratorToken, ServiceAccountTok
 /// </summary>
 internal sealed class ServiceAccountTokens(ObjectRegistry registry)
 {
-    private readonly ConcurrentDictionary<string, string> issued = new();
+    private readonly ConcurrentDictionary<string, string> tokensByAccountUid = new();
 
     public string Issue(StoredObject account) =>
-        issued.GetOrAdd(account.Uid, static _ => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)));
+        tokensByAccountUid.GetOrAdd(account.Uid, static _ =>
+            Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32))
+        );
 
     public User? Find(string token)
     {
         StoredObject? account = registry
             .List(ResourceKinds.ServiceAccounts)
             .FirstOrDefault(account =>
-                issued.TryGetValue(account.Uid, out string? known) && Tokens.AreEqual(token, known)
+                tokensByAccountUid.TryGetValue(account.Uid, out string? issuedToken)
+                && Tokens.AreEqual(token, issuedToken)
             );
         account ??= registry
             .List(ResourceKinds.Secrets)
             .Where(secret => HoldsToken(secret, token))
-            .Select(AccountOf)
+            .Select(FindAccount)
             .FirstOrDefault();
         return account is null ? null : User.ServiceAccount(account.Namespace, account.Name);
     }
 
-    private static bool HoldsToken(StoredObject secret, string token) =>
-        secret.Json.Text("type") == "kubernetes.io/service-account-token"
-        && secret.Json.Text("data", "token") is { Length: > 0 } known
-        && Tokens.AreEqual(Convert.ToBase64String(Encoding.UTF8.GetBytes(token)), known);
+    private static bool HoldsToken(StoredObject secret, string token)
+    {
+        if (secret.Json.Text("type") != "kubernetes.io/service-account-token")
+        {
+            return false;
+        }
 
-    private StoredObject? AccountOf(StoredObject secret) =>
+        string? storedToken = secret.Json.Text("data", "token");
+        string encodedToken = Convert.ToBase64String(Encoding.UTF8.GetBytes(token));
+        return !string.IsNullOrEmpty(storedToken) && Tokens.AreEqual(encodedToken, storedToken);
+    }
+
+    private StoredObject? FindAccount(StoredObject secret) =>
         registry.Find(
             ResourceKinds.ServiceAccounts,
             secret.Namespace,
@@ -69,6 +85,6 @@ internal sealed class ServiceAccountTokens(ObjectRegistry registry)
 
 internal static class Tokens
 {
-    public static bool AreEqual(string one, string other) =>
-        CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(one), Encoding.UTF8.GetBytes(other));
+    public static bool AreEqual(string left, string right) =>
+        CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(left), Encoding.UTF8.GetBytes(right));
 }

@@ -12,7 +12,7 @@ namespace ConsulPets.Sandbox.Api.Access;
 internal sealed class ClientCertificates
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
-    private readonly ConcurrentDictionary<string, User> issued = new();
+    private readonly ConcurrentDictionary<string, User> usersByCertificateHash = new();
 
     /// <summary>Returns a new certificate as a credential plugin prints it.</summary>
     public JsonObject Issue(string user)
@@ -24,7 +24,7 @@ internal sealed class ClientCertificates
             key,
             HashAlgorithmName.SHA256
         ).CreateSelfSigned(now, now + Lifetime);
-        issued[certificate.GetCertHashString(HashAlgorithmName.SHA256)] = new User(user);
+        usersByCertificateHash[certificate.GetCertHashString(HashAlgorithmName.SHA256)] = new User(user);
         return new JsonObject
         {
             ["apiVersion"] = "client.authentication.k8s.io/v1",
@@ -38,8 +38,13 @@ internal sealed class ClientCertificates
         };
     }
 
-    public User? Identify(X509Certificate2? certificate) =>
-        certificate?.NotAfter.ToUniversalTime() > DateTime.UtcNow
-            ? issued.GetValueOrDefault(certificate.GetCertHashString(HashAlgorithmName.SHA256))
-            : null;
+    public User? Identify(X509Certificate2? certificate)
+    {
+        if (certificate is null || certificate.NotAfter.ToUniversalTime() <= DateTime.UtcNow)
+        {
+            return null;
+        }
+
+        return usersByCertificateHash.GetValueOrDefault(certificate.GetCertHashString(HashAlgorithmName.SHA256));
+    }
 }

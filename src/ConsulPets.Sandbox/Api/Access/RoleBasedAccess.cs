@@ -3,19 +3,21 @@ using ConsulPets.Sandbox.Store;
 
 namespace ConsulPets.Sandbox.Api.Access;
 
-/// <summary>Decides by the roles that are bound to users and service accounts.</summary>
+/// <summary>Authorizes requests by the roles that are bound to users and service accounts.</summary>
 internal sealed class RoleBasedAccess(ObjectRegistry registry)
 {
     public void Require(User user, RequestInfo request)
     {
         // Everybody can read the paths without objects, such as discovery.
-        bool isAllowed =
-            user.IsAdministrator
-            || (!request.IsResource && request.Verb is "get" or "head")
-            || Rules(user, request.Namespace).Any(rule => Allows(rule, request));
-        if (!isAllowed)
+        bool isPublicRead = !request.IsResource && request.Verb is "get" or "head";
+        if (user.IsAdministrator || isPublicRead)
         {
-            throw Forbidden(user, request);
+            return;
+        }
+
+        if (!GetRules(user, request.Namespace).Any(rule => Allows(rule, request)))
+        {
+            throw CreateForbiddenError(user, request);
         }
     }
 
@@ -23,11 +25,11 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
     {
         if (!user.IsAdministrator)
         {
-            throw Forbidden(user, request);
+            throw CreateForbiddenError(user, request);
         }
     }
 
-    private static ApiException Forbidden(User user, RequestInfo request)
+    private static ApiException CreateForbiddenError(User user, RequestInfo request)
     {
         if (!request.IsResource)
         {
@@ -38,15 +40,15 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
             );
         }
 
-        string place =
+        string scope =
             request.Namespace.Length == 0 ? "at the cluster scope" : $"in the namespace \"{request.Namespace}\"";
-        string qualified = request.Group.Length == 0 ? request.Resource : $"{request.Resource}.{request.Group}";
-        string subject = request.Name.Length == 0 ? qualified : $"{qualified} \"{request.Name}\"";
-        string what = $"{request.Verb} resource \"{ResourceOf(request)}\" in API group \"{request.Group}\"";
+        string qualifiedResource = request.Group.Length == 0 ? request.Resource : $"{request.Resource}.{request.Group}";
+        string subject = request.Name.Length == 0 ? qualifiedResource : $"{qualifiedResource} \"{request.Name}\"";
+        string action = $"{request.Verb} resource \"{FormatResource(request)}\" in API group \"{request.Group}\"";
         return new ApiException(
             403,
             "Forbidden",
-            $"{subject} is forbidden: User \"{user.Name}\" cannot {what} {place}",
+            $"{subject} is forbidden: User \"{user.Name}\" cannot {action} {scope}",
             new JsonObject
             {
                 ["name"] = request.Name,
@@ -56,22 +58,25 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
         );
     }
 
-    private static string ResourceOf(RequestInfo request) =>
+    private static string FormatResource(RequestInfo request) =>
         request.Subresource.Length == 0 ? request.Resource : $"{request.Resource}/{request.Subresource}";
 
     private static bool Allows(JsonObject rule, RequestInfo request) =>
-        Has(rule, "verbs", request.Verb)
-        && Has(rule, "apiGroups", request.Group)
-        && Has(rule, "resources", ResourceOf(request))
-        && (
-            rule.At("resourceNames") is not JsonArray { Count: > 0 }
-            || rule.Texts("resourceNames").Contains(request.Name)
-        );
+        HasValueOrWildcard(rule, "verbs", request.Verb)
+        && HasValueOrWildcard(rule, "apiGroups", request.Group)
+        && HasValueOrWildcard(rule, "resources", FormatResource(request))
+        && AllowsName(rule, request.Name);
 
-    private static bool Has(JsonObject rule, string list, string value) =>
-        rule.Texts(list).Any(item => item == "*" || item == value);
+    private static bool AllowsName(JsonObject rule, string name)
+    {
+        bool restrictsNames = rule.At("resourceNames") is JsonArray { Count: > 0 };
+        return !restrictsNames || rule.Texts("resourceNames").Contains(name);
+    }
 
-    private static bool Means(JsonObject subject, User user, string namespaceName) =>
+    private static bool HasValueOrWildcard(JsonObject rule, string listName, string value) =>
+        rule.Texts(listName).Any(item => item == "*" || item == value);
+
+    private static bool MatchesUser(JsonObject subject, User user, string namespaceName) =>
         subject.Text("kind") switch
         {
             "User" => subject.Text("name") == user.Name,
@@ -82,7 +87,7 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
             _ => false,
         };
 
-    private IEnumerable<JsonObject> Rules(User user, string namespaceName)
+    private IEnumerable<JsonObject> GetRules(User user, string namespaceName)
     {
         IEnumerable<StoredObject> bindings = registry.List(ResourceKinds.ClusterRoleBindings);
         if (namespaceName.Length > 0)
@@ -91,11 +96,13 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
         }
 
         return bindings
-            .Where(binding => binding.Json.Items("subjects").Any(subject => Means(subject, user, binding.Namespace)))
-            .SelectMany(binding => RoleOf(binding)?.Json.Items("rules") ?? []);
+            .Where(binding =>
+                binding.Json.Items("subjects").Any(subject => MatchesUser(subject, user, binding.Namespace))
+            )
+            .SelectMany(binding => FindRole(binding)?.Json.Items("rules") ?? []);
     }
 
-    private StoredObject? RoleOf(StoredObject binding)
+    private StoredObject? FindRole(StoredObject binding)
     {
         string name = binding.Json.Text("roleRef", "name") ?? string.Empty;
         return binding.Json.Text("roleRef", "kind") == "Role"

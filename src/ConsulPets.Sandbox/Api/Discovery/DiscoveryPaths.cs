@@ -11,7 +11,7 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
     private static readonly string[] Verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
 
     // The kinds that "kubectl get all" shows.
-    private static readonly ResourceKind[] Usual =
+    private static readonly ResourceKind[] KindsInCategoryAll =
     [
         ResourceKinds.Pods,
         ResourceKinds.Services,
@@ -48,41 +48,50 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
                 default,
                 "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
             ),
-            _ => Answers.SendAsync(context, 200, Document(parts) ?? throw ApiException.UnknownResource()),
+            _ => Answers.SendAsync(context, 200, FindDocument(parts) ?? throw ApiException.UnknownResource()),
         };
     }
 
-    private JsonObject? Document(string[] parts) =>
+    private JsonObject? FindDocument(string[] parts) =>
         parts switch
         {
-            ["version"] => Version(),
+            ["version"] => DescribeVersion(),
             ["api"] => new JsonObject { ["kind"] = "APIVersions", ["versions"] = new JsonArray("v1") },
-            ["api", var version] => Resources(string.Empty, version),
+            ["api", var version] => DescribeResources(string.Empty, version),
             ["apis"] => new JsonObject
             {
                 ["kind"] = "APIGroupList",
                 ["apiVersion"] = "v1",
-                ["groups"] = new JsonArray([.. Kinds.Select(static kind => kind.Group).Distinct().Select(Group)]),
+                ["groups"] = new JsonArray([
+                    .. Kinds.Select(static kind => kind.Group).Distinct().Select(DescribeGroup),
+                ]),
             },
-            ["apis", var group] => Group(group),
-            ["apis", var group, var version] => Resources(group, version),
+            ["apis", var group] => DescribeGroup(group),
+            ["apis", var group, var version] => DescribeResources(group, version),
             _ => null,
         };
 
-    private static JsonObject Version() =>
+    private static JsonObject DescribeVersion() =>
         new()
         {
             ["major"] = "1",
             ["minor"] = "31",
             ["gitVersion"] = "v1.31.0+consulpets.sandbox",
-            ["platform"] =
-                OperatingSystem.IsWindows() ? "windows"
-                : OperatingSystem.IsMacOS() ? "darwin"
-                : "linux",
+            ["platform"] = GetPlatform(),
         };
 
+    private static string GetPlatform()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return "windows";
+        }
+
+        return OperatingSystem.IsMacOS() ? "darwin" : "linux";
+    }
+
     // Null for the core group, which is not in the list of groups.
-    private JsonObject? Group(string group)
+    private JsonObject? DescribeGroup(string group)
     {
         JsonObject[] versions =
         [
@@ -92,19 +101,22 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
                 .Distinct()
                 .Select(version => new JsonObject { ["groupVersion"] = $"{group}/{version}", ["version"] = version }),
         ];
-        return versions.Length == 0
-            ? null
-            : new JsonObject
-            {
-                ["kind"] = "APIGroup",
-                ["apiVersion"] = "v1",
-                ["name"] = group,
-                ["versions"] = new JsonArray([.. versions]),
-                ["preferredVersion"] = versions[0].DeepClone(),
-            };
+        if (versions.Length == 0)
+        {
+            return null;
+        }
+
+        return new JsonObject
+        {
+            ["kind"] = "APIGroup",
+            ["apiVersion"] = "v1",
+            ["name"] = group,
+            ["versions"] = new JsonArray([.. versions]),
+            ["preferredVersion"] = versions[0].DeepClone(),
+        };
     }
 
-    private JsonObject? Resources(string group, string version)
+    private JsonObject? DescribeResources(string group, string version)
     {
         ResourceKind[] kinds = [.. Kinds.Where(kind => kind.Group == group && kind.Versions.Contains(version))];
         if (kinds.Length == 0)
@@ -118,35 +130,37 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
             ["apiVersion"] = "v1",
             ["groupVersion"] = kinds[0].ApiVersion(version),
             ["resources"] = new JsonArray([
-                .. kinds.Select(Resource),
-                .. Subresources.Where(item => kinds.Contains(item.Parent)).Select(Subresource),
+                .. kinds.Select(DescribeResource),
+                .. Subresources.Where(subresource => kinds.Contains(subresource.Parent)).Select(DescribeSubresource),
             ]),
         };
     }
 
-    private static JsonObject Resource(ResourceKind kind) =>
+    private static JsonObject DescribeResource(ResourceKind kind) =>
         new()
         {
             ["name"] = kind.Plural,
             ["singularName"] = kind.Singular,
             ["namespaced"] = kind.IsNamespaced,
             ["kind"] = kind.Kind,
-            ["verbs"] = Texts(Verbs),
-            ["shortNames"] = Texts(kind.ShortNames),
-            ["categories"] = Texts(Usual.Contains(kind) ? ["all"] : []),
+            ["verbs"] = ToJsonArray(Verbs),
+            ["shortNames"] = ToJsonArray(kind.ShortNames),
+            ["categories"] = ToJsonArray(KindsInCategoryAll.Contains(kind) ? ["all"] : []),
         };
 
-    private static JsonObject Subresource((ResourceKind Parent, string Name, string Group, string Kind) item) =>
+    private static JsonObject DescribeSubresource(
+        (ResourceKind Parent, string Name, string Group, string Kind) subresource
+    ) =>
         new()
         {
-            ["name"] = $"{item.Parent.Plural}/{item.Name}",
+            ["name"] = $"{subresource.Parent.Plural}/{subresource.Name}",
             ["singularName"] = string.Empty,
             ["namespaced"] = true,
-            ["group"] = item.Group,
+            ["group"] = subresource.Group,
             ["version"] = "v1",
-            ["kind"] = item.Kind,
-            ["verbs"] = Texts(["create", "get", "patch", "update"]),
+            ["kind"] = subresource.Kind,
+            ["verbs"] = ToJsonArray(["create", "get", "patch", "update"]),
         };
 
-    private static JsonArray Texts(IEnumerable<string> texts) => [.. texts.Select(static text => (JsonNode)text)];
+    private static JsonArray ToJsonArray(IEnumerable<string> texts) => [.. texts.Select(static text => (JsonNode)text)];
 }

@@ -21,11 +21,9 @@ internal sealed record ApiCall(HttpContext Http, RequestInfo Request, ResourceKi
     public string ApiVersion => Kind.ApiVersion(Request.Version);
 
     public WriteRequest Write =>
-        new(Manager, Request.Version, Request.Subresource.Length == 0 ? null : Request.Subresource, IsDryRun);
+        new(FieldManager, Request.Version, Request.Subresource.Length == 0 ? null : Request.Subresource, IsDryRun);
 
-    private string Manager =>
-        Query.Text("fieldManager")
-        ?? (Http.Request.Headers.UserAgent.ToString().Split('/')[0] is { Length: > 0 } agent ? agent : "unknown");
+    private string FieldManager => Query.Text("fieldManager") ?? GetClientName();
 
     /// <summary>Returns the object in the requested version and form.</summary>
     public ReadOnlyMemory<byte> Show(StoredObject item)
@@ -46,4 +44,10 @@ internal sealed record ApiCall(HttpContext Http, RequestInfo Request, ResourceKi
     }
 
     public Task AnswerAsync(StoredObject item, int code = 200) => Answers.SendAsync(Http, code, Show(item));
+
+    private string GetClientName()
+    {
+        string product = Http.Request.Headers.UserAgent.ToString().Split('/')[0];
+        return product.Length > 0 ? product : "unknown";
+    }
 }

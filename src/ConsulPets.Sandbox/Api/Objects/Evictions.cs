@@ -31,7 +31,10 @@ internal sealed class Evictions(ObjectRegistry registry)
                 );
             }
 
-            Array.ForEach(budgets, budget => Spend(budget, pod, request.DryRun));
+            if (budgets.Length == 1)
+            {
+                ConsumeDisruption(budgets[0], pod, request.DryRun);
+            }
         }
 
         registry.Delete(call.Kind, pod.Namespace, pod.Name, request with { Uid = request.Uid ?? pod.Uid });
@@ -39,46 +42,47 @@ internal sealed class Evictions(ObjectRegistry registry)
     }
 
     // The registry repeats the change after a concurrent write, so two evictions never use the same disruption.
-    private void Spend(StoredObject budget, StoredObject pod, bool isDryRun) =>
+    private void ConsumeDisruption(StoredObject budget, StoredObject pod, bool isDryRun) =>
         registry.Update(
             ResourceKinds.DisruptionBudgets,
             budget.Namespace,
             budget.Name,
-            live => Spend(live, pod.Json),
+            liveBudget => ConsumeDisruption(liveBudget, pod.Json),
             new WriteRequest("kube-apiserver", Subresource: "status", DryRun: isDryRun)
         );
 
-    private JsonObject? Spend(JsonObject budget, JsonObject pod)
+    private JsonObject? ConsumeDisruption(JsonObject budget, JsonObject pod)
     {
-        long healthy = budget.Number("status", "currentHealthy") ?? 0;
-        long desired = budget.Number("status", "desiredHealthy") ?? 0;
-        long allowed = budget.Number("status", "disruptionsAllowed") ?? 0;
-        if (!PodState.IsReady(pod) && healthy >= desired && desired > 0)
+        long currentHealthy = budget.Number("status", "currentHealthy") ?? 0;
+        long desiredHealthy = budget.Number("status", "desiredHealthy") ?? 0;
+        long disruptionsAllowed = budget.Number("status", "disruptionsAllowed") ?? 0;
+        if (!PodState.IsReady(pod) && currentHealthy >= desiredHealthy && desiredHealthy > 0)
         {
             return null;
         }
 
-        // The budget's controller has not yet seen the latest version of it.
-        bool isStale =
-            (budget.Number("status", "observedGeneration") ?? 0) < (budget.Number("metadata", "generation") ?? 0);
-        if (isStale || allowed <= 0)
+        // The status is stale until the controller has processed the latest version of the budget.
+        long observedGeneration = budget.Number("status", "observedGeneration") ?? 0;
+        long generation = budget.Number("metadata", "generation") ?? 0;
+        bool isStale = observedGeneration < generation;
+        if (isStale || disruptionsAllowed <= 0)
         {
-            string why = isStale
+            string cause = isStale
                 ? "The disruption budget is still being processed by the server."
-                : $"The disruption budget needs {desired} healthy pods and has {healthy} currently";
+                : $"The disruption budget needs {desiredHealthy} healthy pods and has {currentHealthy} currently";
             throw new ApiException(
                 429,
                 "TooManyRequests",
                 "Cannot evict pod as it would violate the pod's disruption budget.",
                 new JsonObject
                 {
-                    ["causes"] = new JsonArray(new JsonObject { ["reason"] = "DisruptionBudget", ["message"] = why }),
+                    ["causes"] = new JsonArray(new JsonObject { ["reason"] = "DisruptionBudget", ["message"] = cause }),
                 }
             );
         }
 
         JsonObject status = budget.Make("status");
-        status["disruptionsAllowed"] = allowed - 1;
+        status["disruptionsAllowed"] = disruptionsAllowed - 1;
         status.Make("disruptedPods")[pod.Text("metadata", "name")!] = JsonText.Timestamp(registry.Clock.GetUtcNow());
         return budget;
     }

@@ -14,26 +14,30 @@ namespace ConsulPets.Sandbox.Api.Objects;
 /// </summary>
 internal sealed class ObjectReader(ObjectRegistry registry)
 {
-    private static readonly TimeSpan LongestWatch = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan DefaultWatchTimeout = TimeSpan.FromMinutes(30);
 
-    public Task GetAsync(ApiCall call) =>
-        call.AnswerAsync(
-            registry.Find(call.Kind, call.Request.Namespace, call.Request.Name)
-                ?? throw ApiException.NotFound(call.Kind, call.Request.Name)
-        );
+    public Task GetAsync(ApiCall call)
+    {
+        StoredObject item = registry.Find(call.Kind, call.Request.Namespace, call.Request.Name)
+            ?? throw ApiException.NotFound(call.Kind, call.Request.Name);
+        return call.AnswerAsync(item);
+    }
 
     public async Task ListAsync(ApiCall call)
     {
         var selection = new Selection(call);
-        (IReadOnlyList<StoredObject> all, long revision) = registry.Store.List(
+        (IReadOnlyList<StoredObject> allItems, long revision) = registry.Store.List(
             call.Kind.Group,
             call.Kind.Plural,
             call.Request.Namespace
         );
-        string? after = call.Query.Text("continue");
+        string? continueToken = call.Query.Text("continue");
         StoredObject[] items =
         [
-            .. all.SkipWhile(item => after is not null && string.CompareOrdinal(Position(item), after) <= 0)
+            .. allItems
+                .SkipWhile(item =>
+                    continueToken is not null && string.CompareOrdinal(GetContinueToken(item), continueToken) <= 0
+                )
                 .Where(item => selection.Matches(item.Json)),
         ];
         if (call.WantsTable)
@@ -43,27 +47,25 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         }
 
         var metadata = new JsonObject { ["resourceVersion"] = revision.ToString(CultureInfo.InvariantCulture) };
-        if (call.Query.Number("limit") is > 0 and long limit && items.Length > limit)
+        long limit = call.Query.Number("limit") ?? 0;
+        if (limit > 0 && items.Length > limit)
         {
             items = items[..(int)limit];
-            metadata["continue"] = Position(items[^1]);
+            metadata["continue"] = GetContinueToken(items[^1]);
         }
 
         // The stored bytes go out as they are: a list of many Pods is not copied.
         call.Http.Response.ContentType = "application/json";
         PipeWriter writer = call.Http.Response.BodyWriter;
-        writer.Write(
-            JsonSerializer
-                .SerializeToUtf8Bytes(
-                    new JsonObject
-                    {
-                        ["kind"] = $"{call.Kind.Kind}List",
-                        ["apiVersion"] = call.ApiVersion,
-                        ["metadata"] = metadata,
-                    }
-                )
-                .AsSpan(..^1)
-        );
+        var envelope = new JsonObject
+        {
+            ["kind"] = $"{call.Kind.Kind}List",
+            ["apiVersion"] = call.ApiVersion,
+            ["metadata"] = metadata,
+        };
+
+        // The closing brace is omitted, because the items follow.
+        writer.Write(JsonSerializer.SerializeToUtf8Bytes(envelope).AsSpan(..^1));
         writer.Write(",\"items\":["u8);
         for (int index = 0; index < items.Length; index++)
         {
@@ -84,20 +86,20 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         }
 
         var selection = new Selection(call);
-        long after = call.Query.Number("resourceVersion") ?? 0;
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Http.RequestAborted);
-        ended.CancelAfter(
-            call.Query.Number("timeoutSeconds") is { } seconds ? TimeSpan.FromSeconds(seconds) : LongestWatch
+        long afterRevision = call.Query.Number("resourceVersion") ?? 0;
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(call.Http.RequestAborted);
+        timeoutSource.CancelAfter(
+            call.Query.Number("timeoutSeconds") is { } seconds ? TimeSpan.FromSeconds(seconds) : DefaultWatchTimeout
         );
         call.Http.Response.ContentType = "application/json";
-        await call.Http.Response.StartAsync(ended.Token);
+        await call.Http.Response.StartAsync(timeoutSource.Token);
         try
         {
-            await FollowAsync(call, selection, after, ended.Token);
+            await StreamChangesAsync(call, selection, afterRevision, timeoutSource.Token);
         }
         catch (RevisionExpiredException exception)
         {
-            Write(
+            WriteEvent(
                 call,
                 "ERROR",
                 JsonSerializer.SerializeToUtf8Bytes(new ApiException(410, "Expired", exception.Message).ToStatus())
@@ -110,57 +112,66 @@ internal sealed class ObjectReader(ObjectRegistry registry)
     }
 
     // A space sorts before each character of a name, so these texts have the order of the store.
-    private static string Position(StoredObject item) => $"{item.Namespace} {item.Name}";
+    private static string GetContinueToken(StoredObject item) => $"{item.Namespace} {item.Name}";
 
-    private async Task FollowAsync(ApiCall call, Selection selection, long after, CancellationToken ended)
+    private async Task StreamChangesAsync(
+        ApiCall call,
+        Selection selection,
+        long afterRevision,
+        CancellationToken cancellationToken
+    )
     {
         // Without a revision, a watch begins with the objects that exist.
         IReadOnlyList<StoredObject> items = [];
-        if (after == 0)
+        if (afterRevision == 0)
         {
-            (items, after) = registry.Store.List(call.Kind.Group, call.Kind.Plural, call.Request.Namespace);
+            (items, afterRevision) = registry.Store.List(call.Kind.Group, call.Kind.Plural, call.Request.Namespace);
         }
 
-        using StoreWatch watch = registry.Store.Watch(key => IsWanted(call, key), after);
+        using StoreWatch watch = registry.Store.Watch(key => IsWatched(call, key), afterRevision);
         foreach (StoredObject item in items.Where(item => selection.Matches(item.Json)))
         {
-            Write(call, "ADDED", call.Show(item).Span);
+            WriteEvent(call, "ADDED", call.Show(item).Span);
         }
 
         do
         {
             while (watch.Changes.TryRead(out Change? change))
             {
-                Write(call, selection, change);
+                WriteEvent(call, selection, change);
             }
 
-            await call.Http.Response.BodyWriter.FlushAsync(ended);
-        } while (await watch.Changes.WaitToReadAsync(ended));
+            await call.Http.Response.BodyWriter.FlushAsync(cancellationToken);
+        } while (await watch.Changes.WaitToReadAsync(cancellationToken));
     }
 
-    private static bool IsWanted(ApiCall call, ObjectKey key) =>
-        key.Resource == call.Kind.Plural
-        && key.Group == call.Kind.Group
-        && (!call.Kind.IsNamespaced || call.Request.Namespace.Length == 0 || key.Namespace == call.Request.Namespace);
+    private static bool IsWatched(ApiCall call, ObjectKey key)
+    {
+        if (key.Resource != call.Kind.Plural || key.Group != call.Kind.Group)
+        {
+            return false;
+        }
+
+        bool watchesAllNamespaces = !call.Kind.IsNamespaced || call.Request.Namespace.Length == 0;
+        return watchesAllNamespaces || key.Namespace == call.Request.Namespace;
+    }
 
     // An object that no longer matches the selection is deleted for this client.
-    private static void Write(ApiCall call, Selection selection, Change change)
+    private static void WriteEvent(ApiCall call, Selection selection, Change change)
     {
-        bool was = change.Before is not null && selection.Matches(change.Before.Json);
+        bool wasSelected = change.Before is not null && selection.Matches(change.Before.Json);
         bool isSelected = change.Kind != ChangeKind.Deleted && selection.Matches(change.After.Json);
-        if (was || isSelected)
+        if (isSelected)
         {
-            Write(
-                call,
-                !was ? "ADDED"
-                    : isSelected ? "MODIFIED"
-                    : "DELETED",
-                call.Show(change.After).Span
-            );
+            WriteEvent(call, wasSelected ? "MODIFIED" : "ADDED", call.Show(change.After).Span);
+        }
+        else if (wasSelected)
+        {
+            WriteEvent(call, "DELETED", call.Show(change.After).Span);
         }
     }
 
-    private static void Write(ApiCall call, string type, ReadOnlySpan<byte> json)
+    private static void WriteEvent(ApiCall call, string type, ReadOnlySpan<byte> json)
     {
         PipeWriter writer = call.Http.Response.BodyWriter;
         writer.Write(System.Text.Encoding.UTF8.GetBytes($"{{\"type\":\"{type}\",\"object\":"));

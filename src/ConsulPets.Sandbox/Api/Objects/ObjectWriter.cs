@@ -8,15 +8,16 @@ namespace ConsulPets.Sandbox.Api.Objects;
 /// <summary>Answers create, update, patch, and delete.</summary>
 internal sealed class ObjectWriter(ObjectRegistry registry)
 {
-    public async Task CreateAsync(ApiCall call) =>
-        await call.AnswerAsync(
-            registry.Create(call.Kind, call.Request.Namespace, await ReadAsync(call), call.Write),
-            201
-        );
+    public async Task CreateAsync(ApiCall call)
+    {
+        JsonObject json = await ReadBodyAsync(call);
+        StoredObject item = registry.Create(call.Kind, call.Request.Namespace, json, call.Write);
+        await call.AnswerAsync(item, 201);
+    }
 
     public async Task UpdateAsync(ApiCall call)
     {
-        JsonObject json = await ReadAsync(call);
+        JsonObject json = await ReadBodyAsync(call);
         await call.AnswerAsync(Update(call, _ => (JsonObject)json.DeepClone()));
     }
 
@@ -27,9 +28,9 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
         string type = (call.Http.Request.ContentType ?? string.Empty).Split(';')[0];
         switch (type, patch)
         {
-            case ("application/apply-patch+yaml", JsonObject wanted):
-                (StoredObject applied, bool isNew) = Apply(call, wanted);
-                await call.AnswerAsync(applied, isNew ? 201 : 200);
+            case ("application/apply-patch+yaml", JsonObject desiredObject):
+                (StoredObject appliedObject, bool isNew) = Apply(call, desiredObject);
+                await call.AnswerAsync(appliedObject, isNew ? 201 : 200);
                 break;
             case ("application/merge-patch+json", JsonObject changes):
                 await call.AnswerAsync(Update(call, live => ObjectPatch.Apply(live, changes)));
@@ -45,10 +46,10 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
     /// <summary>Answers "kubectl scale", which reads and sets only the number of replicas.</summary>
     public async Task ScaleAsync(ApiCall call)
     {
-        JsonObject? wanted = call.Request.Verb == "get" ? null : await call.Http.Request.ReadObjectAsync();
-        JsonObject? Scaled(JsonObject live)
+        JsonObject? desiredScale = call.Request.Verb == "get" ? null : await call.Http.Request.ReadObjectAsync();
+        JsonObject? SetReplicas(JsonObject live)
         {
-            live.Make("spec")["replicas"] = wanted.Number("spec", "replicas");
+            live.Make("spec")["replicas"] = desiredScale.Number("spec", "replicas");
             return live;
         }
 
@@ -56,7 +57,7 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
             call.Kind,
             call.Request.Namespace,
             call.Request.Name,
-            live => wanted is null ? null : Scaled(live),
+            live => desiredScale is null ? null : SetReplicas(live),
             call.Write
         );
         await Answers.SendAsync(
@@ -95,17 +96,17 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
             call.IsDryRun || options.Texts("dryRun").Any()
         );
 
-    private static async Task<JsonObject> ReadAsync(ApiCall call)
+    private static async Task<JsonObject> ReadBodyAsync(ApiCall call)
     {
         JsonObject json = await call.Http.Request.ReadObjectAsync()
             ?? throw ApiException.BadRequest("the body must be an object");
         RequireSame("kind", json.Text("kind"), call.Kind.Kind);
         RequireSame("apiVersion", json.Text("apiVersion"), call.ApiVersion);
-        RequirePlace(call, json);
+        RequireSameNamespaceAndName(call, json);
         return json;
     }
 
-    private static void RequirePlace(ApiCall call, JsonObject json)
+    private static void RequireSameNamespaceAndName(ApiCall call, JsonObject json)
     {
         if (call.Kind.IsNamespaced)
         {
@@ -118,26 +119,26 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
         }
     }
 
-    private static void RequireSame(string field, string? sent, string expected)
+    private static void RequireSame(string field, string? bodyValue, string urlValue)
     {
-        if (!string.IsNullOrEmpty(sent) && sent != expected)
+        if (!string.IsNullOrEmpty(bodyValue) && bodyValue != urlValue)
         {
-            throw ApiException.BadRequest($"{field} is \"{sent}\" in the body, and \"{expected}\" in the URL");
+            throw ApiException.BadRequest($"{field} is \"{bodyValue}\" in the body, and \"{urlValue}\" in the URL");
         }
     }
 
     private StoredObject Update(ApiCall call, Func<JsonObject, JsonObject> change) =>
         registry.Update(call.Kind, call.Request.Namespace, call.Request.Name, change, call.Write);
 
-    private (StoredObject Written, bool IsNew) Apply(ApiCall call, JsonObject wanted)
+    private (StoredObject Written, bool IsNew) Apply(ApiCall call, JsonObject desiredObject)
     {
         string manager = call.Query.Text("fieldManager")
             ?? throw ApiException.BadRequest("fieldManager is required for apply patch");
-        RequirePlace(call, wanted);
+        RequireSameNamespaceAndName(call, desiredObject);
         WriteRequest request = call.Write with { OwnsFieldRecord = true };
         var write = new FieldWrite(manager, call.ApiVersion, request.Subresource, registry.Clock.GetUtcNow());
         JsonObject Merge(JsonObject? live) =>
-            ServerSideApply.Apply(live, (JsonObject)wanted.DeepClone(), write, call.Query.Flag("force"));
+            ServerSideApply.Apply(live, (JsonObject)desiredObject.DeepClone(), write, call.Query.Flag("force"));
 
         while (true)
         {
@@ -145,18 +146,18 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
             {
                 return (registry.Update(call.Kind, call.Request.Namespace, call.Request.Name, Merge, request), false);
             }
-            catch (ApiException missing) when (missing.Code == 404 && request.Subresource is null)
+            catch (ApiException exception) when (exception.Code == 404 && request.Subresource is null)
             {
                 // An object that does not exist is created.
             }
 
             try
             {
-                JsonObject created = Merge(null);
-                created.Make("metadata")["name"] = call.Request.Name;
-                return (registry.Create(call.Kind, call.Request.Namespace, created, request), true);
+                JsonObject newObject = Merge(null);
+                newObject.Make("metadata")["name"] = call.Request.Name;
+                return (registry.Create(call.Kind, call.Request.Namespace, newObject, request), true);
             }
-            catch (ApiException exists) when (exists.Reason == "AlreadyExists")
+            catch (ApiException exception) when (exception.Reason == "AlreadyExists")
             {
                 // It was created in the meantime, so it is updated.
             }

@@ -8,41 +8,57 @@ namespace ConsulPets.Sandbox.Api.Objects;
 internal sealed class Selection
 {
     private readonly string name;
-    private readonly ObjectSelector labels;
-    private readonly (string[] Path, bool IsEqual, string Value)[] fields;
+    private readonly ObjectSelector labelSelector;
+    private readonly (string[] Path, bool IsEqual, string Value)[] fieldSelectors;
 
     public Selection(ApiCall call)
     {
         name = call.Request.Name;
         try
         {
-            labels = ObjectSelector.Parse(call.Query.Text("labelSelector"));
+            labelSelector = ObjectSelector.Parse(call.Query.Text("labelSelector"));
         }
         catch (FormatException exception)
         {
             throw ApiException.BadRequest(exception.Message);
         }
 
-        fields =
+        fieldSelectors =
         [
             .. (call.Query.Text("fieldSelector") ?? string.Empty)
                 .Split(',', StringSplitOptions.RemoveEmptyEntries)
-                .Select(Field),
+                .Select(ParseFieldSelector),
         ];
     }
 
-    public bool Matches(JsonObject json) =>
-        (name.Length == 0 || json.Text("metadata", "name") == name)
-        && labels.Matches(json)
-        && fields.All(field => Value(json.At(field.Path)) == field.Value == field.IsEqual);
-
-    private static (string[] Path, bool IsEqual, string Value) Field(string term)
+    public bool Matches(JsonObject json)
     {
-        string[] sides = term.Split('=', 2);
-        return sides is [{ Length: > 0 } path, var value]
-            ? (path.TrimEnd('!').Split('.'), !path.EndsWith('!'), value.TrimStart('='))
-            : throw ApiException.BadRequest($"invalid field selector: \"{term}\"");
+        if (name.Length > 0 && json.Text("metadata", "name") != name)
+        {
+            return false;
+        }
+
+        return labelSelector.Matches(json) && fieldSelectors.All(field => MatchesField(json, field));
     }
 
-    private static string Value(JsonNode? value) => value.Text() ?? value?.ToJsonString() ?? string.Empty;
+    private static bool MatchesField(JsonObject json, (string[] Path, bool IsEqual, string Value) field)
+    {
+        string actualValue = FormatValue(json.At(field.Path));
+        return field.IsEqual ? actualValue == field.Value : actualValue != field.Value;
+    }
+
+    private static (string[] Path, bool IsEqual, string Value) ParseFieldSelector(string term)
+    {
+        string[] sides = term.Split('=', 2);
+        if (sides.Length != 2 || sides[0].Length == 0)
+        {
+            throw ApiException.BadRequest($"invalid field selector: \"{term}\"");
+        }
+
+        string[] path = sides[0].TrimEnd('!').Split('.');
+        bool isEqual = !sides[0].EndsWith('!');
+        return (path, isEqual, sides[1].TrimStart('='));
+    }
+
+    private static string FormatValue(JsonNode? value) => value.Text() ?? value?.ToJsonString() ?? string.Empty;
 }

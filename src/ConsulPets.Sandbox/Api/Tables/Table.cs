@@ -15,23 +15,24 @@ internal static class Table
             ["kind"] = "Table",
             ["apiVersion"] = "meta.k8s.io/v1",
             ["metadata"] = new JsonObject { ["resourceVersion"] = revision.ToString(CultureInfo.InvariantCulture) },
-            ["columnDefinitions"] = new JsonArray([.. columns.Select(Definition)]),
-            ["rows"] = new JsonArray([
-                .. items.Select(item => new JsonObject
-                {
-                    ["cells"] = new JsonArray([.. columns.Select(column => column.Cell(item.Json))]),
-                    ["object"] = new JsonObject
-                    {
-                        ["kind"] = "PartialObjectMetadata",
-                        ["apiVersion"] = "meta.k8s.io/v1",
-                        ["metadata"] = item.Json["metadata"]?.DeepClone(),
-                    },
-                }),
-            ]),
+            ["columnDefinitions"] = new JsonArray([.. columns.Select(CreateColumnDefinition)]),
+            ["rows"] = new JsonArray([.. items.Select(item => CreateRow(item, columns))]),
         };
     }
 
-    private static JsonObject Definition(TableColumn column) =>
+    private static JsonObject CreateRow(StoredObject item, TableColumn[] columns) =>
+        new()
+        {
+            ["cells"] = new JsonArray([.. columns.Select(column => column.Cell(item.Json))]),
+            ["object"] = new JsonObject
+            {
+                ["kind"] = "PartialObjectMetadata",
+                ["apiVersion"] = "meta.k8s.io/v1",
+                ["metadata"] = item.Json["metadata"]?.DeepClone(),
+            },
+        };
+
+    private static JsonObject CreateColumnDefinition(TableColumn column) =>
         new()
         {
             ["name"] = column.Name,

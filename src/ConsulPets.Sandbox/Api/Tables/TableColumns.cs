@@ -8,123 +8,117 @@ namespace ConsulPets.Sandbox.Api.Tables;
 /// <summary>The columns of each kind, after the name.</summary>
 internal static class TableColumns
 {
-    private static readonly TableColumn Age = new("Age", static json => AgeOf(json, "metadata", "creationTimestamp"));
+    private static readonly TableColumn Age = new("Age", static json =>
+        FormatAge(json, "metadata", "creationTimestamp")
+    );
     private static readonly TableColumn Role = new("Role", static json =>
         $"{json.Text("roleRef", "kind")}/{json.Text("roleRef", "name")}"
     );
 
-    private static readonly Dictionary<ResourceKind, TableColumn[]> Known = new()
+    private static readonly Dictionary<ResourceKind, TableColumn[]> ColumnsByKind = new()
     {
-        [ResourceKinds.Namespaces] = [Text("Status", "status", "phase"), Age],
+        [ResourceKinds.Namespaces] = [TextColumn("Status", "status", "phase"), Age],
         [ResourceKinds.Nodes] =
         [
-            new("Status", NodeStatus),
+            new("Status", DescribeNodeStatus),
             Age,
-            Text("Version", "status", "nodeInfo", "kubeletVersion"),
+            TextColumn("Version", "status", "nodeInfo", "kubeletVersion"),
         ],
         [ResourceKinds.Pods] =
         [
-            new("Ready", static pod => $"{Containers(pod).Count(IsReady)}/{pod.Items("spec", "containers").Count()}"),
-            new("Status", PodStatus),
+            new("Ready", FormatReadyContainers),
+            new("Status", DescribePodStatus),
             new("Restarts", static pod =>
-                Containers(pod).Sum(static container => container.Number("restartCount") ?? 0)
+                GetContainerStatuses(pod).Sum(static container => container.Number("restartCount") ?? 0)
             ),
             Age,
-            Text("IP", "status", "podIP") with
+            TextColumn("IP", "status", "podIP") with
             {
                 IsWide = true,
             },
-            Text("Node", "spec", "nodeName") with
+            TextColumn("Node", "spec", "nodeName") with
             {
                 IsWide = true,
             },
         ],
         [ResourceKinds.Services] =
         [
-            Text("Type", "spec", "type"),
-            Text("Cluster-IP", "spec", "clusterIP"),
-            new("Port(s)", Ports),
+            TextColumn("Type", "spec", "type"),
+            TextColumn("Cluster-IP", "spec", "clusterIP"),
+            new("Port(s)", FormatPorts),
             Age,
         ],
-        [ResourceKinds.Endpoints] = [new("Endpoints", Addresses), Age],
-        [ResourceKinds.ConfigMaps] = [Count("Data", "data"), Age],
-        [ResourceKinds.Secrets] = [Text("Type", "type"), Count("Data", "data"), Age],
+        [ResourceKinds.Endpoints] = [new("Endpoints", FormatAddresses), Age],
+        [ResourceKinds.ConfigMaps] = [CountColumn("Data", "data"), Age],
+        [ResourceKinds.Secrets] = [TextColumn("Type", "type"), CountColumn("Data", "data"), Age],
         [ResourceKinds.Claims] =
         [
-            Text("Status", "status", "phase"),
-            Text("Volume", "spec", "volumeName"),
-            Text("Capacity", "status", "capacity", "storage"),
-            Text("StorageClass", "spec", "storageClassName"),
+            TextColumn("Status", "status", "phase"),
+            TextColumn("Volume", "spec", "volumeName"),
+            TextColumn("Capacity", "status", "capacity", "storage"),
+            TextColumn("StorageClass", "spec", "storageClassName"),
             Age,
         ],
         [ResourceKinds.Volumes] =
         [
-            Text("Capacity", "spec", "capacity", "storage"),
-            Text("Reclaim Policy", "spec", "persistentVolumeReclaimPolicy"),
-            Text("Status", "status", "phase"),
-            Text("Claim", "spec", "claimRef", "name"),
-            Text("StorageClass", "spec", "storageClassName"),
+            TextColumn("Capacity", "spec", "capacity", "storage"),
+            TextColumn("Reclaim Policy", "spec", "persistentVolumeReclaimPolicy"),
+            TextColumn("Status", "status", "phase"),
+            TextColumn("Claim", "spec", "claimRef", "name"),
+            TextColumn("StorageClass", "spec", "storageClassName"),
             Age,
         ],
         [ResourceKinds.StorageClasses] =
         [
-            Text("Provisioner", "provisioner"),
-            Text("ReclaimPolicy", "reclaimPolicy"),
+            TextColumn("Provisioner", "provisioner"),
+            TextColumn("ReclaimPolicy", "reclaimPolicy"),
             Age,
         ],
         [ResourceKinds.Events] =
         [
             new("Last Seen", static json =>
-                AgeOf(json, json.Text("lastTimestamp") is null ? "eventTime" : "lastTimestamp")
+                FormatAge(json, json.Text("lastTimestamp") is null ? "eventTime" : "lastTimestamp")
             ),
-            Text("Type", "type"),
-            Text("Reason", "reason"),
-            new("Object", static json =>
-                $"{json.Text("involvedObject", "kind")?.ToLowerInvariant()}/{json.Text("involvedObject", "name")}"
-            ),
-            Text("Message", "message"),
+            TextColumn("Type", "type"),
+            TextColumn("Reason", "reason"),
+            new("Object", FormatInvolvedObject),
+            TextColumn("Message", "message"),
         ],
-        [ResourceKinds.StatefulSets] =
-        [
-            new("Ready", static set =>
-                $"{set.Number("status", "readyReplicas") ?? 0}/{set.Number("spec", "replicas") ?? 0}"
-            ),
-            Age,
-            Image(),
-        ],
+        [ResourceKinds.StatefulSets] = [new("Ready", FormatReadyReplicas), Age, ImagesColumn()],
         [ResourceKinds.DaemonSets] =
         [
-            Number("Desired", "status", "desiredNumberScheduled"),
-            Number("Current", "status", "currentNumberScheduled"),
-            Number("Ready", "status", "numberReady"),
-            Number("Up-to-date", "status", "updatedNumberScheduled"),
-            Number("Available", "status", "numberAvailable"),
+            NumberColumn("Desired", "status", "desiredNumberScheduled"),
+            NumberColumn("Current", "status", "currentNumberScheduled"),
+            NumberColumn("Ready", "status", "numberReady"),
+            NumberColumn("Up-to-date", "status", "updatedNumberScheduled"),
+            NumberColumn("Available", "status", "numberAvailable"),
             Age,
-            Image(),
+            ImagesColumn(),
         ],
-        [ResourceKinds.ControllerRevisions] = [Number("Revision", "revision"), Age],
+        [ResourceKinds.ControllerRevisions] = [NumberColumn("Revision", "revision"), Age],
         [ResourceKinds.DisruptionBudgets] =
         [
             new("Min Available", static json => json.At("spec", "minAvailable")?.ToString() ?? "N/A"),
             new("Max Unavailable", static json => json.At("spec", "maxUnavailable")?.ToString() ?? "N/A"),
-            Number("Allowed Disruptions", "status", "disruptionsAllowed"),
+            NumberColumn("Allowed Disruptions", "status", "disruptionsAllowed"),
             Age,
         ],
-        [ResourceKinds.Leases] = [Text("Holder", "spec", "holderIdentity"), Age],
+        [ResourceKinds.Leases] = [TextColumn("Holder", "spec", "holderIdentity"), Age],
         [ResourceKinds.RoleBindings] = [Role, Age],
         [ResourceKinds.ClusterRoleBindings] = [Role, Age],
     };
 
-    public static TableColumn[] Of(ResourceKind kind) => Known.GetValueOrDefault(kind, [Age]);
+    public static TableColumn[] Of(ResourceKind kind) => ColumnsByKind.GetValueOrDefault(kind, [Age]);
 
-    private static TableColumn Text(string name, params string[] path) =>
+    private static TableColumn TextColumn(string name, params string[] path) =>
         new(name, json => json.Text(path) is { Length: > 0 } text ? text : "<none>");
 
-    private static TableColumn Number(string name, params string[] path) => new(name, json => json.Number(path) ?? 0);
+    private static TableColumn NumberColumn(string name, params string[] path) =>
+        new(name, json => json.Number(path) ?? 0);
 
-    private static TableColumn Count(string name, string map) => new(name, json => json.Part(map)?.Count ?? 0);
+    private static TableColumn CountColumn(string name, string map) => new(name, json => json.Part(map)?.Count ?? 0);
 
-    private static TableColumn Image() =>
+    private static TableColumn ImagesColumn() =>
         new(
             "Images",
             static json =>
@@ -136,52 +130,81 @@ internal static class TableColumns
             IsWide: true
         );
 
-    private static string AgeOf(JsonObject json, params ReadOnlySpan<string> path)
+    private static string FormatAge(JsonObject json, params ReadOnlySpan<string> path)
     {
-        if (!DateTimeOffset.TryParse(json.Text(path), CultureInfo.InvariantCulture, out DateTimeOffset since))
+        if (!DateTimeOffset.TryParse(json.Text(path), CultureInfo.InvariantCulture, out DateTimeOffset timestamp))
         {
             return "<unknown>";
         }
 
-        TimeSpan age = DateTimeOffset.UtcNow - since;
-        return age.TotalMinutes < 2 ? $"{Math.Max(0, (int)age.TotalSeconds)}s"
-            : age.TotalHours < 3 ? $"{(int)age.TotalMinutes}m"
-            : age.TotalDays < 2 ? $"{(int)age.TotalHours}h"
-            : $"{(int)age.TotalDays}d";
+        TimeSpan age = DateTimeOffset.UtcNow - timestamp;
+        return age switch
+        {
+            { TotalMinutes: < 2 } => $"{Math.Max(0, (int)age.TotalSeconds)}s",
+            { TotalHours: < 3 } => $"{(int)age.TotalMinutes}m",
+            { TotalDays: < 2 } => $"{(int)age.TotalHours}h",
+            _ => $"{(int)age.TotalDays}d",
+        };
     }
 
-    private static IEnumerable<JsonObject> Containers(JsonObject pod) => pod.Items("status", "containerStatuses");
+    private static IEnumerable<JsonObject> GetContainerStatuses(JsonObject pod) =>
+        pod.Items("status", "containerStatuses");
+
+    private static JsonNode? FormatReadyContainers(JsonObject pod)
+    {
+        int readyCount = GetContainerStatuses(pod).Count(IsReady);
+        int totalCount = pod.Items("spec", "containers").Count();
+        return $"{readyCount}/{totalCount}";
+    }
+
+    private static JsonNode? FormatReadyReplicas(JsonObject set)
+    {
+        long readyReplicas = set.Number("status", "readyReplicas") ?? 0;
+        long desiredReplicas = set.Number("spec", "replicas") ?? 0;
+        return $"{readyReplicas}/{desiredReplicas}";
+    }
+
+    private static JsonNode? FormatInvolvedObject(JsonObject json)
+    {
+        string? kind = json.Text("involvedObject", "kind")?.ToLowerInvariant();
+        string? name = json.Text("involvedObject", "name");
+        return $"{kind}/{name}";
+    }
 
     private static bool IsReady(JsonObject container) => container.Truth("ready") == true;
 
-    // What keeps a container from running says more than the phase.
-    private static JsonNode? PodStatus(JsonObject pod)
+    // The reason why a container does not run is more useful than the phase of the Pod.
+    private static JsonNode? DescribePodStatus(JsonObject pod)
     {
         if (pod.Text("metadata", "deletionTimestamp") is not null)
         {
             return "Terminating";
         }
 
-        string? initial = pod.Items("status", "initContainerStatuses")
-            .Select(StateOf)
-            .FirstOrDefault(static state => state is not (null or "Completed"));
-        return initial is not null
-            ? $"Init:{initial}"
-            : Containers(pod).Select(StateOf).FirstOrDefault(static state => state is not null)
-                ?? pod.Text("status", "reason")
-                ?? pod.Text("status", "phase");
+        string? initContainerReason = pod.Items("status", "initContainerStatuses")
+            .Select(FindStateReason)
+            .FirstOrDefault(static reason => reason is not (null or "Completed"));
+        if (initContainerReason is not null)
+        {
+            return $"Init:{initContainerReason}";
+        }
+
+        string? containerReason = GetContainerStatuses(pod)
+            .Select(FindStateReason)
+            .FirstOrDefault(static reason => reason is not null);
+        return containerReason ?? pod.Text("status", "reason") ?? pod.Text("status", "phase");
     }
 
-    private static string? StateOf(JsonObject container) =>
+    private static string? FindStateReason(JsonObject container) =>
         container.Text("state", "waiting", "reason") ?? container.Text("state", "terminated", "reason");
 
-    private static JsonNode? NodeStatus(JsonObject node)
+    private static JsonNode? DescribeNodeStatus(JsonObject node)
     {
         string status = PodState.IsReady(node) ? "Ready" : "NotReady";
         return node.Truth("spec", "unschedulable") == true ? $"{status},SchedulingDisabled" : status;
     }
 
-    private static JsonNode? Ports(JsonObject service) =>
+    private static JsonNode? FormatPorts(JsonObject service) =>
         string.Join(
             ',',
             service
@@ -189,7 +212,7 @@ internal static class TableColumns
                 .Select(static port => $"{port.Number("port")}/{port.Text("protocol") ?? "TCP"}")
         );
 
-    private static JsonNode? Addresses(JsonObject endpoints) =>
+    private static JsonNode? FormatAddresses(JsonObject endpoints) =>
         string.Join(
             ',',
             endpoints

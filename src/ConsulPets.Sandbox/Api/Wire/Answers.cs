@@ -7,17 +7,17 @@ using Microsoft.AspNetCore.Http;
 
 namespace ConsulPets.Sandbox.Api.Wire;
 
-/// <summary>Writes answers.</summary>
+/// <summary>Writes HTTP responses.</summary>
 internal static class Answers
 {
-    public static Task SendAsync(HttpContext context, ApiException refusal)
+    public static Task SendAsync(HttpContext context, ApiException error)
     {
-        if (refusal.Details.Number("retryAfterSeconds") is { } seconds)
+        if (error.Details.Number("retryAfterSeconds") is { } seconds)
         {
             context.Response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);
         }
 
-        return SendAsync(context, refusal.Code, refusal.ToStatus());
+        return SendAsync(context, error.Code, error.ToStatus());
     }
 
     public static Task SendAsync(HttpContext context, int code, JsonNode json) =>

@@ -10,22 +10,22 @@ internal static class KubeConfigWriter
     public static void Write(string path, Uri server, SandboxCertificates certificates, string token)
     {
         // A reader never sees half a file, and nobody else can read the token.
-        string temporary = $"{path}.{Guid.NewGuid():n}";
+        string temporaryPath = $"{path}.{Guid.NewGuid():n}";
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
         {
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         }
 
-        using (var writer = new StreamWriter(temporary, options))
+        using (var writer = new StreamWriter(temporaryPath, options))
         {
-            writer.Write(Text(server, certificates, token));
+            writer.Write(FormatYaml(server, certificates, token));
         }
 
-        File.Move(temporary, path, overwrite: true);
+        File.Move(temporaryPath, path, overwrite: true);
     }
 
-    private static string Text(Uri server, SandboxCertificates certificates, string token) =>
+    private static string FormatYaml(Uri server, SandboxCertificates certificates, string token) =>
         $"""
             apiVersion: v1
             kind: Config

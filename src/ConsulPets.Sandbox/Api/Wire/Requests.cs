@@ -8,7 +8,11 @@ namespace ConsulPets.Sandbox.Api.Wire;
 /// <summary>Reads the parts of requests.</summary>
 internal static class Requests
 {
-    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 256 };
+    private static readonly JsonDocumentOptions StrictJsonOptions = new()
+    {
+        AllowDuplicateProperties = false,
+        MaxDepth = 256,
+    };
 
     public static string? Text(this IQueryCollection query, string name) =>
         query[name].ToString() is { Length: > 0 } text ? text : null;
@@ -19,10 +23,21 @@ internal static class Requests
         && !query[name].ToString().Equals("false", StringComparison.OrdinalIgnoreCase)
         && query[name] != "0";
 
-    public static long? Number(this IQueryCollection query, string name) =>
-        query.Text(name) is not { } text ? null
-        : long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? number
-        : throw ApiException.BadRequest($"{name} must be a whole number, not \"{text}\"");
+    public static long? Number(this IQueryCollection query, string name)
+    {
+        string? text = query.Text(name);
+        if (text is null)
+        {
+            return null;
+        }
+
+        if (!long.TryParse(text, CultureInfo.InvariantCulture, out long number))
+        {
+            throw ApiException.BadRequest($"{name} must be a whole number, not \"{text}\"");
+        }
+
+        return number;
+    }
 
     /// <summary>Returns the JSON object in the body, or null for an empty body.</summary>
     public static async Task<JsonObject?> ReadObjectAsync(this HttpRequest request) =>
@@ -36,7 +51,7 @@ internal static class Requests
     public static async Task<JsonNode?> ReadJsonAsync(this HttpRequest request)
     {
         // `kubectl create <kind>` of version 1.34 sends protobuf, and does not retry with JSON.
-        if (request.ContentType?.Contains("protobuf", StringComparison.Ordinal) == true)
+        if (request.ContentType is not null && request.ContentType.Contains("protobuf", StringComparison.Ordinal))
         {
             throw new ApiException(
                 415,
@@ -52,7 +67,7 @@ internal static class Requests
         {
             return body.Length == 0
                 ? null
-                : JsonNode.Parse(body.GetBuffer().AsSpan(0, (int)body.Length), documentOptions: Strict);
+                : JsonNode.Parse(body.GetBuffer().AsSpan(0, (int)body.Length), documentOptions: StrictJsonOptions);
         }
         catch (JsonException exception)
         {

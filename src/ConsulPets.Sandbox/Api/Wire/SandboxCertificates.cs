@@ -7,8 +7,8 @@ namespace ConsulPets.Sandbox.Api.Wire;
 /// <summary>The API server's certificate and the CA that issued it.</summary>
 internal sealed class SandboxCertificates : IDisposable
 {
-    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
-    private static readonly string[] Names =
+    private const string ServerAuthenticationOid = "1.3.6.1.5.5.7.3.1";
+    private static readonly string[] DnsNames =
     [
         "localhost",
         "kubernetes",
@@ -42,26 +42,31 @@ internal sealed class SandboxCertificates : IDisposable
             DateTimeOffset.UtcNow.AddHours(-1),
             DateTimeOffset.UtcNow.AddYears(1)
         );
-        return new SandboxCertificates(ca.ExportCertificatePem() + "\n", IssueServer(ca));
+        return new SandboxCertificates(ca.ExportCertificatePem() + "\n", IssueServerCertificate(ca));
     }
 
     public void Dispose() => Server.Dispose();
 
-    private static X509Certificate2 IssueServer(X509Certificate2 ca)
+    private static X509Certificate2 IssueServerCertificate(X509Certificate2 ca)
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
-        Array.ForEach(Names, names.AddDnsName);
+        Array.ForEach(DnsNames, names.AddDnsName);
 
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=kube-apiserver", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerAuthentication)], false));
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerAuthenticationOid)], false));
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(ca, true, false));
         request.CertificateExtensions.Add(names.Build());
-        using X509Certificate2 bare = request.Create(ca, ca.NotBefore, ca.NotAfter, RandomNumberGenerator.GetBytes(16));
-        using X509Certificate2 certificate = bare.CopyWithPrivateKey(key);
+        using X509Certificate2 certificateWithoutKey = request.Create(
+            ca,
+            ca.NotBefore,
+            ca.NotAfter,
+            RandomNumberGenerator.GetBytes(16)
+        );
+        using X509Certificate2 certificate = certificateWithoutKey.CopyWithPrivateKey(key);
 
         // TLS on Windows does not accept a key that exists in memory only (dotnet/runtime#23749).
         return X509CertificateLoader.LoadPkcs12(
