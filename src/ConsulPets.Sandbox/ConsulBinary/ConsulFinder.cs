@@ -10,9 +10,9 @@ namespace ConsulPets.Sandbox.ConsulBinaries;
 /// </summary>
 internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? progress = null) : IDisposable
 {
-    private const string Version = @"[0-9]+\.[0-9]+\.[0-9]+(?:-(?:alpha|beta|rc)\.?[0-9]*)?";
+    private const string VersionPattern = @"[0-9]+\.[0-9]+\.[0-9]+(?:-(?:alpha|beta|rc)\.?[0-9]*)?";
 
-    private readonly SemaphoreSlim downloading = new(1);
+    private readonly SemaphoreSlim downloadLock = new(1);
 
     /// <summary>Returns the preferred program. Downloads one if this machine has none.</summary>
     /// <exception cref="InvalidOperationException">No program can be found or downloaded.</exception>
@@ -28,16 +28,11 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
     {
         IEnumerable<string> paths = search
             .Folders.Select(static folder => Path.Combine(folder, ConsulSearch.FileName))
-            .Concat(CachedPrograms());
-        ConsulBinary?[] found = await Task.WhenAll(paths.Select(path => ProbeAsync(path, cancellationToken)));
-        ConsulBinary? preferred = search.Program is null
-            ? found.FirstOrDefault(binary => binary is not null && (search.Version ?? binary.Version) == binary.Version)
-            : await ProbeAsync(search.Program, cancellationToken)
-                ?? throw new InvalidOperationException(
-                    $"'{search.Program}' is not a Consul program that runs on this machine."
-                );
-        preferred ??= await DownloadAsync(cancellationToken);
-        return [.. found.OfType<ConsulBinary>().Prepend(preferred).DistinctBy(static binary => binary.Version)];
+            .Concat(ListCachedPrograms());
+        ConsulBinary?[] probeResults = await Task.WhenAll(paths.Select(path => ProbeAsync(path, cancellationToken)));
+        ConsulBinary[] binaries = [.. probeResults.OfType<ConsulBinary>()];
+        ConsulBinary preferredBinary = await ChooseOrDownloadAsync(binaries, cancellationToken);
+        return [.. binaries.Prepend(preferredBinary).DistinctBy(static binary => binary.Version)];
     }
 
     /// <summary>
@@ -51,11 +46,11 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
             return null;
         }
 
-        await downloading.WaitAsync(cancellationToken);
+        await downloadLock.WaitAsync(cancellationToken);
         try
         {
-            return await ProbeAsync(PathOf(version), cancellationToken)
-                ?? await DownloadAsync(OfficialRelease(version), cancellationToken);
+            return await ProbeAsync(GetCachePath(version), cancellationToken)
+                ?? await DownloadAsync(CreateReleaseDownloader(version), cancellationToken);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -64,11 +59,27 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
         }
         finally
         {
-            downloading.Release();
+            downloadLock.Release();
         }
     }
 
-    public void Dispose() => downloading.Dispose();
+    public void Dispose() => downloadLock.Dispose();
+
+    private async Task<ConsulBinary> ChooseOrDownloadAsync(ConsulBinary[] binaries, CancellationToken cancellationToken)
+    {
+        if (search.Program is not null)
+        {
+            return await ProbeAsync(search.Program, cancellationToken)
+                ?? throw new InvalidOperationException(
+                    $"'{search.Program}' is not a Consul program that runs on this machine."
+                );
+        }
+
+        ConsulBinary? match = binaries.FirstOrDefault(binary =>
+            search.Version is null || binary.Version == search.Version
+        );
+        return match ?? await DownloadAsync(cancellationToken);
+    }
 
     private static async Task<ConsulBinary?> ProbeAsync(string path, CancellationToken cancellationToken)
     {
@@ -90,7 +101,7 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
     {
         var sources = new Dictionary<string, Func<string, CancellationToken, Task<string>>>
         {
-            ["the official release"] = OfficialRelease(search.Version ?? ConsulRelease.Version),
+            ["the official release"] = CreateReleaseDownloader(search.Version ?? ConsulRelease.Version),
         };
         if (search.Version is null or DebianPackage.Version)
         {
@@ -128,10 +139,10 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
             string program = await download(folder, cancellationToken);
             ConsulBinary binary = await ProbeAsync(program, cancellationToken)
                 ?? throw new IOException("The program does not run on this machine.");
-            string place = PathOf(binary.Version);
-            Directory.CreateDirectory(Path.GetDirectoryName(place)!);
-            File.Move(program, place, overwrite: true);
-            return binary with { Path = place };
+            string cachePath = GetCachePath(binary.Version);
+            Directory.CreateDirectory(Path.GetDirectoryName(cachePath)!);
+            File.Move(program, cachePath, overwrite: true);
+            return binary with { Path = cachePath };
         }
         finally
         {
@@ -139,26 +150,31 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
         }
     }
 
-    private Func<string, CancellationToken, Task<string>> OfficialRelease(string version) =>
+    private Func<string, CancellationToken, Task<string>> CreateReleaseDownloader(string version) =>
         (folder, cancellationToken) =>
             ConsulBinaries.OfficialRelease.DownloadAsync(search.ReleaseSite, version, folder, cancellationToken);
 
-    private string PathOf(string version) => Path.Combine(search.Cache, version, ConsulSearch.FileName);
+    private string GetCachePath(string version) => Path.Combine(search.Cache, version, ConsulSearch.FileName);
 
-    private IEnumerable<string> CachedPrograms() =>
-        !Directory.Exists(search.Cache)
-            ? []
-            : Directory
-                .GetDirectories(search.Cache)
-                .Select(static folder => Path.GetFileName(folder))
-                .Where(static version => ExactVersion().IsMatch(version))
-                .OrderByDescending(static version => System.Version.Parse(version.Split('-')[0]))
-                .Select(PathOf);
+    private IEnumerable<string> ListCachedPrograms()
+    {
+        if (!Directory.Exists(search.Cache))
+        {
+            return [];
+        }
+
+        return Directory
+            .GetDirectories(search.Cache)
+            .Select(static folder => Path.GetFileName(folder))
+            .Where(static version => ExactVersion().IsMatch(version))
+            .OrderByDescending(static version => System.Version.Parse(version.Split('-')[0]))
+            .Select(GetCachePath);
+    }
 
     // A distribution adds its own suffix: "Consul v1.8.7+dfsg1".
-    [GeneratedRegex($@"\AConsul v?({Version})")]
+    [GeneratedRegex($@"\AConsul v?({VersionPattern})")]
     private static partial Regex PrintedVersion();
 
-    [GeneratedRegex($@"\A{Version}\z")]
+    [GeneratedRegex($@"\A{VersionPattern}\z")]
     private static partial Regex ExactVersion();
 }

@@ -31,13 +31,13 @@ internal sealed record ConsulSearch
             Environment.SpecialFolder.UserProfile,
             Environment.SpecialFolderOption.DoNotVerify
         );
-        string cache = Variable("CONSULPETS_CACHE")
-            ?? Path.Combine(Variable("XDG_CACHE_HOME") ?? Path.Combine(home, ".cache"), "consulpets");
+        string userCache = ReadVariable("XDG_CACHE_HOME") ?? Path.Combine(home, ".cache");
+        string cache = ReadVariable("CONSULPETS_CACHE") ?? Path.Combine(userCache, "consulpets");
         return new ConsulSearch
         {
-            Program = program ?? Variable("CONSUL_BINARY"),
-            Version = Variable("CONSULPETS_CONSUL_VERSION")?.TrimStart('v'),
-            Folders = (Variable("PATH") ?? string.Empty).Split(
+            Program = program ?? ReadVariable("CONSUL_BINARY"),
+            Version = ReadVariable("CONSULPETS_CONSUL_VERSION")?.TrimStart('v'),
+            Folders = (ReadVariable("PATH") ?? string.Empty).Split(
                 Path.PathSeparator,
                 StringSplitOptions.RemoveEmptyEntries
             ),
@@ -45,6 +45,6 @@ internal sealed record ConsulSearch
         };
     }
 
-    private static string? Variable(string name) =>
+    private static string? ReadVariable(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -17,10 +17,7 @@ internal static class OfficialRelease
         CancellationToken cancellationToken
     )
     {
-        string system =
-            OperatingSystem.IsWindows() ? "windows"
-            : OperatingSystem.IsMacOS() ? "darwin"
-            : "linux";
+        string system = GetSystemName();
         string processor = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64";
         string archive = $"consul_{version}_{system}_{processor}.zip";
         using var client = new HttpClient(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5) })
@@ -32,12 +29,8 @@ internal static class OfficialRelease
             cancellationToken
         );
         byte[] content = await client.GetByteArrayAsync(new Uri(site, $"{version}/{archive}"), cancellationToken);
-        if (
-            !checksums.Contains(
-                $"{Convert.ToHexStringLower(SHA256.HashData(content))}  {archive}",
-                StringComparison.OrdinalIgnoreCase
-            )
-        )
+        string checksum = Convert.ToHexStringLower(SHA256.HashData(content));
+        if (!checksums.Contains($"{checksum}  {archive}", StringComparison.OrdinalIgnoreCase))
         {
             throw new InvalidDataException($"{archive} does not have its published checksum.");
         }
@@ -53,5 +46,15 @@ internal static class OfficialRelease
         }
 
         return program;
+    }
+
+    private static string GetSystemName()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return "windows";
+        }
+
+        return OperatingSystem.IsMacOS() ? "darwin" : "linux";
     }
 }
