@@ -32,7 +32,8 @@ internal static class Bootstrap
         for (int number = 1; number <= context.Nodes; number++)
         {
             string name = string.Create(CultureInfo.InvariantCulture, $"sandbox-{number}");
-            Create(context, ResourceKinds.Nodes, name, Node(name, (char)('a' + ((number - 1) % 26)), context.Images));
+            char zone = (char)('a' + ((number - 1) % 26));
+            Create(context, ResourceKinds.Nodes, name, BuildNode(name, zone, context.Images));
             NodeController.Renew(context.Registry, name);
         }
 
@@ -56,7 +57,7 @@ internal static class Bootstrap
         context.Registry.Create(kind, string.Empty, json, WriteRequest.Controller);
     }
 
-    private static JsonObject Node(string name, char zone, IReadOnlyList<string> images)
+    private static JsonObject BuildNode(string name, char zone, IReadOnlyList<string> images)
     {
         string architecture = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64";
         var resources = new JsonObject

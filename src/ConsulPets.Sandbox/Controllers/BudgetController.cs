@@ -20,57 +20,72 @@ internal sealed class BudgetController(ControllerContext context)
         [
             .. Registry.List(ResourceKinds.Pods, budget.Namespace).Where(pod => selector.Matches(pod.Json)),
         ];
-        Change(budget, json => SetStatus(json, pods, Expected(budget.Namespace, pods), Now), WriteRequest.Status);
+        Change(
+            budget,
+            json => SetStatus(json, pods, CountExpectedPods(budget.Namespace, pods), Now),
+            WriteRequest.Status
+        );
         return null;
     }
 
     private static void SetStatus(
         JsonObject budget,
         IReadOnlyList<StoredObject> pods,
-        long expected,
+        long expectedPods,
         DateTimeOffset now
     )
     {
         // The API lists an evicted Pod here before it deletes the Pod.
-        string[] evicted =
+        string[] evictedNames =
         [
             .. budget
                 .Map("status", "disruptedPods")
                 .Keys.Where(name => pods.Any(pod => pod.Name == name && !pod.IsBeingDeleted)),
         ];
-        long healthy = pods.Count(pod =>
-            PodState.IsReady(pod.Json) && !pod.IsBeingDeleted && !evicted.Contains(pod.Name)
+        long currentHealthy = pods.Count(pod =>
+            PodState.IsReady(pod.Json) && !pod.IsBeingDeleted && !evictedNames.Contains(pod.Name)
         );
-        long desired = IntOrPercent.Of(budget.At("spec", "maxUnavailable"), expected) is { } unavailable
-            ? Math.Max(0, expected - unavailable)
-            : IntOrPercent.Of(budget.At("spec", "minAvailable"), expected) ?? 0;
-        long allowed = expected == 0 ? 0 : Math.Max(0, healthy - desired);
+        long desiredHealthy = CountDesiredHealthy(budget, expectedPods);
+        long disruptionsAllowed = expectedPods == 0 ? 0 : Math.Max(0, currentHealthy - desiredHealthy);
         JsonObject status = budget.Make("status");
         status["disruptedPods"] = new JsonObject(
-            evicted.Select(name => KeyValuePair.Create(name, budget.At("status", "disruptedPods", name)?.DeepClone()))
+            evictedNames.Select(name =>
+                KeyValuePair.Create(name, budget.At("status", "disruptedPods", name)?.DeepClone())
+            )
         );
         status["observedGeneration"] = budget.Number("metadata", "generation");
-        status["disruptionsAllowed"] = allowed;
-        status["currentHealthy"] = healthy;
-        status["desiredHealthy"] = desired;
-        status["expectedPods"] = expected;
+        status["disruptionsAllowed"] = disruptionsAllowed;
+        status["currentHealthy"] = currentHealthy;
+        status["desiredHealthy"] = desiredHealthy;
+        status["expectedPods"] = expectedPods;
         PodState.SetCondition(
             budget,
             "DisruptionAllowed",
-            allowed > 0 ? "True" : "False",
+            disruptionsAllowed > 0 ? "True" : "False",
             now,
-            allowed > 0 ? "SufficientPods" : "InsufficientPods"
+            disruptionsAllowed > 0 ? "SufficientPods" : "InsufficientPods"
         );
     }
 
-    // A StatefulSet that is still starting counts with all its replicas.
-    private long Expected(string namespaceName, StoredObject[] pods)
+    private static long CountDesiredHealthy(JsonObject budget, long expectedPods)
     {
-        HashSet<string?> owners = [.. pods.Select(static pod => Owner.ControllerOf(pod)?.Uid)];
-        long wanted = Registry
+        long? maxUnavailable = IntOrPercent.Of(budget.At("spec", "maxUnavailable"), expectedPods);
+        if (maxUnavailable is not null)
+        {
+            return Math.Max(0, expectedPods - maxUnavailable.Value);
+        }
+
+        return IntOrPercent.Of(budget.At("spec", "minAvailable"), expectedPods) ?? 0;
+    }
+
+    // A StatefulSet that is still starting counts with all its replicas.
+    private long CountExpectedPods(string namespaceName, StoredObject[] pods)
+    {
+        HashSet<string?> ownerUids = [.. pods.Select(static pod => Owner.ControllerOf(pod)?.Uid)];
+        long desiredReplicas = Registry
             .List(ResourceKinds.StatefulSets, namespaceName)
-            .Where(set => owners.Contains(set.Uid))
+            .Where(set => ownerUids.Contains(set.Uid))
             .Sum(static set => set.Json.Number("spec", "replicas") ?? 1);
-        return Math.Max(wanted, pods.Length);
+        return Math.Max(desiredReplicas, pods.Length);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ClaimController(ControllerContext context)
 {
     public const string Provisioner = "consulpets.local/folder";
 
-    private const string Protection = "kubernetes.io/pvc-protection";
+    private const string ProtectionFinalizer = "kubernetes.io/pvc-protection";
 
     protected override TimeSpan? Sync(StoredObject claim)
     {
@@ -30,19 +30,14 @@ internal sealed class ClaimController(ControllerContext context)
             return null;
         }
 
-        StoredObject[] users =
+        StoredObject[] consumerPods =
         [
-            .. Registry
-                .List(ResourceKinds.Pods, claim.Namespace)
-                .Where(pod =>
-                    pod.Json.Items("spec", "volumes")
-                        .Any(volume => volume.Text("persistentVolumeClaim", "claimName") == claim.Name)
-                ),
+            .. Registry.List(ResourceKinds.Pods, claim.Namespace).Where(pod => UsesClaim(pod, claim)),
         ];
         if (claim.IsBeingDeleted)
         {
             // A Pod without a node has not started, and never starts with a claim that is being deleted.
-            if (users.All(static pod => PodState.Node(pod.Json) is null))
+            if (consumerPods.All(static pod => PodState.Node(pod.Json) is null))
             {
                 Change(claim, static json => SetFinalizers(json, []), WriteRequest.Controller);
             }
@@ -50,8 +45,9 @@ internal sealed class ClaimController(ControllerContext context)
             return null;
         }
 
-        Change(claim, static json => SetFinalizers(json, [Protection]), WriteRequest.Controller);
-        string? volumeName = claim.Json.Text("spec", "volumeName") ?? Provision(claim, hasUser: users.Length > 0);
+        Change(claim, static json => SetFinalizers(json, [ProtectionFinalizer]), WriteRequest.Controller);
+        string? volumeName = claim.Json.Text("spec", "volumeName")
+            ?? Provision(claim, hasConsumer: consumerPods.Length > 0);
         if (volumeName is not null && Registry.Find(ResourceKinds.Volumes, string.Empty, volumeName) is { } volume)
         {
             Bind(claim, volume);
@@ -60,40 +56,32 @@ internal sealed class ClaimController(ControllerContext context)
         return null;
     }
 
-    private static void SetFinalizers(JsonObject json, string[] own)
+    private static bool UsesClaim(StoredObject pod, StoredObject claim) =>
+        pod
+            .Json.Items("spec", "volumes")
+            .Any(volume => volume.Text("persistentVolumeClaim", "claimName") == claim.Name);
+
+    private static void SetFinalizers(JsonObject json, string[] controllerFinalizers)
     {
         string[] finalizers =
         [
-            .. json.Texts("metadata", "finalizers").Where(static name => name != Protection),
-            .. own,
+            .. json.Texts("metadata", "finalizers").Where(static name => name != ProtectionFinalizer),
+            .. controllerFinalizers,
         ];
         json.Make("metadata")["finalizers"] = new JsonArray([.. finalizers.Select(static name => (JsonNode)name)]);
     }
 
     // Returns the name of the new volume, or null and an event if the claim has to wait.
-    private string? Provision(StoredObject claim, bool hasUser)
+    private string? Provision(StoredObject claim, bool hasConsumer)
     {
         string? className = claim.Json.Text("spec", "storageClassName");
         JsonObject? storageClass = Registry
             .Find(ResourceKinds.StorageClasses, string.Empty, className ?? string.Empty)
             ?.Json;
-        (string Reason, string Message)? problem =
-            string.IsNullOrEmpty(className)
-                ? ("FailedBinding", "no persistent volumes available for this claim and no storage class is set")
-            : storageClass is null ? ("ProvisioningFailed", $"storageclass.storage.k8s.io \"{className}\" not found")
-            : storageClass.Text("volumeBindingMode") == "WaitForFirstConsumer" && !hasUser
-                ? ("WaitForFirstConsumer", "waiting for first consumer to be created before binding")
-            : storageClass.Text("provisioner") != Provisioner
-                ? (
-                    "ExternalProvisioning",
-                    "waiting for a volume to be created by the external provisioner "
-                        + $"'{storageClass.Text("provisioner")}'"
-                )
-            : null;
-        if (problem is { } known)
+        if (FindProvisioningProblem(className, storageClass, hasConsumer) is { } problem)
         {
-            string type = known.Reason == "ProvisioningFailed" ? "Warning" : "Normal";
-            Context.Events.Record(claim, type, known.Reason, known.Message, Name, isRepeated: false);
+            string type = problem.Reason == "ProvisioningFailed" ? "Warning" : "Normal";
+            Context.Events.Record(claim, type, problem.Reason, problem.Message, Name, isRepeated: false);
             return null;
         }
 
@@ -104,7 +92,7 @@ internal sealed class ClaimController(ControllerContext context)
             Registry.Create(
                 ResourceKinds.Volumes,
                 string.Empty,
-                Volume(claim, storageClass!, name, folder),
+                BuildVolume(claim, storageClass!, name, folder),
                 WriteRequest.Controller
             );
             Event(claim, "Normal", "ProvisioningSucceeded", $"Successfully provisioned volume {name}");
@@ -113,7 +101,40 @@ internal sealed class ClaimController(ControllerContext context)
         return name;
     }
 
-    private static JsonObject Volume(StoredObject claim, JsonObject storageClass, string name, string folder) =>
+    private static (string Reason, string Message)? FindProvisioningProblem(
+        string? className,
+        JsonObject? storageClass,
+        bool hasConsumer
+    )
+    {
+        if (string.IsNullOrEmpty(className))
+        {
+            return ("FailedBinding", "no persistent volumes available for this claim and no storage class is set");
+        }
+
+        if (storageClass is null)
+        {
+            return ("ProvisioningFailed", $"storageclass.storage.k8s.io \"{className}\" not found");
+        }
+
+        if (storageClass.Text("volumeBindingMode") == "WaitForFirstConsumer" && !hasConsumer)
+        {
+            return ("WaitForFirstConsumer", "waiting for first consumer to be created before binding");
+        }
+
+        string? provisioner = storageClass.Text("provisioner");
+        if (provisioner != Provisioner)
+        {
+            return (
+                "ExternalProvisioning",
+                $"waiting for a volume to be created by the external provisioner '{provisioner}'"
+            );
+        }
+
+        return null;
+    }
+
+    private static JsonObject BuildVolume(StoredObject claim, JsonObject storageClass, string name, string folder) =>
         new()
         {
             ["metadata"] = new JsonObject

@@ -19,11 +19,11 @@ internal abstract class Controller(
     ControllerContext context,
     string name,
     ResourceKind kind,
-    params ResourceKind[] related
+    params ResourceKind[] relatedKinds
 ) : IController
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(10);
 
     private int failedRounds;
 
@@ -41,10 +41,16 @@ internal abstract class Controller(
         {
             // A watch ends if it falls too far behind, or if a fault ends all watches.
             using StoreWatch watch = Registry.Store.Watch(key =>
-                key.Resource == kind.Plural || related.Any(other => other.Plural == key.Resource)
+                key.Resource == kind.Plural || relatedKinds.Any(relatedKind => relatedKind.Plural == key.Resource)
             );
-            while (await WaitAsync(watch, SyncAll(), cancellationToken))
+            while (true)
             {
+                TimeSpan pause = SyncAll();
+                bool shouldContinue = await WaitForChangeAsync(watch, pause, cancellationToken);
+                if (!shouldContinue)
+                {
+                    break;
+                }
                 while (watch.Changes.TryRead(out _))
                 {
                     // The next round reads the latest objects, not the changes.
@@ -82,17 +88,20 @@ internal abstract class Controller(
             request
         );
 
-    protected void Event(StoredObject about, string type, string reason, string message) =>
-        context.Events.Record(about, type, reason, message, name);
+    protected void Event(StoredObject involvedObject, string type, string reason, string message) =>
+        context.Events.Record(involvedObject, type, reason, message, name);
 
-    // False if the watch has ended, or if the controller is to end.
-    private async Task<bool> WaitAsync(StoreWatch watch, TimeSpan longest, CancellationToken cancellationToken)
+    // Returns false if the watch has ended, or if the controller is stopping.
+    private async Task<bool> WaitForChangeAsync(StoreWatch watch, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(longest, Registry.Clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var timeoutSource = new CancellationTokenSource(timeout, Registry.Clock);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
+            timeoutSource.Token,
+            cancellationToken
+        );
         try
         {
-            return await watch.Changes.WaitToReadAsync(either.Token);
+            return await watch.Changes.WaitToReadAsync(linkedSource.Token);
         }
         catch (OperationCanceledException)
         {
@@ -106,7 +115,7 @@ internal abstract class Controller(
 
     private TimeSpan SyncAll()
     {
-        TimeSpan pause = LongestPause;
+        TimeSpan pause = MaxPause;
         bool hasFailed = false;
         try
         {
@@ -124,8 +133,11 @@ internal abstract class Controller(
             try
             {
                 // An earlier step of this round may have changed or deleted the object.
-                TimeSpan? next = Registry.Store.Get(item.Key) is { } latest ? Sync(latest) : null;
-                pause = next < pause ? next.Value : pause;
+                TimeSpan? requeueAfter = Registry.Store.Get(item.Key) is { } latestVersion ? Sync(latestVersion) : null;
+                if (requeueAfter is not null && requeueAfter.Value < pause)
+                {
+                    pause = requeueAfter.Value;
+                }
             }
             catch (Exception exception)
             {
@@ -139,7 +151,7 @@ internal abstract class Controller(
         }
 
         failedRounds = hasFailed ? failedRounds + 1 : 0;
-        TimeSpan retry = FirstRetry * Math.Pow(2, Math.Min(failedRounds, 12));
-        return hasFailed && retry < pause ? retry : pause;
+        TimeSpan retryDelay = FirstRetryDelay * Math.Pow(2, Math.Min(failedRounds, 12));
+        return hasFailed && retryDelay < pause ? retryDelay : pause;
     }
 }

@@ -17,32 +17,30 @@ internal sealed class DaemonSetController(ControllerContext context)
         List<StoredObject> pods = OwnedBy(set, ResourceKinds.Pods);
         string hash = Revise(set, pods).Latest.Labels.Text(RevisionLabel)!;
         JsonObject template = set.Json.Part("spec", "template")!;
-        IEnumerable<StoredObject> fitting = Registry
+        IEnumerable<StoredObject> eligibleNodes = Registry
             .List(ResourceKinds.Nodes)
             .Where(node => Placement.WhyNot(template, node, isDaemon: true) is null);
-        HashSet<string> nodes = [.. fitting.Select(static node => node.Name)];
+        HashSet<string> nodes = [.. eligibleNodes.Select(static node => node.Name)];
         try
         {
-            Place(set, template, hash, nodes, pods);
+            EnsureOnePodPerNode(set, template, hash, nodes, pods);
             if (set.Json.Text("spec", "updateStrategy", "type") != "OnDelete")
             {
-                Roll(set, hash, nodes.Count, pods);
+                ReplaceOutdatedPods(set, hash, nodes.Count, pods);
             }
         }
         finally
         {
-            WriteStatus(set, Status(set, hash, nodes, pods));
+            WriteStatus(set, BuildStatus(set, hash, nodes, pods));
         }
 
-        return pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now))
-            .Where(static left => left > TimeSpan.Zero)
-            .Min();
+        return FindTimeUntilNextAvailablePod(set, pods);
     }
 
     protected override string? RevisionName(StoredObject workload, StoredObject pod) =>
         $"{workload.Name}-{pod.Labels.Text(RevisionLabel)}";
 
-    private void Place(
+    private void EnsureOnePodPerNode(
         StoredObject set,
         JsonObject template,
         string hash,
@@ -53,12 +51,12 @@ internal sealed class DaemonSetController(ControllerContext context)
         foreach (StoredObject pod in pods.Where(static pod => !pod.IsBeingDeleted))
         {
             string node = PodState.Node(pod.Json) ?? string.Empty;
-            bool isDuplicate = pods.Any(other =>
-                other.Revision < pod.Revision && !other.IsBeingDeleted && PodState.Node(other.Json) == node
+            bool isDuplicate = pods.Any(otherPod =>
+                otherPod.Revision < pod.Revision && !otherPod.IsBeingDeleted && PodState.Node(otherPod.Json) == node
             );
             if (isDuplicate || PodState.HasFinished(pod.Json) || !nodes.Contains(node))
             {
-                Remove(set, pod);
+                DeletePodWithEvent(set, pod);
             }
         }
 
@@ -76,43 +74,48 @@ internal sealed class DaemonSetController(ControllerContext context)
         }
     }
 
-    private void Roll(StoredObject set, string hash, int nodes, List<StoredObject> pods)
+    private void ReplaceOutdatedPods(StoredObject set, string hash, int nodeCount, List<StoredObject> pods)
     {
-        long allowed = IntOrPercent.Of(set.Json.At("spec", "updateStrategy", "rollingUpdate", "maxUnavailable"), nodes)
-            ?? 1;
-        StoredObject[] available = [.. pods.Where(pod => IsAvailable(set, pod))];
-        StoredObject[] outdated = [.. pods.Where(pod => !pod.IsBeingDeleted && pod.Labels.Text(RevisionLabel) != hash)];
+        long maxUnavailable = IntOrPercent.Of(
+            set.Json.At("spec", "updateStrategy", "rollingUpdate", "maxUnavailable"),
+            nodeCount
+        ) ?? 1;
+        StoredObject[] availablePods = [.. pods.Where(pod => IsAvailable(set, pod))];
+        StoredObject[] outdatedPods =
+        [
+            .. pods.Where(pod => !pod.IsBeingDeleted && pod.Labels.Text(RevisionLabel) != hash),
+        ];
 
-        // An outdated Pod that is not available anyway does not count.
-        IEnumerable<StoredObject> next = outdated
-            .Intersect(available)
-            .Take((int)Math.Max(0, allowed - (nodes - available.Length)));
-        foreach (StoredObject pod in outdated.Except(available).Concat(next))
+        // An outdated Pod that is already unavailable is deleted regardless of maxUnavailable.
+        int unavailableCount = nodeCount - availablePods.Length;
+        int allowedDeletions = (int)Math.Max(0, maxUnavailable - unavailableCount);
+        IEnumerable<StoredObject> nextBatch = outdatedPods.Intersect(availablePods).Take(allowedDeletions);
+        foreach (StoredObject pod in outdatedPods.Except(availablePods).Concat(nextBatch))
         {
-            Remove(set, pod);
+            DeletePodWithEvent(set, pod);
         }
     }
 
     private bool IsAvailable(StoredObject set, StoredObject pod) =>
         !pod.IsBeingDeleted && PodState.UntilAvailable(pod.Json, set.Json, Now) == TimeSpan.Zero;
 
-    private void Remove(StoredObject set, StoredObject pod) =>
+    private void DeletePodWithEvent(StoredObject set, StoredObject pod) =>
         Do(set, "Delete", () => Delete(pod), static name => $"Deleted pod: {name}", "Error deleting");
 
-    private JsonObject Status(StoredObject set, string hash, HashSet<string> nodes, List<StoredObject> pods)
+    private JsonObject BuildStatus(StoredObject set, string hash, HashSet<string> nodes, List<StoredObject> pods)
     {
-        StoredObject[] wanted = [.. pods.Where(pod => nodes.Contains(PodState.Node(pod.Json) ?? string.Empty))];
-        int available = wanted.Count(pod => IsAvailable(set, pod));
+        StoredObject[] scheduledPods = [.. pods.Where(pod => nodes.Contains(PodState.Node(pod.Json) ?? string.Empty))];
+        int availableCount = scheduledPods.Count(pod => IsAvailable(set, pod));
         return new JsonObject
         {
             ["observedGeneration"] = set.Json.Number("metadata", "generation"),
             ["desiredNumberScheduled"] = nodes.Count,
-            ["currentNumberScheduled"] = wanted.Length,
-            ["numberMisscheduled"] = pods.Count - wanted.Length,
-            ["numberReady"] = wanted.Count(static pod => PodState.IsReady(pod.Json)),
-            ["updatedNumberScheduled"] = wanted.Count(pod => pod.Labels.Text(RevisionLabel) == hash),
-            ["numberAvailable"] = available,
-            ["numberUnavailable"] = nodes.Count - available,
+            ["currentNumberScheduled"] = scheduledPods.Length,
+            ["numberMisscheduled"] = pods.Count - scheduledPods.Length,
+            ["numberReady"] = scheduledPods.Count(static pod => PodState.IsReady(pod.Json)),
+            ["updatedNumberScheduled"] = scheduledPods.Count(pod => pod.Labels.Text(RevisionLabel) == hash),
+            ["numberAvailable"] = availableCount,
+            ["numberUnavailable"] = nodes.Count - availableCount,
         };
     }
 }

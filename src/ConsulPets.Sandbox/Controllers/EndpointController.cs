@@ -8,16 +8,16 @@ namespace ConsulPets.Sandbox.Controllers;
 internal sealed class EndpointController(ControllerContext context)
     : Controller(context, "endpoint-controller", ResourceKinds.Services, ResourceKinds.Pods)
 {
-    private const string ManagedBy = "endpointslice.kubernetes.io/managed-by";
-    private const string TriggerTime = "endpoints.kubernetes.io/last-change-trigger-time";
+    private const string ManagedByLabel = "endpointslice.kubernetes.io/managed-by";
+    private const string TriggerTimeAnnotation = "endpoints.kubernetes.io/last-change-trigger-time";
 
     protected override void BeginRound()
     {
         // The slices have an owner reference. Endpoints have none, as in a real cluster.
         foreach (StoredObject endpoints in Registry.List(ResourceKinds.Endpoints))
         {
-            bool isOwn = endpoints.Json.Text("metadata", "annotations", TriggerTime) is not null;
-            if (isOwn && Registry.Find(ResourceKinds.Services, endpoints.Namespace, endpoints.Name) is null)
+            bool isManaged = endpoints.Json.Text("metadata", "annotations", TriggerTimeAnnotation) is not null;
+            if (isManaged && Registry.Find(ResourceKinds.Services, endpoints.Namespace, endpoints.Name) is null)
             {
                 Registry.Delete(
                     ResourceKinds.Endpoints,
@@ -31,13 +31,13 @@ internal sealed class EndpointController(ControllerContext context)
 
     protected override TimeSpan? Sync(StoredObject service)
     {
-        IReadOnlyDictionary<string, string> selected = service.Json.Map("spec", "selector");
-        if (service.IsBeingDeleted || selected.Count == 0 || service.Json.Text("spec", "type") == "ExternalName")
+        IReadOnlyDictionary<string, string> selectorLabels = service.Json.Map("spec", "selector");
+        if (service.IsBeingDeleted || selectorLabels.Count == 0 || service.Json.Text("spec", "type") == "ExternalName")
         {
             return null;
         }
 
-        ObjectSelector selector = ObjectSelector.OfMap(selected);
+        ObjectSelector selector = ObjectSelector.OfMap(selectorLabels);
         StoredObject[] pods =
         [
             .. Registry
@@ -48,7 +48,7 @@ internal sealed class EndpointController(ControllerContext context)
                     && !PodState.HasFinished(pod.Json)
                 ),
         ];
-        bool publishesAll = service.Json.Truth("spec", "publishNotReadyAddresses") == true;
+        bool publishesNotReady = service.Json.Truth("spec", "publishNotReadyAddresses") == true;
         var labels = (JsonObject)(service.Labels ?? []).DeepClone();
         if (service.Json.Text("spec", "clusterIP") == "None")
         {
@@ -56,42 +56,64 @@ internal sealed class EndpointController(ControllerContext context)
         }
 
         var ports = new JsonArray([
-            .. service.Json.Items("spec", "ports").Select(port => Port(port, pods)).OfType<JsonNode>(),
+            .. service.Json.Items("spec", "ports").Select(port => BuildPort(port, pods)).OfType<JsonNode>(),
         ]);
-        Write(ResourceKinds.Endpoints, service, labels, Endpoints(service, pods, ports, publishesAll));
+        WriteIfChanged(
+            ResourceKinds.Endpoints,
+            service,
+            labels,
+            BuildEndpoints(service, pods, ports, publishesNotReady)
+        );
         labels = (JsonObject)labels.DeepClone();
         labels["kubernetes.io/service-name"] = service.Name;
-        labels[ManagedBy] = "endpointslice-controller.k8s.io";
-        Write(
+        labels[ManagedByLabel] = "endpointslice-controller.k8s.io";
+        WriteIfChanged(
             ResourceKinds.EndpointSlices,
             service,
             labels,
             new JsonObject
             {
                 ["addressType"] = "IPv4",
-                ["endpoints"] = new JsonArray([.. pods.Select(pod => SliceEntry(service, pod, publishesAll))]),
+                ["endpoints"] = new JsonArray([
+                    .. pods.Select(pod => BuildSliceEntry(service, pod, publishesNotReady)),
+                ]),
                 ["ports"] = ports.DeepClone(),
             }
         );
         return null;
     }
 
-    private static JsonObject Endpoints(StoredObject service, StoredObject[] pods, JsonArray ports, bool publishesAll)
+    private static JsonObject BuildEndpoints(
+        StoredObject service,
+        StoredObject[] pods,
+        JsonArray ports,
+        bool publishesNotReady
+    )
     {
-        ILookup<bool, JsonNode> addresses = pods.Where(pod => publishesAll || !pod.IsBeingDeleted)
-            .ToLookup(
-                pod => publishesAll || PodState.IsReady(pod.Json),
-                pod => (JsonNode)Address(service, pod, "ip", pod.Json.Text("status", "podIP"))
-            );
-        var subset = new JsonObject();
-        if (addresses[true].Any())
+        var readyAddresses = new JsonArray();
+        var notReadyAddresses = new JsonArray();
+        foreach (StoredObject pod in pods.Where(pod => publishesNotReady || !pod.IsBeingDeleted))
         {
-            subset["addresses"] = new JsonArray([.. addresses[true]]);
+            JsonNode address = BuildAddress(service, pod, "ip", pod.Json.Text("status", "podIP"));
+            if (publishesNotReady || PodState.IsReady(pod.Json))
+            {
+                readyAddresses.Add(address);
+            }
+            else
+            {
+                notReadyAddresses.Add(address);
+            }
         }
 
-        if (addresses[false].Any())
+        var subset = new JsonObject();
+        if (readyAddresses.Count > 0)
         {
-            subset["notReadyAddresses"] = new JsonArray([.. addresses[false]]);
+            subset["addresses"] = readyAddresses;
+        }
+
+        if (notReadyAddresses.Count > 0)
+        {
+            subset["notReadyAddresses"] = notReadyAddresses;
         }
 
         if (subset.Count == 0)
@@ -103,20 +125,20 @@ internal sealed class EndpointController(ControllerContext context)
         return new JsonObject { ["subsets"] = new JsonArray(subset) };
     }
 
-    private static JsonObject SliceEntry(StoredObject service, StoredObject pod, bool publishesAll)
+    private static JsonObject BuildSliceEntry(StoredObject service, StoredObject pod, bool publishesNotReady)
     {
         bool isReady = PodState.IsReady(pod.Json);
-        JsonObject entry = Address(service, pod, "addresses", new JsonArray(pod.Json.Text("status", "podIP")));
+        JsonObject entry = BuildAddress(service, pod, "addresses", new JsonArray(pod.Json.Text("status", "podIP")));
         entry["conditions"] = new JsonObject
         {
-            ["ready"] = publishesAll || (isReady && !pod.IsBeingDeleted),
+            ["ready"] = publishesNotReady || (isReady && !pod.IsBeingDeleted),
             ["serving"] = isReady,
             ["terminating"] = pod.IsBeingDeleted,
         };
         return entry;
     }
 
-    private static JsonObject Address(StoredObject service, StoredObject pod, string field, JsonNode? address)
+    private static JsonObject BuildAddress(StoredObject service, StoredObject pod, string field, JsonNode? address)
     {
         var json = new JsonObject
         {
@@ -140,17 +162,10 @@ internal sealed class EndpointController(ControllerContext context)
 
     // The number behind a named target port is read from the first Pod: the Pods of one Service are assumed to agree on
     // it.
-    private static JsonObject? Port(JsonObject port, StoredObject[] pods)
+    private static JsonObject? BuildPort(JsonObject port, StoredObject[] pods)
     {
         string protocol = port.Text("protocol") ?? "TCP";
-        string? name = port.Text("targetPort");
-        long? number =
-            name is null ? port.Number("targetPort") ?? port.Number("port")
-            : long.TryParse(name, CultureInfo.InvariantCulture, out long digits) ? digits
-            : pods.SelectMany(static pod => pod.Json.Items("spec", "containers"))
-                .SelectMany(static container => container.Items("ports"))
-                .FirstOrDefault(item => item.Text("name") == name && (item.Text("protocol") ?? "TCP") == protocol)
-                .Number("containerPort");
+        long? number = FindTargetPort(port, protocol, pods);
         var json = new JsonObject { ["port"] = number, ["protocol"] = protocol };
         if (port.Text("name") is { Length: > 0 } portName)
         {
@@ -160,15 +175,34 @@ internal sealed class EndpointController(ControllerContext context)
         return number is null ? null : json;
     }
 
-    private void Write(ResourceKind kind, StoredObject service, JsonObject labels, JsonObject content)
+    private static long? FindTargetPort(JsonObject servicePort, string protocol, StoredObject[] pods)
     {
-        StoredObject? known = Registry.Find(kind, service.Namespace, service.Name);
+        string? name = servicePort.Text("targetPort");
+        if (name is null)
+        {
+            return servicePort.Number("targetPort") ?? servicePort.Number("port");
+        }
+
+        if (long.TryParse(name, CultureInfo.InvariantCulture, out long number))
+        {
+            return number;
+        }
+
+        JsonObject? containerPort = pods.SelectMany(static pod => pod.Json.Items("spec", "containers"))
+            .SelectMany(static container => container.Items("ports"))
+            .FirstOrDefault(port => port.Text("name") == name && (port.Text("protocol") ?? "TCP") == protocol);
+        return containerPort.Number("containerPort");
+    }
+
+    private void WriteIfChanged(ResourceKind kind, StoredObject service, JsonObject labels, JsonObject content)
+    {
+        StoredObject? existingObject = Registry.Find(kind, service.Namespace, service.Name);
         bool isSame =
-            known is not null
-            && JsonNode.DeepEquals(known.Labels ?? [], labels)
-            && JsonNode.DeepEquals(known.Json["subsets"], content["subsets"])
-            && JsonNode.DeepEquals(known.Json["endpoints"], content["endpoints"])
-            && JsonNode.DeepEquals(known.Json["ports"], content["ports"]);
+            existingObject is not null
+            && JsonNode.DeepEquals(existingObject.Labels ?? [], labels)
+            && JsonNode.DeepEquals(existingObject.Json["subsets"], content["subsets"])
+            && JsonNode.DeepEquals(existingObject.Json["endpoints"], content["endpoints"])
+            && JsonNode.DeepEquals(existingObject.Json["ports"], content["ports"]);
         if (isSame)
         {
             return;
@@ -178,7 +212,7 @@ internal sealed class EndpointController(ControllerContext context)
         {
             ["name"] = service.Name,
             ["labels"] = labels.DeepClone(),
-            ["annotations"] = new JsonObject { [TriggerTime] = JsonText.Timestamp(Now) },
+            ["annotations"] = new JsonObject { [TriggerTimeAnnotation] = JsonText.Timestamp(Now) },
         };
         if (kind == ResourceKinds.EndpointSlices)
         {
@@ -186,7 +220,7 @@ internal sealed class EndpointController(ControllerContext context)
         }
 
         content["metadata"] = metadata;
-        if (known is null)
+        if (existingObject is null)
         {
             Registry.Create(kind, service.Namespace, content, WriteRequest.Controller);
         }

@@ -13,7 +13,7 @@ namespace ConsulPets.Sandbox.Controllers;
 /// </summary>
 internal sealed class EventRecorder(ObjectRegistry registry)
 {
-    /// <param name="about">The object that the event is about.</param>
+    /// <param name="involvedObject">The object that the event is about.</param>
     /// <param name="type"><c>Normal</c> or <c>Warning</c>.</param>
     /// <param name="reason">A word such as <c>SuccessfulCreate</c>.</param>
     /// <param name="message">The sentence.</param>
@@ -21,7 +21,7 @@ internal sealed class EventRecorder(ObjectRegistry registry)
     /// <param name="fieldPath">A part of the object, such as <c>spec.containers{consul}</c>.</param>
     /// <param name="isRepeated">False for a state that each round of a controller reports again.</param>
     public void Record(
-        StoredObject about,
+        StoredObject involvedObject,
         string type,
         string reason,
         string message,
@@ -30,22 +30,22 @@ internal sealed class EventRecorder(ObjectRegistry registry)
         bool isRepeated = true
     )
     {
-        string place = about.Namespace.Length == 0 ? "default" : about.Namespace;
+        string namespaceName = involvedObject.Namespace.Length == 0 ? "default" : involvedObject.Namespace;
         byte[] hash = SHA256.HashData(
-            Encoding.UTF8.GetBytes($"{about.Uid}\n{type}\n{reason}\n{message}\n{component}\n{fieldPath}")
+            Encoding.UTF8.GetBytes($"{involvedObject.Uid}\n{type}\n{reason}\n{message}\n{component}\n{fieldPath}")
         );
-        string name = $"{about.Name}.{Convert.ToHexStringLower(hash.AsSpan(0, 8))}";
+        string name = $"{involvedObject.Name}.{Convert.ToHexStringLower(hash.AsSpan(0, 8))}";
         string now = JsonText.Timestamp(registry.Clock.GetUtcNow());
         var request = new WriteRequest(component);
         try
         {
-            if (registry.Find(ResourceKinds.Events, place, name) is null)
+            if (registry.Find(ResourceKinds.Events, namespaceName, name) is null)
             {
-                registry.Create(ResourceKinds.Events, place, Create(), request);
+                registry.Create(ResourceKinds.Events, namespaceName, BuildEvent(), request);
             }
             else if (isRepeated)
             {
-                registry.Update(ResourceKinds.Events, place, name, Count, request);
+                registry.Update(ResourceKinds.Events, namespaceName, name, IncrementCount, request);
             }
         }
         catch (ApiException)
@@ -53,22 +53,22 @@ internal sealed class EventRecorder(ObjectRegistry registry)
             // The namespace is gone, or another writer was faster. An event is not worth a retry.
         }
 
-        JsonObject Create()
+        JsonObject BuildEvent()
         {
-            var involved = new JsonObject
+            var reference = new JsonObject
             {
-                ["kind"] = about.Json.Text("kind"),
-                ["namespace"] = about.Namespace,
-                ["name"] = about.Name,
-                ["uid"] = about.Uid,
-                ["apiVersion"] = about.Json.Text("apiVersion"),
-                ["resourceVersion"] = about.Revision.ToString(CultureInfo.InvariantCulture),
+                ["kind"] = involvedObject.Json.Text("kind"),
+                ["namespace"] = involvedObject.Namespace,
+                ["name"] = involvedObject.Name,
+                ["uid"] = involvedObject.Uid,
+                ["apiVersion"] = involvedObject.Json.Text("apiVersion"),
+                ["resourceVersion"] = involvedObject.Revision.ToString(CultureInfo.InvariantCulture),
                 ["fieldPath"] = fieldPath ?? string.Empty,
             };
             return new JsonObject
             {
                 ["metadata"] = new JsonObject { ["name"] = name },
-                ["involvedObject"] = involved,
+                ["involvedObject"] = reference,
                 ["type"] = type,
                 ["reason"] = reason,
                 ["message"] = message,
@@ -81,7 +81,7 @@ internal sealed class EventRecorder(ObjectRegistry registry)
             };
         }
 
-        JsonObject Count(JsonObject json)
+        JsonObject IncrementCount(JsonObject json)
         {
             json["count"] = (json.Number("count") ?? 1) + 1;
             json["lastTimestamp"] = now;

@@ -14,10 +14,10 @@ internal sealed class GarbageController(ControllerContext context)
         .. ResourceKinds.All.Where(static kind => kind != ResourceKinds.Events),
     ];
 
-    private ILookup<string, (StoredObject Item, Owner Owner)>? dependents;
+    private ILookup<string, (StoredObject Item, Owner Owner)>? dependentsByOwnerUid;
 
     protected override void BeginRound() =>
-        dependents = Items()
+        dependentsByOwnerUid = Items()
             .SelectMany(static item => Owner.Of(item).Select(owner => (Item: item, Owner: owner)))
             .ToLookup(static pair => pair.Owner.Uid);
 
@@ -27,7 +27,7 @@ internal sealed class GarbageController(ControllerContext context)
     {
         if (item.IsBeingDeleted)
         {
-            Finish(item);
+            FinishDeletion(item);
             return null;
         }
 
@@ -62,12 +62,16 @@ internal sealed class GarbageController(ControllerContext context)
             return false;
         }
 
-        StoredObject? found = Registry.Store.Get(owner.Key);
-        return found?.Uid != owner.Uid
-            || (owner.BlocksDeletion && found.IsBeingDeleted && HasFinalizer(found, Deletion.Foreground));
+        StoredObject? ownerObject = Registry.Store.Get(owner.Key);
+        if (ownerObject is null || ownerObject.Uid != owner.Uid)
+        {
+            return true;
+        }
+
+        return owner.BlocksDeletion && ownerObject.IsBeingDeleted && HasFinalizer(ownerObject, Deletion.Foreground);
     }
 
-    private void Finish(StoredObject item)
+    private void FinishDeletion(StoredObject item)
     {
         bool isOrphaning = HasFinalizer(item, Deletion.Orphan);
         if (!isOrphaning && !HasFinalizer(item, Deletion.Foreground))
@@ -75,21 +79,24 @@ internal sealed class GarbageController(ControllerContext context)
             return;
         }
 
-        StoredObject[] left =
+        StoredObject[] remainingDependents =
         [
-            .. dependents!
+            .. dependentsByOwnerUid!
                 [item.Uid]
                 .Where(pair => isOrphaning || pair.Owner.BlocksDeletion)
                 .Select(static pair => pair.Item),
         ];
-        foreach (StoredObject dependent in isOrphaning ? left : [])
+        if (isOrphaning)
         {
-            Change(dependent, json => Owner.Remove(json, item.Uid), WriteRequest.Controller);
+            foreach (StoredObject dependent in remainingDependents)
+            {
+                Change(dependent, json => Owner.Remove(json, item.Uid), WriteRequest.Controller);
+            }
         }
 
         // The finalizer is removed in a round that finds no dependents, so no dependent that was created in the
         // meantime is lost.
-        if (left.Length == 0)
+        if (remainingDependents.Length == 0)
         {
             Change(item, RemoveFinalizers, WriteRequest.Controller);
         }

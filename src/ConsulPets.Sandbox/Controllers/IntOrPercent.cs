@@ -16,9 +16,11 @@ internal static class IntOrPercent
         }
 
         string text = value.Text() ?? string.Empty;
-        return !long.TryParse(text.TrimEnd('%'), NumberStyles.None, CultureInfo.InvariantCulture, out long parsed)
-                ? null
-            : text.EndsWith('%') ? ((parsed * total) + 99) / 100
-            : parsed;
+        if (!long.TryParse(text.TrimEnd('%'), NumberStyles.None, CultureInfo.InvariantCulture, out long amount))
+        {
+            return null;
+        }
+
+        return text.EndsWith('%') ? ((amount * total) + 99) / 100 : amount;
     }
 }

@@ -28,14 +28,15 @@ internal sealed class NodeController(ControllerContext context)
 
     protected override TimeSpan? Sync(StoredObject node)
     {
-        JsonObject? ready = PodState.Condition(node.Json, "Ready");
-        TimeSpan left = (PodState.Time(ready.Text("lastHeartbeatTime")) ?? Now) + GracePeriod - Now;
-        if (left > TimeSpan.Zero)
+        JsonObject? readyCondition = PodState.Condition(node.Json, "Ready");
+        DateTimeOffset lastHeartbeat = PodState.Time(readyCondition.Text("lastHeartbeatTime")) ?? Now;
+        TimeSpan remainingTime = lastHeartbeat + GracePeriod - Now;
+        if (remainingTime > TimeSpan.Zero)
         {
-            return left;
+            return remainingTime;
         }
 
-        if (ready.Text("status") != "Unknown")
+        if (readyCondition.Text("status") != "Unknown")
         {
             Change(
                 node,
@@ -53,11 +54,10 @@ internal sealed class NodeController(ControllerContext context)
             Event(node, "Normal", "NodeNotReady", $"Node {node.Name} status is now: NodeNotReady");
         }
 
-        foreach (
-            StoredObject pod in Registry
-                .List(ResourceKinds.Pods)
-                .Where(pod => PodState.Node(pod.Json) == node.Name && PodState.IsReady(pod.Json))
-        )
+        IEnumerable<StoredObject> readyPods = Registry
+            .List(ResourceKinds.Pods)
+            .Where(pod => PodState.Node(pod.Json) == node.Name && PodState.IsReady(pod.Json));
+        foreach (StoredObject pod in readyPods)
         {
             Change(pod, json => PodState.SetCondition(json, "Ready", "False", Now), WriteRequest.Status);
             Event(pod, "Warning", "NodeNotReady", "Node is not ready");

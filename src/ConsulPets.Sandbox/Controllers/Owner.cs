@@ -7,16 +7,7 @@ namespace ConsulPets.Sandbox.Controllers;
 internal sealed record Owner(string Uid, ObjectKey? Key, bool IsController, bool BlocksDeletion)
 {
     public static IEnumerable<Owner> Of(StoredObject item) =>
-        item
-            .Json.Items("metadata", "ownerReferences")
-            .Select(reference => new Owner(
-                reference.Text("uid") ?? string.Empty,
-                ResourceKinds
-                    .OfManifest(reference.Text("apiVersion"), reference.Text("kind"))
-                    ?.Key(item.Namespace, reference.Text("name") ?? string.Empty),
-                reference.Truth("controller") == true,
-                reference.Truth("blockOwnerDeletion") == true
-            ));
+        item.Json.Items("metadata", "ownerReferences").Select(reference => FromJson(reference, item.Namespace));
 
     public static Owner? ControllerOf(StoredObject item) => Of(item).FirstOrDefault(static owner => owner.IsController);
 
@@ -45,5 +36,17 @@ internal sealed record Owner(string Uid, ObjectKey? Key, bool IsController, bool
         {
             json.Make("metadata").Remove("ownerReferences");
         }
+    }
+
+    private static Owner FromJson(JsonObject reference, string namespaceName)
+    {
+        ResourceKind? kind = ResourceKinds.OfManifest(reference.Text("apiVersion"), reference.Text("kind"));
+        string name = reference.Text("name") ?? string.Empty;
+        return new Owner(
+            reference.Text("uid") ?? string.Empty,
+            kind?.Key(namespaceName, name),
+            IsController: reference.Truth("controller") == true,
+            BlocksDeletion: reference.Truth("blockOwnerDeletion") == true
+        );
     }
 }

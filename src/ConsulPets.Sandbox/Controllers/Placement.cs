@@ -35,66 +35,76 @@ internal static class Placement
     }
 
     /// <summary>Chooses the node with the fewest Pods of the same owner, then the fewest Pods.</summary>
-    /// <param name="others">All Pods that are bound to a node.</param>
+    /// <param name="scheduledPods">All Pods that are bound to a node.</param>
     /// <returns>The node, or null and the reason.</returns>
     public static (StoredObject? Node, string Reason) Choose(
         StoredObject pod,
         IReadOnlyList<StoredObject> nodes,
-        IReadOnlyList<StoredObject> others
+        IReadOnlyList<StoredObject> scheduledPods
     )
     {
-        ILookup<string?, StoredObject> byNode = others.ToLookup(static other => PodState.Node(other.Json));
-        (StoredObject Node, string? Problem)[] rated =
+        ILookup<string?, StoredObject> podsByNode = scheduledPods.ToLookup(static otherPod =>
+            PodState.Node(otherPod.Json)
+        );
+        (StoredObject Node, string? Problem)[] candidates =
         [
-            .. nodes.Select(node => (node, WhyNot(pod.Json, node) ?? Conflict(pod, node, nodes, byNode))),
+            .. nodes.Select(node =>
+                (node, WhyNot(pod.Json, node) ?? FindAntiAffinityConflict(pod, node, nodes, podsByNode))
+            ),
         ];
-        string? owner = Owner.ControllerOf(pod)?.Uid;
-        StoredObject? best = rated
-            .Where(static one => one.Problem is null)
-            .Select(static one => one.Node)
+        string? ownerUid = Owner.ControllerOf(pod)?.Uid;
+        StoredObject? bestNode = candidates
+            .Where(static candidate => candidate.Problem is null)
+            .Select(static candidate => candidate.Node)
             .OrderBy(node =>
-                byNode[node.Name].Count(other => owner is not null && Owner.ControllerOf(other)?.Uid == owner)
+                podsByNode[node.Name]
+                    .Count(otherPod => ownerUid is not null && Owner.ControllerOf(otherPod)?.Uid == ownerUid)
             )
-            .ThenBy(node => byNode[node.Name].Count())
+            .ThenBy(node => podsByNode[node.Name].Count())
             .FirstOrDefault();
-        IEnumerable<string> problems = rated
-            .GroupBy(static one => one.Problem)
+        IEnumerable<string> problems = candidates
+            .GroupBy(static candidate => candidate.Problem)
             .Select(static group => $"{group.Count()} {group.Key}")
             .Order(StringComparer.Ordinal);
-        return (best, $"0/{nodes.Count} nodes are available: {string.Join(", ", problems)}.");
+        return (bestNode, $"0/{nodes.Count} nodes are available: {string.Join(", ", problems)}.");
     }
 
-    private static bool Tolerates(JsonObject toleration, JsonObject taint) =>
-        (toleration.Text("effect") is null or "" || toleration.Text("effect") == taint.Text("effect"))
-        && (toleration.Text("key") is null or "" || toleration.Text("key") == taint.Text("key"))
-        && (
-            toleration.Text("operator") == "Exists"
-            || (toleration.Text("value") ?? string.Empty) == (taint.Text("value") ?? string.Empty)
-        );
+    private static bool Tolerates(JsonObject toleration, JsonObject taint)
+    {
+        string? effect = toleration.Text("effect");
+        if (!string.IsNullOrEmpty(effect) && effect != taint.Text("effect"))
+        {
+            return false;
+        }
 
-    private static string? Conflict(
+        string? key = toleration.Text("key");
+        if (!string.IsNullOrEmpty(key) && key != taint.Text("key"))
+        {
+            return false;
+        }
+
+        string toleratedValue = toleration.Text("value") ?? string.Empty;
+        string taintValue = taint.Text("value") ?? string.Empty;
+        return toleration.Text("operator") == "Exists" || toleratedValue == taintValue;
+    }
+
+    private static string? FindAntiAffinityConflict(
         StoredObject pod,
         StoredObject node,
         IReadOnlyList<StoredObject> nodes,
-        ILookup<string?, StoredObject> byNode
+        ILookup<string?, StoredObject> podsByNode
     )
     {
-        foreach (
-            JsonObject term in pod.Json.Items(
-                "spec",
-                "affinity",
-                "podAntiAffinity",
-                "requiredDuringSchedulingIgnoredDuringExecution"
-            )
-        )
+        JsonObject? antiAffinity = pod.Json.Part("spec", "affinity", "podAntiAffinity");
+        foreach (JsonObject term in antiAffinity.Items("requiredDuringSchedulingIgnoredDuringExecution"))
         {
-            string topology = term.Text("topologyKey") ?? string.Empty;
+            string topologyKey = term.Text("topologyKey") ?? string.Empty;
             ObjectSelector selector = ObjectSelector.OfManifest(term.Part("labelSelector"));
-            bool isTaken = nodes
-                .Where(other => other.Labels.Text(topology) == node.Labels.Text(topology))
-                .SelectMany(other => byNode[other.Name])
-                .Any(other => other.Namespace == pod.Namespace && selector.Matches(other.Json));
-            if (isTaken)
+            bool hasConflict = nodes
+                .Where(otherNode => otherNode.Labels.Text(topologyKey) == node.Labels.Text(topologyKey))
+                .SelectMany(otherNode => podsByNode[otherNode.Name])
+                .Any(otherPod => otherPod.Namespace == pod.Namespace && selector.Matches(otherPod.Json));
+            if (hasConflict)
             {
                 return "node(s) didn't match pod anti-affinity rules";
             }

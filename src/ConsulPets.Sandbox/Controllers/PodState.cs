@@ -28,9 +28,10 @@ internal static class PodState
             return null;
         }
 
-        DateTimeOffset since = Time(Condition(pod, "Ready").Text("lastTransitionTime")) ?? now;
-        TimeSpan left = since + TimeSpan.FromSeconds(workload.Number("spec", "minReadySeconds") ?? 0) - now;
-        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+        DateTimeOffset readySince = Time(Condition(pod, "Ready").Text("lastTransitionTime")) ?? now;
+        TimeSpan minReadyTime = TimeSpan.FromSeconds(workload.Number("spec", "minReadySeconds") ?? 0);
+        TimeSpan remainingTime = readySince + minReadyTime - now;
+        return remainingTime > TimeSpan.Zero ? remainingTime : TimeSpan.Zero;
     }
 
     public static DateTimeOffset? Time(string? text) =>
@@ -58,7 +59,7 @@ internal static class PodState
             condition = new JsonObject { ["type"] = type };
             JsonObject status = json.Make("status");
             status["conditions"] = new JsonArray([
-                .. status.Items("conditions").Select(static other => other.DeepClone()),
+                .. status.Items("conditions").Select(static otherCondition => otherCondition.DeepClone()),
                 condition,
             ]);
         }

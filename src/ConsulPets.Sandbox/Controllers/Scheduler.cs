@@ -11,21 +11,23 @@ internal sealed class Scheduler(ControllerContext context)
 
     protected override TimeSpan? Sync(StoredObject pod)
     {
-        StoredObject[] others =
+        StoredObject[] scheduledPods =
         [
             .. Registry
                 .List(ResourceKinds.Pods)
-                .Where(static other => PodState.Node(other.Json) is not null && !PodState.HasFinished(other.Json)),
+                .Where(static otherPod =>
+                    PodState.Node(otherPod.Json) is not null && !PodState.HasFinished(otherPod.Json)
+                ),
         ];
         IReadOnlyList<StoredObject> nodes = Registry.List(ResourceKinds.Nodes);
-        (StoredObject? node, string reason) = Placement.Choose(pod, nodes, others);
-        if (ClaimProblem(pod) is { } problem)
+        (StoredObject? node, string reason) = Placement.Choose(pod, nodes, scheduledPods);
+        if (FindClaimProblem(pod) is { } problem)
         {
-            Refuse(pod, $"0/{nodes.Count} nodes are available: {problem}.");
+            MarkUnschedulable(pod, $"0/{nodes.Count} nodes are available: {problem}.");
         }
         else if (node is null)
         {
-            Refuse(pod, reason);
+            MarkUnschedulable(pod, reason);
         }
         else
         {
@@ -35,31 +37,35 @@ internal sealed class Scheduler(ControllerContext context)
         return null;
     }
 
-    private string? ClaimProblem(StoredObject pod)
+    private string? FindClaimProblem(StoredObject pod)
     {
-        foreach (
-            string name in pod
-                .Json.Items("spec", "volumes")
-                .Select(static volume => volume.Text("persistentVolumeClaim", "claimName"))
-                .OfType<string>()
-        )
+        IEnumerable<string> claimNames = pod
+            .Json.Items("spec", "volumes")
+            .Select(static volume => volume.Text("persistentVolumeClaim", "claimName"))
+            .OfType<string>();
+        foreach (string name in claimNames)
         {
             StoredObject? claim = Registry.Find(ResourceKinds.Claims, pod.Namespace, name);
-            string? problem =
-                claim is null ? $"persistentvolumeclaim \"{name}\" not found"
-                : claim.IsBeingDeleted ? $"persistentvolumeclaim \"{name}\" is being deleted"
-                : claim.Json.Text("status", "phase") != "Bound" ? "pod has unbound immediate PersistentVolumeClaims"
-                : null;
-            if (problem is not null)
+            if (claim is null)
             {
-                return problem;
+                return $"persistentvolumeclaim \"{name}\" not found";
+            }
+
+            if (claim.IsBeingDeleted)
+            {
+                return $"persistentvolumeclaim \"{name}\" is being deleted";
+            }
+
+            if (claim.Json.Text("status", "phase") != "Bound")
+            {
+                return "pod has unbound immediate PersistentVolumeClaims";
             }
         }
 
         return null;
     }
 
-    private void Refuse(StoredObject pod, string reason)
+    private void MarkUnschedulable(StoredObject pod, string reason)
     {
         if (PodState.Condition(pod.Json, "PodScheduled").Text("message") == reason)
         {

@@ -19,8 +19,8 @@ internal sealed class ServiceAccountController(ControllerContext context)
     {
         if (!item.IsBeingDeleted)
         {
-            Ensure(ResourceKinds.ServiceAccounts, item.Name, "default", []);
-            Ensure(
+            CreateIfMissing(ResourceKinds.ServiceAccounts, item.Name, "default", []);
+            CreateIfMissing(
                 ResourceKinds.ConfigMaps,
                 item.Name,
                 "kube-root-ca.crt",
@@ -31,7 +31,7 @@ internal sealed class ServiceAccountController(ControllerContext context)
         return null;
     }
 
-    private void Ensure(ResourceKind kind, string namespaceName, string name, JsonObject json)
+    private void CreateIfMissing(ResourceKind kind, string namespaceName, string name, JsonObject json)
     {
         if (Registry.Find(kind, namespaceName, name) is null)
         {
@@ -47,7 +47,7 @@ internal sealed class ServiceAccountController(ControllerContext context)
 internal sealed class TokenController(ControllerContext context)
     : Controller(context, "tokens-controller", ResourceKinds.Secrets, ResourceKinds.ServiceAccounts)
 {
-    private const string AccountUid = "kubernetes.io/service-account.uid";
+    private const string AccountUidAnnotation = "kubernetes.io/service-account.uid";
 
     protected override IEnumerable<StoredObject> Items() =>
         base.Items().Where(static secret => secret.Json.Text("type") == "kubernetes.io/service-account-token");
@@ -56,28 +56,28 @@ internal sealed class TokenController(ControllerContext context)
     {
         string name = secret.Json.Text("metadata", "annotations", "kubernetes.io/service-account.name") ?? string.Empty;
         StoredObject? account = Registry.Find(ResourceKinds.ServiceAccounts, secret.Namespace, name);
-        string? uid = secret.Json.Text("metadata", "annotations", AccountUid);
+        string? uid = secret.Json.Text("metadata", "annotations", AccountUidAnnotation);
         if (account is null || (uid is not null && uid != account.Uid))
         {
             Registry.Delete(ResourceKinds.Secrets, secret.Namespace, secret.Name, new DeleteRequest(Uid: secret.Uid));
         }
         else if (secret.Json.Text("data", "token") is null)
         {
-            Change(secret, json => Fill(json, account), WriteRequest.Controller);
+            Change(secret, json => WriteToken(json, account), WriteRequest.Controller);
         }
 
         return null;
     }
 
-    private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+    private static string ToBase64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
     // The API server finds the token in the Secret, so it needs no signature.
-    private void Fill(JsonObject json, StoredObject account)
+    private void WriteToken(JsonObject json, StoredObject account)
     {
-        json.Make("metadata", "annotations")[AccountUid] = account.Uid;
+        json.Make("metadata", "annotations")[AccountUidAnnotation] = account.Uid;
         JsonObject data = json.Make("data");
-        data["ca.crt"] = Base64(Context.CaPem);
-        data["namespace"] = Base64(account.Namespace);
-        data["token"] = Base64(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(48)));
+        data["ca.crt"] = ToBase64(Context.CaPem);
+        data["namespace"] = ToBase64(account.Namespace);
+        data["token"] = ToBase64(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(48)));
     }
 }

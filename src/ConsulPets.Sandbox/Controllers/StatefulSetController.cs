@@ -25,61 +25,64 @@ internal sealed class StatefulSetController(ControllerContext context)
             return null;
         }
 
-        List<StoredObject> pods = OwnedBy(set, ResourceKinds.Pods, name => Ordinal(set, name) is not null);
-        (StoredObject update, IReadOnlyList<StoredObject> revisions) = Revise(set, pods);
-        StoredObject current = revisions.FirstOrDefault(revision =>
+        List<StoredObject> pods = OwnedBy(set, ResourceKinds.Pods, name => ParseOrdinal(set, name) is not null);
+        (StoredObject updateRevision, IReadOnlyList<StoredObject> revisions) = Revise(set, pods);
+        StoredObject currentRevision = revisions.FirstOrDefault(revision =>
             revision.Name == set.Json.Text("status", "currentRevision")
-        ) ?? update;
+        ) ?? updateRevision;
         try
         {
-            Act(new Round(set, current, update, pods.ToDictionary(pod => Ordinal(set, pod.Name)!.Value)));
+            Dictionary<int, StoredObject> podsByOrdinal = pods.ToDictionary(pod => ParseOrdinal(set, pod.Name)!.Value);
+            ReconcilePods(new Round(set, currentRevision, updateRevision, podsByOrdinal));
         }
         finally
         {
-            WriteStatus(set, Status(set, pods, current.Name, update.Name));
+            WriteStatus(set, BuildStatus(set, pods, currentRevision.Name, updateRevision.Name));
         }
 
-        return pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now))
-            .Where(static left => left > TimeSpan.Zero)
-            .Min();
+        return FindTimeUntilNextAvailablePod(set, pods);
     }
 
     protected override string? RevisionName(StoredObject workload, StoredObject pod) => pod.Labels.Text(RevisionLabel);
 
-    private static int? Ordinal(StoredObject set, string podName) =>
-        podName.StartsWith($"{set.Name}-", StringComparison.Ordinal)
-        && int.TryParse(
-            podName.AsSpan(set.Name.Length + 1),
-            NumberStyles.None,
-            CultureInfo.InvariantCulture,
-            out int ordinal
-        )
-            ? ordinal
-            : null;
+    private static int? ParseOrdinal(StoredObject set, string podName)
+    {
+        if (!podName.StartsWith($"{set.Name}-", StringComparison.Ordinal))
+        {
+            return null;
+        }
 
-    private void Act(Round round)
+        ReadOnlySpan<char> suffix = podName.AsSpan(set.Name.Length + 1);
+        return int.TryParse(suffix, NumberStyles.None, CultureInfo.InvariantCulture, out int ordinal) ? ordinal : null;
+    }
+
+    private void ReconcilePods(Round round)
     {
         ChangeClaimOwners(round);
         for (int ordinal = 0; ordinal < round.Replicas; ordinal++)
         {
-            if (!Keep(round, ordinal) && !round.IsParallel)
+            bool isAvailable = EnsurePod(round, ordinal);
+            if (!isAvailable && !round.IsParallel)
             {
                 return;
             }
         }
 
-        IEnumerable<KeyValuePair<int, StoredObject>> condemned = round.Pods.Where(pod => pod.Key >= round.Replicas);
-        StoredObject[] surplus =
+        IEnumerable<KeyValuePair<int, StoredObject>> surplusByOrdinal = round.Pods.Where(pod =>
+            pod.Key >= round.Replicas
+        );
+        StoredObject[] surplusPods =
         [
-            .. condemned.OrderByDescending(static pod => pod.Key).Select(static pod => pod.Value),
+            .. surplusByOrdinal.OrderByDescending(static pod => pod.Key).Select(static pod => pod.Value),
         ];
-        StoredObject? firstUnavailable = surplus.LastOrDefault(pod => !IsAvailable(round, pod));
-        foreach (StoredObject pod in surplus)
+        StoredObject? firstUnavailable = surplusPods.LastOrDefault(pod => !IsAvailable(round, pod));
+        foreach (StoredObject pod in surplusPods)
         {
-            // In order, a Pod is removed if it is available, or if it is the one that blocks the others.
-            if (!pod.IsBeingDeleted && (round.IsParallel || pod == firstUnavailable || IsAvailable(round, pod)))
+            // With OrderedReady, a Pod is removed if it is available, or if it blocks the other Pods.
+            bool canRemove = round.IsParallel || pod == firstUnavailable || IsAvailable(round, pod);
+            if (canRemove && !pod.IsBeingDeleted)
             {
-                Remove(round, pod);
+                DeletePodWithEvent(round, pod);
             }
 
             if (!round.IsParallel)
@@ -90,32 +93,37 @@ internal sealed class StatefulSetController(ControllerContext context)
 
         if (!round.IsOnDelete)
         {
-            Roll(round);
+            ReplaceNextOutdatedPod(round);
         }
     }
 
-    // The set owns the claims that Kubernetes deletes with it, and a surplus Pod those that go with the Pod. Claims
-    // without a Pod keep their owner.
-    private void ChangeClaimOwners(Round round)
+    // A claim is deleted with its owner, so the retention policy decides who owns it.
+    private static StoredObject? FindClaimOwner(Round round, int ordinal, StoredObject pod)
     {
         JsonObject? policy = round.Set.Json.Part("spec", "persistentVolumeClaimRetentionPolicy");
+        if (ordinal >= round.Replicas && policy.Text("whenScaled") == "Delete")
+        {
+            return pod;
+        }
+
+        return policy.Text("whenDeleted") == "Delete" ? round.Set : null;
+    }
+
+    // Claims without a Pod keep their owner.
+    private void ChangeClaimOwners(Round round)
+    {
         foreach ((int ordinal, StoredObject pod) in round.Pods)
         {
-            StoredObject? owner =
-                ordinal >= round.Replicas && policy.Text("whenScaled") == "Delete" ? pod
-                : policy.Text("whenDeleted") == "Delete" ? round.Set
-                : null;
+            StoredObject? owner = FindClaimOwner(round, ordinal, pod);
+            string[] ownerUids = owner is null ? [] : [owner.Uid];
             foreach (JsonObject template in round.Set.Json.Items("spec", "volumeClaimTemplates"))
             {
                 StoredObject? claim = Registry.Find(
                     ResourceKinds.Claims,
                     round.Set.Namespace,
-                    ClaimName(round, template, ordinal)
+                    GetClaimName(round, template, ordinal)
                 );
-                if (
-                    claim is null
-                    || Owner.Of(claim).Select(static one => one.Uid).SequenceEqual(owner is null ? [] : [owner.Uid])
-                )
+                if (claim is null || Owner.Of(claim).Select(static reference => reference.Uid).SequenceEqual(ownerUids))
                 {
                     continue;
                 }
@@ -137,8 +145,8 @@ internal sealed class StatefulSetController(ControllerContext context)
         }
     }
 
-    // Returns whether the next Pod may be handled.
-    private bool Keep(Round round, int ordinal)
+    // Creates a missing Pod, or deletes a finished Pod. Returns whether the Pod is available.
+    private bool EnsurePod(Round round, int ordinal)
     {
         if (!round.Pods.TryGetValue(ordinal, out StoredObject? pod))
         {
@@ -151,7 +159,7 @@ internal sealed class StatefulSetController(ControllerContext context)
         {
             if (!pod.IsBeingDeleted)
             {
-                Remove(round, pod);
+                DeletePodWithEvent(round, pod);
             }
 
             return false;
@@ -165,7 +173,7 @@ internal sealed class StatefulSetController(ControllerContext context)
         return IsAvailable(round, pod);
     }
 
-    private void Roll(Round round)
+    private void ReplaceNextOutdatedPod(Round round)
     {
         for (int ordinal = round.Replicas - 1; ordinal >= round.Partition; ordinal--)
         {
@@ -173,7 +181,7 @@ internal sealed class StatefulSetController(ControllerContext context)
             StoredObject? pod = round.Pods.GetValueOrDefault(ordinal);
             if (pod is { IsBeingDeleted: false } && pod.Labels.Text(RevisionLabel) != round.Update.Name)
             {
-                Remove(round, pod);
+                DeletePodWithEvent(round, pod);
                 return;
             }
 
@@ -187,17 +195,17 @@ internal sealed class StatefulSetController(ControllerContext context)
     private bool IsAvailable(Round round, StoredObject pod) =>
         !pod.IsBeingDeleted && PodState.UntilAvailable(pod.Json, round.Set.Json, Now) == TimeSpan.Zero;
 
-    private void Remove(Round round, StoredObject pod)
+    private void DeletePodWithEvent(Round round, StoredObject pod)
     {
-        string what = $"delete Pod {pod.Name} in StatefulSet {round.Set.Name}";
-        Do(round.Set, "Delete", () => Delete(pod), _ => $"{what} successful", $"{what} failed error");
+        string action = $"delete Pod {pod.Name} in StatefulSet {round.Set.Name}";
+        Do(round.Set, "Delete", () => Delete(pod), _ => $"{action} successful", $"{action} failed error");
     }
 
     private void CreateClaims(Round round, int ordinal)
     {
         foreach (JsonObject template in round.Set.Json.Items("spec", "volumeClaimTemplates"))
         {
-            string name = ClaimName(round, template, ordinal);
+            string name = GetClaimName(round, template, ordinal);
             if (Registry.Find(ResourceKinds.Claims, round.Set.Namespace, name) is not null)
             {
                 continue;
@@ -211,13 +219,13 @@ internal sealed class StatefulSetController(ControllerContext context)
                 claim.Make("metadata", "labels")[label] = value;
             }
 
-            string end = $"Pod {round.PodName(ordinal)} in StatefulSet {round.Set.Name}";
+            string podDescription = $"Pod {round.PodName(ordinal)} in StatefulSet {round.Set.Name}";
             Do(
                 round.Set,
                 "Create",
                 () => Registry.Create(ResourceKinds.Claims, round.Set.Namespace, claim, WriteRequest.Controller),
-                _ => $"create Claim {name} {end} success",
-                $"create Claim {name} for {end} failed error"
+                _ => $"create Claim {name} {podDescription} success",
+                $"create Claim {name} for {podDescription} failed error"
             );
         }
     }
@@ -244,54 +252,62 @@ internal sealed class StatefulSetController(ControllerContext context)
         IEnumerable<JsonNode> claims = templates.Select(template => new JsonObject
         {
             ["name"] = template.Text("metadata", "name"),
-            ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = ClaimName(round, template, ordinal) },
+            ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = GetClaimName(round, template, ordinal) },
         });
-        IEnumerable<JsonObject> others = spec.Items("volumes").Where(volume => !names.Contains(volume.Text("name")));
-        spec["volumes"] = new JsonArray([.. claims, .. others.Select(static volume => volume.DeepClone())]);
-        string what = $"create Pod {name} in StatefulSet {round.Set.Name}";
+        IEnumerable<JsonObject> otherVolumes = spec.Items("volumes")
+            .Where(volume => !names.Contains(volume.Text("name")));
+        spec["volumes"] = new JsonArray([.. claims, .. otherVolumes.Select(static volume => volume.DeepClone())]);
+        string action = $"create Pod {name} in StatefulSet {round.Set.Name}";
         Do(
             round.Set,
             "Create",
             () => Registry.Create(ResourceKinds.Pods, round.Set.Namespace, pod, WriteRequest.Controller),
-            _ => $"{what} successful",
-            $"{what} failed error"
+            _ => $"{action} successful",
+            $"{action} failed error"
         );
     }
 
-    private static string ClaimName(Round round, JsonObject template, int ordinal) =>
+    private static string GetClaimName(Round round, JsonObject template, int ordinal) =>
         $"{template.Text("metadata", "name")}-{round.PodName(ordinal)}";
 
-    private JsonObject Status(StoredObject set, List<StoredObject> pods, string current, string update)
+    private JsonObject BuildStatus(
+        StoredObject set,
+        List<StoredObject> pods,
+        string currentRevision,
+        string updateRevision
+    )
     {
-        int Count(string revision) =>
+        int CountPods(string revision) =>
             pods.Count(pod => !pod.IsBeingDeleted && pod.Labels.Text(RevisionLabel) == revision);
 
         long replicas = set.Json.Number("spec", "replicas") ?? 1;
-        TimeSpan?[] ready =
+        TimeSpan?[] readyPodWaits =
         [
             .. pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now))
-                .Where(static left => left is not null),
+                .Where(static remainingTime => remainingTime is not null),
         ];
-        bool isRolled = Count(update) == replicas && ready.Length == replicas && pods.Count == replicas;
-        if (isRolled && set.Json.Text("spec", "updateStrategy", "type") != "OnDelete")
+        bool isRolloutComplete =
+            CountPods(updateRevision) == replicas && readyPodWaits.Length == replicas && pods.Count == replicas;
+        if (isRolloutComplete && set.Json.Text("spec", "updateStrategy", "type") != "OnDelete")
         {
-            current = update;
+            currentRevision = updateRevision;
         }
 
         return new JsonObject
         {
             ["observedGeneration"] = set.Json.Number("metadata", "generation"),
             ["replicas"] = pods.Count,
-            ["readyReplicas"] = ready.Length,
-            ["currentReplicas"] = Count(current),
-            ["updatedReplicas"] = Count(update),
-            ["availableReplicas"] = ready.Count(static left => left == TimeSpan.Zero),
-            ["currentRevision"] = current,
-            ["updateRevision"] = update,
+            ["readyReplicas"] = readyPodWaits.Length,
+            ["currentReplicas"] = CountPods(currentRevision),
+            ["updatedReplicas"] = CountPods(updateRevision),
+            ["availableReplicas"] = readyPodWaits.Count(static remainingTime => remainingTime == TimeSpan.Zero),
+            ["currentRevision"] = currentRevision,
+            ["updateRevision"] = updateRevision,
             ["collisionCount"] = 0,
         };
     }
 
+    /// <summary>The StatefulSet, its revisions, and its Pods by ordinal, as one reconciliation reads them.</summary>
     private sealed record Round(
         StoredObject Set,
         StoredObject Current,

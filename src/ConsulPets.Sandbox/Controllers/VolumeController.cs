@@ -9,18 +9,20 @@ internal sealed class VolumeController(ControllerContext context)
 {
     protected override TimeSpan? Sync(StoredObject volume)
     {
-        JsonObject? claim = volume.Json.Part("spec", "claimRef");
-        StoredObject? found = Registry.Find(
+        JsonObject? claimReference = volume.Json.Part("spec", "claimRef");
+        StoredObject? claim = Registry.Find(
             ResourceKinds.Claims,
-            claim.Text("namespace") ?? string.Empty,
-            claim.Text("name") ?? string.Empty
+            claimReference.Text("namespace") ?? string.Empty,
+            claimReference.Text("name") ?? string.Empty
         );
-        string phase =
-            claim.Text("uid") is null ? "Available"
-            : found?.Uid == claim.Text("uid") ? "Bound"
-            : "Released";
-        bool isOwn = Guid.TryParse(claim.Text("uid"), out Guid id) && volume.Name == $"pvc-{id}";
-        if (phase == "Released" && isOwn && volume.Json.Text("spec", "persistentVolumeReclaimPolicy") == "Delete")
+        string phase = GetPhase(claimReference.Text("uid"), claim);
+        bool isProvisionedBySandbox =
+            Guid.TryParse(claimReference.Text("uid"), out Guid id) && volume.Name == $"pvc-{id}";
+        if (
+            phase == "Released"
+            && isProvisionedBySandbox
+            && volume.Json.Text("spec", "persistentVolumeReclaimPolicy") == "Delete"
+        )
         {
             string folder = Path.Combine(Context.VolumeFolder, volume.Name);
             if (Directory.Exists(folder))
@@ -36,5 +38,15 @@ internal sealed class VolumeController(ControllerContext context)
         }
 
         return null;
+    }
+
+    private static string GetPhase(string? claimUid, StoredObject? claim)
+    {
+        if (claimUid is null)
+        {
+            return "Available";
+        }
+
+        return claim is not null && claim.Uid == claimUid ? "Bound" : "Released";
     }
 }

@@ -12,8 +12,8 @@ internal abstract class WorkloadController(
     string name,
     ResourceKind kind,
     string hashLabel,
-    ResourceKind related
-) : Controller(context, name, kind, ResourceKinds.Pods, ResourceKinds.ControllerRevisions, related)
+    ResourceKind relatedKind
+) : Controller(context, name, kind, ResourceKinds.Pods, ResourceKinds.ControllerRevisions, relatedKind)
 {
     /// <summary>The label with the revision that a Pod was created from.</summary>
     protected const string RevisionLabel = "controller-revision-hash";
@@ -25,32 +25,36 @@ internal abstract class WorkloadController(
     protected List<StoredObject> OwnedBy(
         StoredObject workload,
         ResourceKind ownedKind,
-        Func<string, bool>? isOwnName = null
+        Func<string, bool>? matchesName = null
     )
     {
         ObjectSelector selector = ObjectSelector.OfManifest(workload.Json.Part("spec", "selector"));
-        var owned = new List<StoredObject>();
+        var ownedObjects = new List<StoredObject>();
         foreach (StoredObject item in Registry.List(ownedKind, workload.Namespace))
         {
             Owner? owner = Owner.ControllerOf(item);
-            if (owner is null ? item.IsBeingDeleted : owner.Uid != workload.Uid)
+            bool isOwned = owner is not null && owner.Uid == workload.Uid;
+            bool canAdopt = owner is null && !item.IsBeingDeleted;
+            if (!isOwned && !canAdopt)
             {
                 continue;
             }
 
-            bool isMatch = selector.Matches(item.Json) && isOwnName?.Invoke(item.Name) != false;
-            if (isMatch == owner is null)
+            bool isMatch = selector.Matches(item.Json) && (matchesName is null || matchesName(item.Name));
+            bool shouldAdopt = canAdopt && isMatch;
+            bool shouldRelease = isOwned && !isMatch;
+            if (shouldAdopt || shouldRelease)
             {
                 Change(item, json => ChangeOwner(json, workload, isMatch), WriteRequest.Controller);
             }
 
             if (isMatch)
             {
-                owned.Add(item);
+                ownedObjects.Add(item);
             }
         }
 
-        return owned;
+        return ownedObjects;
     }
 
     /// <summary>
@@ -61,36 +65,47 @@ internal abstract class WorkloadController(
         IReadOnlyList<StoredObject> pods
     )
     {
-        List<StoredObject> all = [.. OwnedBy(workload, ResourceKinds.ControllerRevisions).OrderBy(Number)];
+        List<StoredObject> revisions =
+        [
+            .. OwnedBy(workload, ResourceKinds.ControllerRevisions).OrderBy(GetRevisionNumber),
+        ];
         var template = (JsonObject)workload.Json.Part("spec", "template")!.DeepClone();
         template["$patch"] = "replace";
         var data = new JsonObject { ["spec"] = new JsonObject { ["template"] = template } };
-        long next = all.Count == 0 ? 1 : Number(all[^1]) + 1;
-        StoredObject? latest = all.LastOrDefault(revision => JsonNode.DeepEquals(revision.Json["data"], data));
-        if (latest is null)
+        long nextNumber = revisions.Count == 0 ? 1 : GetRevisionNumber(revisions[^1]) + 1;
+        StoredObject? latestRevision = revisions.LastOrDefault(revision =>
+            JsonNode.DeepEquals(revision.Json["data"], data)
+        );
+        if (latestRevision is null)
         {
-            latest = CreateRevision(workload, data, next);
-            all.Add(latest);
+            latestRevision = CreateRevision(workload, data, nextNumber);
+            revisions.Add(latestRevision);
         }
-        else if (latest != all[^1])
+        else if (latestRevision != revisions[^1])
         {
             // After a rollback, the old revision is in use again under a new number.
-            Change(latest, json => json["revision"] = next, WriteRequest.Controller);
+            Change(latestRevision, json => json["revision"] = nextNumber, WriteRequest.Controller);
         }
 
-        HashSet<string?> used =
+        HashSet<string?> usedNames =
         [
-            latest.Name,
+            latestRevision.Name,
             workload.Json.Text("status", "currentRevision"),
             .. pods.Select(pod => RevisionName(workload, pod)),
         ];
-        StoredObject[] unused = [.. all.Where(revision => !used.Contains(revision.Name))];
-        foreach (StoredObject old in unused.SkipLast((int)(workload.Json.Number("spec", "revisionHistoryLimit") ?? 10)))
+        StoredObject[] unusedRevisions = [.. revisions.Where(revision => !usedNames.Contains(revision.Name))];
+        int historyLimit = (int)(workload.Json.Number("spec", "revisionHistoryLimit") ?? 10);
+        foreach (StoredObject oldRevision in unusedRevisions.SkipLast(historyLimit))
         {
-            Registry.Delete(ResourceKinds.ControllerRevisions, workload.Namespace, old.Name, new DeleteRequest());
+            Registry.Delete(
+                ResourceKinds.ControllerRevisions,
+                workload.Namespace,
+                oldRevision.Name,
+                new DeleteRequest()
+            );
         }
 
-        return (latest, all);
+        return (latestRevision, revisions);
     }
 
     /// <summary>Returns the name of the revision that a Pod was created from.</summary>
@@ -113,18 +128,18 @@ internal abstract class WorkloadController(
         StoredObject workload,
         string verb,
         Func<StoredObject> write,
-        Func<string, string> describe,
-        string failure
+        Func<string, string> describeSuccess,
+        string failurePrefix
     )
     {
         try
         {
-            StoredObject written = write();
-            Event(workload, "Normal", $"Successful{verb}", describe(written.Name));
+            StoredObject writtenObject = write();
+            Event(workload, "Normal", $"Successful{verb}", describeSuccess(writtenObject.Name));
         }
-        catch (ApiException refusal) when (refusal.Code != 404 && refusal.Reason != "AlreadyExists")
+        catch (ApiException exception) when (exception.Code != 404 && exception.Reason != "AlreadyExists")
         {
-            Event(workload, "Warning", $"Failed{verb}", $"{failure}: {refusal.Message}");
+            Event(workload, "Warning", $"Failed{verb}", $"{failurePrefix}: {exception.Message}");
             throw;
         }
     }
@@ -135,18 +150,30 @@ internal abstract class WorkloadController(
     protected void WriteStatus(StoredObject workload, JsonObject status) =>
         Change(workload, json => json["status"] = status.DeepClone(), WriteRequest.Status);
 
-    private static long Number(StoredObject revision) => revision.Json.Number("revision") ?? 0;
+    /// <summary>Returns null if no ready Pod is still waiting for <c>minReadySeconds</c> to pass.</summary>
+    protected TimeSpan? FindTimeUntilNextAvailablePod(StoredObject workload, IEnumerable<StoredObject> pods) =>
+        pods.Select(pod => PodState.UntilAvailable(pod.Json, workload.Json, Now))
+            .Where(static remainingTime => remainingTime is not null && remainingTime.Value > TimeSpan.Zero)
+            .Min();
+
+    private static long GetRevisionNumber(StoredObject revision) => revision.Json.Number("revision") ?? 0;
 
     private void ChangeOwner(JsonObject json, StoredObject workload, bool isAdopted)
     {
         Owner.Remove(json, workload.Uid);
 
-        // A workload that was deleted with --cascade=orphan must not adopt its Pods again.
-        if (isAdopted && Registry.Store.Get(workload.Key) is { IsBeingDeleted: false } live && live.Uid == workload.Uid)
+        if (!isAdopted)
         {
-            IEnumerable<JsonNode> others = json.Items("metadata", "ownerReferences")
-                .Select(static one => one.DeepClone());
-            json.Make("metadata")["ownerReferences"] = new JsonArray([.. others, Owner.Reference(workload)]);
+            return;
+        }
+
+        // A workload that was deleted with --cascade=orphan must not adopt its Pods again.
+        StoredObject? liveWorkload = Registry.Store.Get(workload.Key);
+        if (liveWorkload is { IsBeingDeleted: false } && liveWorkload.Uid == workload.Uid)
+        {
+            IEnumerable<JsonNode> otherReferences = json.Items("metadata", "ownerReferences")
+                .Select(static reference => reference.DeepClone());
+            json.Make("metadata")["ownerReferences"] = new JsonArray([.. otherReferences, Owner.Reference(workload)]);
         }
     }
 
