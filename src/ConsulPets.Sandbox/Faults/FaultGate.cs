@@ -16,7 +16,7 @@ internal sealed class FaultGate(FaultRules rules, ObjectStore store)
             switch (fault.Effect)
             {
                 case FaultEffect.Status:
-                    return Answers.SendAsync(context, Refusal(fault, request));
+                    return Answers.SendAsync(context, CreateError(fault, request));
                 case FaultEffect.Drop:
                     context.Abort();
                     return Task.CompletedTask;
@@ -35,7 +35,7 @@ internal sealed class FaultGate(FaultRules rules, ObjectStore store)
         return next();
     }
 
-    private static ApiException Refusal(FaultRule fault, RequestInfo request)
+    private static ApiException CreateError(FaultRule fault, RequestInfo request)
     {
         if (fault.Code == 409 && request.Kind is { } kind)
         {
@@ -72,11 +72,10 @@ internal sealed class FaultGate(FaultRules rules, ObjectStore store)
         }
 
         // A watch covers one namespace, or all of them.
-        foreach (
-            StoredObject place in store.List(ResourceKinds.Namespaces.Group, ResourceKinds.Namespaces.Plural).Items
-        )
+        ResourceKind namespaces = ResourceKinds.Namespaces;
+        foreach (StoredObject namespaceObject in store.List(namespaces.Group, namespaces.Plural).Items)
         {
-            store.EndWatches(kind.Key(place.Name, string.Empty));
+            store.EndWatches(kind.Key(namespaceObject.Name, string.Empty));
         }
     }
 }
@@ -92,7 +91,8 @@ internal sealed class FaultRules
     {
         lock (gate)
         {
-            rules.Add(rule with { Id = ++lastId, Seen = 0 });
+            lastId++;
+            rules.Add(rule with { Id = lastId, Seen = 0 });
             return rules[^1];
         }
     }
@@ -114,35 +114,37 @@ internal sealed class FaultRules
     }
 
     /// <summary>
-    /// Returns the faults that this call suffers, and counts it. Faults after one that ends the call do not see it.
+    /// Counts a request in each matching rule, and returns the faults to inject. After a fault that ends the request,
+    /// the remaining rules do not count it.
     /// </summary>
     public IReadOnlyList<FaultRule> Take(RequestInfo request)
     {
-        List<FaultRule> due = [];
+        List<FaultRule> triggeredRules = [];
         lock (gate)
         {
             for (int index = 0; index < rules.Count; index++)
             {
-                FaultRule before = rules[index];
-                if (!before.Matches(request))
+                FaultRule rule = rules[index];
+                if (!rule.Matches(request))
                 {
                     continue;
                 }
 
-                rules[index] = before with { Seen = before.Seen + 1 };
-                if (rules[index].Hits == before.Hits)
+                rules[index] = rule with { Seen = rule.Seen + 1 };
+                bool isTriggered = rules[index].Hits != rule.Hits;
+                if (!isTriggered)
                 {
                     continue;
                 }
 
-                due.Add(before);
-                if (before.Effect is FaultEffect.Status or FaultEffect.Drop)
+                triggeredRules.Add(rule);
+                if (rule.Effect is FaultEffect.Status or FaultEffect.Drop)
                 {
                     break;
                 }
             }
         }
 
-        return due;
+        return triggeredRules;
     }
 }

@@ -18,8 +18,9 @@ internal sealed class FaultRoutes(FaultRules rules, INodeFaults nodes)
             case ("POST", ["faults"]):
                 using (var reader = new StreamReader(context.Request.Body))
                 {
-                    var rule = FaultRule.Parse(await reader.ReadToEndAsync(context.RequestAborted));
-                    await Answers.SendAsync(context, 201, FaultRule.ToJson(rules.Add(rule)));
+                    string body = await reader.ReadToEndAsync(context.RequestAborted);
+                    FaultRule rule = rules.Add(FaultRule.Parse(body));
+                    await Answers.SendAsync(context, 201, FaultRule.ToJson(rule));
                 }
 
                 return true;
@@ -30,13 +31,17 @@ internal sealed class FaultRoutes(FaultRules rules, INodeFaults nodes)
                 rules.Clear();
                 break;
             case ("POST", ["nodes", var node, "stop" or "start"]):
-                Require(nodes.SetStopped(node, path[^1] == "stop"), ResourceKinds.Nodes, node);
+                RequireFound(nodes.SetStopped(node, path[^1] == "stop"), ResourceKinds.Nodes, node);
                 break;
-            case ("POST", ["pods", var place, var pod, "disconnect" or "connect"]):
-                Require(nodes.SetDisconnected(place, pod, path[^1] == "disconnect"), ResourceKinds.Pods, pod);
+            case ("POST", ["pods", var namespaceName, var pod, "disconnect" or "connect"]):
+                RequireFound(
+                    nodes.SetDisconnected(namespaceName, pod, path[^1] == "disconnect"),
+                    ResourceKinds.Pods,
+                    pod
+                );
                 break;
-            case ("POST", ["pods", var place, var pod, "kill"]):
-                Require(nodes.Kill(place, pod), ResourceKinds.Pods, pod);
+            case ("POST", ["pods", var namespaceName, var pod, "kill"]):
+                RequireFound(nodes.Kill(namespaceName, pod), ResourceKinds.Pods, pod);
                 break;
             default:
                 return false;
@@ -46,7 +51,7 @@ internal sealed class FaultRoutes(FaultRules rules, INodeFaults nodes)
         return true;
     }
 
-    private static void Require(bool isFound, ResourceKind kind, string name)
+    private static void RequireFound(bool isFound, ResourceKind kind, string name)
     {
         if (!isFound)
         {

@@ -61,9 +61,12 @@ internal sealed record FaultRule
         try
         {
             FaultRule rule = JsonSerializer.Deserialize<FaultRule>(json, Options)!;
-            return rule.Resource is null || rule.Kind is not null
-                ? rule
-                : throw ApiException.BadRequest($"resource \"{rule.Resource}\" is not served");
+            if (rule.Resource is not null && rule.Kind is null)
+            {
+                throw ApiException.BadRequest($"resource \"{rule.Resource}\" is not served");
+            }
+
+            return rule;
         }
         catch (JsonException exception)
         {
@@ -73,9 +76,23 @@ internal sealed record FaultRule
 
     public static byte[] ToJson(object faults) => JsonSerializer.SerializeToUtf8Bytes(faults, Options);
 
-    public bool Matches(RequestInfo request) =>
-        (Verb is null || Verb == request.Verb)
-        && (Kind is null || Kind == request.Kind)
-        && (Subresource ?? string.Empty) == request.Subresource
-        && (Namespace is null || Namespace == request.Namespace);
+    public bool Matches(RequestInfo request)
+    {
+        if (Verb is not null && Verb != request.Verb)
+        {
+            return false;
+        }
+
+        if (Kind is not null && Kind != request.Kind)
+        {
+            return false;
+        }
+
+        if (Namespace is not null && Namespace != request.Namespace)
+        {
+            return false;
+        }
+
+        return request.Subresource == (Subresource ?? string.Empty);
+    }
 }
