@@ -13,12 +13,12 @@ internal static class FieldPath
     private const char Separator = '\n';
 
     // Finalizers are the only list of strings that is merged.
-    private const string Set = "finalizers";
+    private const string Finalizers = "finalizers";
     private const string Ports = "ports";
 
     // From the types of Kubernetes (+listMapKey). Field names are sufficient here, because a name means the same list
     // in all kinds that the sandbox serves. All other lists are one value.
-    private static readonly Dictionary<string, string[]> Keys = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string[]> MergeKeys = new(StringComparer.Ordinal)
     {
         ["conditions"] = ["type"],
         ["containers"] = ["name"],
@@ -39,21 +39,31 @@ internal static class FieldPath
     private static readonly string[] OwnedMetadata = ["annotations", "finalizers", "labels", "ownerReferences"];
 
     /// <summary>Returns whether a list is merged by item.</summary>
-    public static bool IsMerged(string list) => list == Set || Keys.ContainsKey(list);
+    public static bool IsMerged(string listName) => listName == Finalizers || MergeKeys.ContainsKey(listName);
 
     /// <summary>Returns the step to an item of a merged list.</summary>
-    public static string Step(string list, JsonNode? item)
+    public static string Step(string listName, JsonNode? item)
     {
-        if (list == Set || item is not JsonObject fields)
+        if (listName == Finalizers || item is not JsonObject fields)
         {
             return "v:" + (item?.ToJsonString(JsonText.Options) ?? "null");
         }
 
         IEnumerable<string> keys =
-            list == Ports && fields.ContainsKey("containerPort") ? ["containerPort", "protocol"] : Keys[list];
-        JsonObject values = new(
-            keys.Select(key => KeyValuePair.Create(key, fields[key]?.DeepClone() ?? (key == "protocol" ? "TCP" : null)))
-        );
+            listName == Ports && fields.ContainsKey("containerPort")
+                ? ["containerPort", "protocol"]
+                : MergeKeys[listName];
+        var values = new JsonObject();
+        foreach (string key in keys)
+        {
+            JsonNode? value = fields[key]?.DeepClone();
+            if (value is null && key == "protocol")
+            {
+                value = "TCP";
+            }
+
+            values[key] = value;
+        }
         return "k:" + values.ToJsonString(JsonText.Options);
     }
 
@@ -77,19 +87,29 @@ internal static class FieldPath
     public static Dictionary<string, JsonNode?> Of(JsonObject? json, string? subresource)
     {
         var fields = new Dictionary<string, JsonNode?>(StringComparer.Ordinal);
+        if (subresource == "status")
+        {
+            if (json is not null && json.TryGetPropertyValue("status", out JsonNode? status))
+            {
+                CollectLeaves("f:status", "f:status", status, fields);
+            }
+
+            return fields;
+        }
+
         foreach ((string name, JsonNode? value) in json ?? [])
         {
-            if (name is not ("apiVersion" or "kind" or "metadata") && (name == "status") == (subresource == "status"))
+            if (name is not ("apiVersion" or "kind" or "metadata" or "status"))
             {
-                Collect("f:" + name, "f:" + name, value, fields);
+                CollectLeaves("f:" + name, "f:" + name, value, fields);
             }
         }
 
-        foreach (string name in subresource == "status" ? [] : OwnedMetadata)
+        foreach (string name in OwnedMetadata)
         {
             if (json.At("metadata", name) is { } value)
             {
-                Collect(Join("f:metadata", "f:" + name), "f:" + name, value, fields);
+                CollectLeaves(Join("f:metadata", "f:" + name), "f:" + name, value, fields);
             }
         }
 
@@ -97,16 +117,14 @@ internal static class FieldPath
     }
 
     /// <summary>Returns the fields that are new or have another value.</summary>
-    public static IEnumerable<string> Changes(Dictionary<string, JsonNode?> before, Dictionary<string, JsonNode?> after)
+    public static IEnumerable<string> Changes(
+        Dictionary<string, JsonNode?> oldFields,
+        Dictionary<string, JsonNode?> newFields
+    )
     {
-        foreach ((string path, JsonNode? value) in after)
+        foreach ((string path, JsonNode? value) in newFields)
         {
-            // An empty object requires only that the object exists.
-            bool isSame = before.TryGetValue(path, out JsonNode? earlier)
-                ? JsonNode.DeepEquals(earlier, value)
-                : value is JsonObject
-                    && before.Keys.Any(other => other.StartsWith(path + Separator, StringComparison.Ordinal));
-            if (!isSame)
+            if (!HasValue(oldFields, path, value))
             {
                 yield return path;
             }
@@ -116,13 +134,20 @@ internal static class FieldPath
     /// <summary>Returns paths with all their parents.</summary>
     public static HashSet<string> WithParents(IEnumerable<string> paths)
     {
-        HashSet<string> all = new(StringComparer.Ordinal);
+        HashSet<string> allPaths = new(StringComparer.Ordinal);
         foreach (string path in paths)
         {
-            for (int end = path.Length; end > 0 && all.Add(path[..end]); end = path.LastIndexOf(Separator, end - 1)) { }
+            for (int end = path.Length; end > 0; end = path.LastIndexOf(Separator, end - 1))
+            {
+                // A path that is already in the set was added with its parents.
+                if (!allPaths.Add(path[..end]))
+                {
+                    break;
+                }
+            }
         }
 
-        return all;
+        return allPaths;
     }
 
     /// <summary>Reads the paths in <c>fieldsV1</c>.</summary>
@@ -131,7 +156,7 @@ internal static class FieldPath
             field switch
             {
                 { Key: "." } => [path],
-                { Value: JsonObject { Count: > 0 } below } => Read(below, Join(path, field.Key)),
+                { Value: JsonObject { Count: > 0 } children } => Read(children, Join(path, field.Key)),
                 _ => [Join(path, field.Key)],
             }
         );
@@ -149,29 +174,42 @@ internal static class FieldPath
     }
 
     /// <summary>Formats a path for messages: <c>.spec.ports[port=8500,protocol="TCP"].targetPort</c>.</summary>
-    public static string Show(string path) =>
-        string.Concat(
-            path.Split(Separator)
-                .Select(static step =>
-                    step[0] switch
-                    {
-                        'f' => "." + step[2..],
-                        'k' => $"[{string.Join(',', JsonNode.Parse(step[2..])!.AsObject().Select(Show))}]",
-                        _ => $"[={step[2..]}]",
-                    }
-                )
-        );
+    public static string Show(string path) => string.Concat(path.Split(Separator).Select(FormatStep));
 
-    private static string Show(KeyValuePair<string, JsonNode?> key) =>
+    private static string FormatStep(string step)
+    {
+        string content = step[2..];
+        if (step[0] == 'k')
+        {
+            IEnumerable<string> keys = JsonNode.Parse(content)!.AsObject().Select(FormatKey);
+            return $"[{string.Join(',', keys)}]";
+        }
+
+        return step[0] == 'f' ? "." + content : $"[={content}]";
+    }
+
+    private static string FormatKey(KeyValuePair<string, JsonNode?> key) =>
         $"{key.Key}={key.Value?.ToJsonString(JsonText.Options)}";
 
-    private static void Collect(string path, string step, JsonNode? value, Dictionary<string, JsonNode?> fields)
+    private static bool HasValue(Dictionary<string, JsonNode?> fields, string path, JsonNode? value)
+    {
+        if (fields.TryGetValue(path, out JsonNode? existingValue))
+        {
+            return JsonNode.DeepEquals(existingValue, value);
+        }
+
+        // An empty object requires only that the object exists.
+        return value is JsonObject
+            && fields.Keys.Any(otherPath => otherPath.StartsWith(path + Separator, StringComparison.Ordinal));
+    }
+
+    private static void CollectLeaves(string path, string step, JsonNode? value, Dictionary<string, JsonNode?> fields)
     {
         bool isLeaf = true;
-        foreach ((string next, JsonNode? part) in Below(step, value))
+        foreach ((string childStep, JsonNode? child) in Below(step, value))
         {
             isLeaf = false;
-            Collect(Join(path, next), next, part, fields);
+            CollectLeaves(Join(path, childStep), childStep, child, fields);
         }
 
         if (isLeaf)

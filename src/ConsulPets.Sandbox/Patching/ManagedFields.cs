@@ -32,14 +32,19 @@ internal sealed record FieldOwner(
         ) { }
 
     /// <summary>The name in messages: <c>"kubectl" with subresource "scale" using apps/v1</c>.</summary>
-    public string Title =>
-        $"\"{Manager}\""
-        + (Subresource is null ? string.Empty : $" with subresource \"{Subresource}\"")
-        + (Operation == Apply ? string.Empty : $" using {ApiVersion}");
+    public string Title
+    {
+        get
+        {
+            string subresource = Subresource is null ? string.Empty : $" with subresource \"{Subresource}\"";
+            string version = Operation == Apply ? string.Empty : $" using {ApiVersion}";
+            return $"\"{Manager}\"{subresource}{version}";
+        }
+    }
 
     /// <summary>
-    /// Returns whether an entry belongs to the same manager, which writes in the same way. A manager that applies can
-    /// change the version.
+    /// Returns whether an entry has the same manager, operation, and subresource. The API version must match too,
+    /// except for server-side apply.
     /// </summary>
     public bool IsSame(FieldOwner other) =>
         (Manager, Operation, Subresource) == (other.Manager, other.Operation, other.Subresource)
@@ -97,24 +102,24 @@ internal static class ManagedFields
     /// </param>
     public static void RecordUpdate(JsonObject? before, JsonObject after, FieldWrite write)
     {
-        Dictionary<string, JsonNode?> earlier = FieldPath.Of(before, write.Subresource);
-        Dictionary<string, JsonNode?> later = FieldPath.Of(after, write.Subresource);
-        string[] changed = [.. FieldPath.Changes(earlier, later)];
-        string[] removed = [.. earlier.Keys.Except(later.Keys)];
-        if (changed.Length + removed.Length == 0)
+        Dictionary<string, JsonNode?> oldFields = FieldPath.Of(before, write.Subresource);
+        Dictionary<string, JsonNode?> newFields = FieldPath.Of(after, write.Subresource);
+        string[] changedPaths = [.. FieldPath.Changes(oldFields, newFields)];
+        string[] removedPaths = [.. oldFields.Keys.Except(newFields.Keys)];
+        if (changedPaths.Length + removedPaths.Length == 0)
         {
             return;
         }
 
-        var writer = new FieldOwner(write, FieldOwner.Update, changed);
+        var writer = new FieldOwner(write, FieldOwner.Update, changedPaths);
         List<FieldOwner> owners = Read(after);
         foreach (FieldOwner owner in owners)
         {
-            owner.Fields.ExceptWith(changed);
-            owner.Fields.ExceptWith(removed);
+            owner.Fields.ExceptWith(changedPaths);
+            owner.Fields.ExceptWith(removedPaths);
         }
 
-        if (changed.Length > 0)
+        if (changedPaths.Length > 0)
         {
             writer.Fields.UnionWith(owners.Where(writer.IsSame).SelectMany(static owner => owner.Fields));
             owners.RemoveAll(writer.IsSame);

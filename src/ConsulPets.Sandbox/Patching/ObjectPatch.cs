@@ -10,10 +10,10 @@ namespace ConsulPets.Sandbox.Patching;
 /// </summary>
 internal static class ObjectPatch
 {
-    private const string Directive = "$patch";
-    private const string Order = "$setElementOrder/";
-    private const string Deleted = "$deleteFromPrimitiveList/";
-    private const string Retained = "$retainKeys";
+    private const string PatchDirective = "$patch";
+    private const string SetOrderPrefix = "$setElementOrder/";
+    private const string DeleteFromListPrefix = "$deleteFromPrimitiveList/";
+    private const string RetainKeysDirective = "$retainKeys";
 
     /// <summary>Returns a patched copy of an object.</summary>
     public static JsonObject Apply(JsonObject target, JsonObject patch, bool isStrategic = false)
@@ -25,16 +25,16 @@ internal static class ObjectPatch
 
     private static void Merge(JsonObject target, JsonObject patch, bool isStrategic)
     {
-        if (isStrategic && patch.Text(Directive) == "replace")
+        if (isStrategic && patch.Text(PatchDirective) == "replace")
         {
             target.Clear();
         }
 
         foreach ((string name, JsonNode? value) in patch.Where(field => !isStrategic || !field.Key.StartsWith('$')))
         {
-            if (value is JsonObject part)
+            if (value is JsonObject childPatch)
             {
-                Merge(target.Make(name), part, isStrategic);
+                Merge(target.Make(name), childPatch, isStrategic);
             }
             else if (isStrategic && value is JsonArray items && FieldPath.IsMerged(name))
             {
@@ -49,7 +49,7 @@ internal static class ObjectPatch
 
         foreach ((string name, JsonNode? value) in patch.Where(field => isStrategic && field.Key.StartsWith('$')))
         {
-            Follow(target, name, value as JsonArray ?? []);
+            ApplyDirective(target, name, value as JsonArray ?? []);
         }
     }
 
@@ -57,62 +57,71 @@ internal static class ObjectPatch
     // So applying the same list again changes nothing.
     private static void MergeItems(string name, JsonArray list, JsonArray patch)
     {
-        int next = 0;
+        int insertIndex = 0;
         foreach (JsonNode? item in patch)
         {
             int index = IndexOf(name, list, item);
-            JsonNode? merged = index < 0 ? null : list[index];
+            JsonNode? mergedItem = index < 0 ? null : list[index];
             if (index >= 0)
             {
                 list.RemoveAt(index);
-                next = index < next ? next - 1 : index;
+                insertIndex = index < insertIndex ? insertIndex - 1 : index;
             }
 
-            if (item.Text(Directive) == "delete")
+            if (item.Text(PatchDirective) == "delete")
             {
                 continue;
             }
 
-            if (item is JsonObject part)
+            if (item is JsonObject childPatch)
             {
-                merged ??= new JsonObject();
-                Merge(merged.AsObject(), part, isStrategic: true);
+                mergedItem ??= new JsonObject();
+                Merge(mergedItem.AsObject(), childPatch, isStrategic: true);
             }
 
-            list.Insert(next++, merged ?? item?.DeepClone());
+            list.Insert(insertIndex, mergedItem ?? item?.DeepClone());
+            insertIndex++;
         }
     }
 
-    private static void Follow(JsonObject target, string directive, JsonArray values)
+    private static void ApplyDirective(JsonObject target, string directive, JsonArray values)
     {
-        if (directive == Retained)
+        if (directive == RetainKeysDirective)
         {
             foreach (string name in target.Select(static field => field.Key).Except(values.Texts()).ToArray())
             {
                 target.Remove(name);
             }
         }
-        else if (
-            directive.StartsWith(Deleted, StringComparison.Ordinal)
-            && target[directive[Deleted.Length..]] is JsonArray shortened
-        )
+        else if (directive.StartsWith(DeleteFromListPrefix, StringComparison.Ordinal))
         {
-            shortened.RemoveAll(item => values.Any(value => JsonNode.DeepEquals(value, item)));
+            string name = directive[DeleteFromListPrefix.Length..];
+            if (target[name] is JsonArray list)
+            {
+                list.RemoveAll(item => values.Any(value => JsonNode.DeepEquals(value, item)));
+            }
         }
-        else if (
-            directive.StartsWith(Order, StringComparison.Ordinal) && target[directive[Order.Length..]] is JsonArray list
-        )
+        else if (directive.StartsWith(SetOrderPrefix, StringComparison.Ordinal))
         {
-            string name = directive[Order.Length..];
-            target[name] = new JsonArray([
-                .. list.OrderBy(item => (uint)IndexOf(name, values, item)).Select(static item => item?.DeepClone()),
-            ]);
+            string name = directive[SetOrderPrefix.Length..];
+            if (target[name] is JsonArray list)
+            {
+                IEnumerable<JsonNode?> sortedItems = list.OrderBy(item => GetSortPosition(name, values, item));
+                target[name] = new JsonArray([.. sortedItems.Select(static item => item?.DeepClone())]);
+            }
         }
+    }
+
+    // Items that the directive does not list come last.
+    private static int GetSortPosition(string name, JsonArray order, JsonNode? item)
+    {
+        int index = IndexOf(name, order, item);
+        return index < 0 ? int.MaxValue : index;
     }
 
     private static int IndexOf(string name, JsonArray list, JsonNode? item)
     {
         string step = FieldPath.Step(name, item);
-        return list.Select(other => FieldPath.Step(name, other)).ToList().IndexOf(step);
+        return list.Select(candidate => FieldPath.Step(name, candidate)).ToList().IndexOf(step);
     }
 }

@@ -8,64 +8,64 @@ namespace ConsulPets.Sandbox.Patching;
 internal static class ServerSideApply
 {
     // kubectl takes over what it applied before on the client side.
-    private static readonly (string Manager, string Earlier) Successor = ("kubectl", "kubectl-client-side-apply");
+    private static bool CanTakeOver(string manager, FieldOwner owner) =>
+        manager == "kubectl" && owner.Manager == "kubectl-client-side-apply";
 
     /// <summary>
     /// Applies the fields of a manager and returns the object to write, including its <c>managedFields</c>.
     /// </summary>
     /// <param name="live">The existing object. Null if there is none.</param>
-    /// <param name="wanted">The fields that the manager wants to own.</param>
+    /// <param name="desiredObject">The fields that the manager wants to own.</param>
     /// <param name="isForced">Whether to take over fields of other managers.</param>
     /// <exception cref="ApiException">Another manager owns a field that has another value.</exception>
-    public static JsonObject Apply(JsonObject? live, JsonObject wanted, FieldWrite write, bool isForced)
+    public static JsonObject Apply(JsonObject? live, JsonObject desiredObject, FieldWrite write, bool isForced)
     {
-        wanted.DropNulls();
-        Dictionary<string, JsonNode?> fields = FieldPath.Of(wanted, write.Subresource);
-        string[] changed = [.. FieldPath.Changes(FieldPath.Of(live, write.Subresource), fields)];
+        desiredObject.DropNulls();
+        Dictionary<string, JsonNode?> fields = FieldPath.Of(desiredObject, write.Subresource);
+        string[] changedPaths = [.. FieldPath.Changes(FieldPath.Of(live, write.Subresource), fields)];
 
-        var applied = new FieldOwner(write, FieldOwner.Apply, fields.Keys);
-        List<FieldOwner> others = ManagedFields.Read(live);
-        FieldOwner? last = others.Find(applied.IsSame);
-        others.RemoveAll(applied.IsSame);
+        var newEntry = new FieldOwner(write, FieldOwner.Apply, fields.Keys);
+        List<FieldOwner> otherOwners = ManagedFields.Read(live);
+        FieldOwner? previousEntry = otherOwners.Find(newEntry.IsSame);
+        otherOwners.RemoveAll(newEntry.IsSame);
         if (!isForced)
         {
-            RequireNoConflict(others, changed, write.Manager);
+            RequireNoConflict(otherOwners, changedPaths, write.Manager);
         }
 
-        foreach (FieldOwner other in others)
+        foreach (FieldOwner owner in otherOwners)
         {
-            other.Fields.ExceptWith(changed);
+            owner.Fields.ExceptWith(changedPaths);
         }
 
-        JsonObject result = ObjectPatch.Apply(live ?? [], wanted, isStrategic: true);
-        if (last is not null)
+        JsonObject result = ObjectPatch.Apply(live ?? [], desiredObject, isStrategic: true);
+        if (previousEntry is not null)
         {
-            HashSet<string> owned = FieldPath.WithParents(
-                others.SelectMany(static other => other.Fields).Concat(fields.Keys)
+            HashSet<string> ownedPaths = FieldPath.WithParents(
+                otherOwners.SelectMany(static owner => owner.Fields).Concat(fields.Keys)
             );
-            Prune(string.Empty, string.Empty, result, FieldPath.WithParents(last.Fields), owned);
+            Prune(string.Empty, string.Empty, result, FieldPath.WithParents(previousEntry.Fields), ownedPaths);
         }
 
         // Applying the same fields again must not change the object.
-        bool isSame = last is not null && changed.Length == 0 && last.Fields.SetEquals(applied.Fields);
-        ManagedFields.Write(result, [.. others, isSame ? applied with { Time = last!.Time } : applied]);
+        bool isSame =
+            previousEntry is not null && changedPaths.Length == 0 && previousEntry.Fields.SetEquals(newEntry.Fields);
+        ManagedFields.Write(result, [.. otherOwners, isSame ? newEntry with { Time = previousEntry!.Time } : newEntry]);
         return result;
     }
 
-    private static void RequireNoConflict(List<FieldOwner> others, string[] changed, string manager)
+    private static void RequireNoConflict(List<FieldOwner> otherOwners, string[] changedPaths, string manager)
     {
-        (FieldOwner Owner, string Field)[] conflicts =
-        [
-            .. others
-                .Where(other => (manager, other.Manager) != Successor)
-                .SelectMany(other =>
-                    other
-                        .Fields.Intersect(changed)
-                        .Order(StringComparer.Ordinal)
-                        .Select(field => (other, FieldPath.Show(field)))
-                ),
-        ];
-        if (conflicts.Length == 0)
+        List<(FieldOwner Owner, string Field)> conflicts = [];
+        foreach (FieldOwner owner in otherOwners.Where(owner => !CanTakeOver(manager, owner)))
+        {
+            foreach (string path in owner.Fields.Intersect(changedPaths).Order(StringComparer.Ordinal))
+            {
+                conflicts.Add((owner, FieldPath.Show(path)));
+            }
+        }
+
+        if (conflicts.Count == 0)
         {
             return;
         }
@@ -79,45 +79,52 @@ internal static class ServerSideApply
                 ["field"] = conflict.Field,
             }),
         ];
-        string message =
-            conflicts.Length == 1
-                ? $"Apply failed with 1 conflict: conflict with {conflicts[0].Owner.Title}: {conflicts[0].Field}"
-                : $"Apply failed with {conflicts.Length} conflicts: "
-                    + string.Join(
-                        '\n',
-                        conflicts
-                            .GroupBy(
-                                static conflict => conflict.Owner.Title,
-                                static conflict => $"\n- {conflict.Field}"
-                            )
-                            .Select(static owner => $"conflicts with {owner.Key}:{string.Concat(owner)}")
-                    );
+        string message = DescribeConflicts(conflicts);
         throw new ApiException(409, "Conflict", message, new JsonObject { ["causes"] = new JsonArray(causes) });
     }
 
-    // Removes what the manager applied before and what nobody owns now. An object or an item goes with everything in
-    // it, including defaults.
-    private static void Prune(string path, string step, JsonNode value, HashSet<string> applied, HashSet<string> owned)
+    private static string DescribeConflicts(List<(FieldOwner Owner, string Field)> conflicts)
     {
-        foreach ((string next, JsonNode? part) in FieldPath.Below(step, value).ToArray())
+        if (conflicts.Count == 1)
         {
-            string below = FieldPath.Join(path, next);
-            if (!applied.Contains(below))
+            return $"Apply failed with 1 conflict: conflict with {conflicts[0].Owner.Title}: {conflicts[0].Field}";
+        }
+
+        IEnumerable<string> sections = conflicts
+            .GroupBy(static conflict => conflict.Owner.Title, static conflict => $"\n- {conflict.Field}")
+            .Select(static group => $"conflicts with {group.Key}:{string.Concat(group)}");
+        return $"Apply failed with {conflicts.Count} conflicts: " + string.Join('\n', sections);
+    }
+
+    // Removes the fields that the manager applied before and that no manager owns now. An object or a list item is
+    // removed with all its content, including defaults.
+    private static void Prune(
+        string path,
+        string step,
+        JsonNode value,
+        HashSet<string> previousPaths,
+        HashSet<string> ownedPaths
+    )
+    {
+        foreach ((string childStep, JsonNode? child) in FieldPath.Below(step, value).ToArray())
+        {
+            string childPath = FieldPath.Join(path, childStep);
+            if (!previousPaths.Contains(childPath))
             {
                 continue;
             }
 
-            if (owned.Contains(below))
+            if (ownedPaths.Contains(childPath))
             {
-                Prune(below, next, part!, applied, owned);
+                Prune(childPath, childStep, child!, previousPaths, ownedPaths);
             }
             else if (value is JsonObject fields)
             {
-                fields.Remove(next[2..]);
+                fields.Remove(childStep[2..]);
             }
             else
             {
-                value.AsArray().Remove(part);
+                value.AsArray().Remove(child);
             }
         }
     }
