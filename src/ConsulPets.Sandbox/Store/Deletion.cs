@@ -14,14 +14,14 @@ internal static class Deletion
     public static void Mark(ResourceKind kind, JsonObject json, DeleteRequest request, DateTimeOffset now)
     {
         JsonObject metadata = json.Make("metadata");
-        long grace = Grace(kind, json, request);
+        long graceSeconds = GetGraceSeconds(kind, json, request);
         bool wasMarked = metadata.Text("deletionTimestamp") is not null;
 
         // A later request can shorten the grace period, but not extend it.
-        if (!wasMarked || grace < (metadata.Number("deletionGracePeriodSeconds") ?? 0))
+        if (!wasMarked || graceSeconds < (metadata.Number("deletionGracePeriodSeconds") ?? 0))
         {
-            metadata["deletionTimestamp"] = JsonText.Timestamp(now.AddSeconds(grace));
-            metadata["deletionGracePeriodSeconds"] = grace;
+            metadata["deletionTimestamp"] = JsonText.Timestamp(now.AddSeconds(graceSeconds));
+            metadata["deletionGracePeriodSeconds"] = graceSeconds;
             if (kind.HasGeneration && !wasMarked)
             {
                 metadata["generation"] = (metadata.Number("generation") ?? 0) + 1;
@@ -30,19 +30,22 @@ internal static class Deletion
 
         if (request.Propagation is not null)
         {
-            string[] finalizers =
+            List<string> finalizers =
             [
                 .. metadata.Texts("finalizers").Where(static name => name is not (Foreground or Orphan)),
-                .. request.Propagation switch
-                {
-                    "Foreground" => [Foreground],
-                    "Orphan" => [Orphan],
-                    _ => Array.Empty<string>(),
-                },
             ];
+            if (request.Propagation == "Foreground")
+            {
+                finalizers.Add(Foreground);
+            }
+            else if (request.Propagation == "Orphan")
+            {
+                finalizers.Add(Orphan);
+            }
+
             metadata.Put(
                 "finalizers",
-                finalizers.Length == 0 ? null : new JsonArray([.. finalizers.Select(static name => (JsonNode)name)])
+                finalizers.Count == 0 ? null : new JsonArray([.. finalizers.Select(static name => (JsonNode)name)])
             );
         }
 
@@ -53,19 +56,32 @@ internal static class Deletion
     }
 
     /// <summary>Returns whether nothing keeps a marked object anymore.</summary>
-    public static bool IsFinished(ResourceKind kind, JsonObject json) =>
-        json.Text("metadata", "deletionTimestamp") is not null
-        && json.At("metadata", "finalizers") is not JsonArray { Count: > 0 }
-        && (json.Number("metadata", "deletionGracePeriodSeconds") ?? 0) == 0
-        && (kind != ResourceKinds.Namespaces || json.At("spec", "finalizers") is not JsonArray { Count: > 0 });
+    public static bool IsFinished(ResourceKind kind, JsonObject json)
+    {
+        if (json.Text("metadata", "deletionTimestamp") is null)
+        {
+            return false;
+        }
+
+        bool hasFinalizers = json.At("metadata", "finalizers") is JsonArray { Count: > 0 };
+        bool hasNamespaceFinalizers =
+            kind == ResourceKinds.Namespaces && json.At("spec", "finalizers") is JsonArray { Count: > 0 };
+        long graceSeconds = json.Number("metadata", "deletionGracePeriodSeconds") ?? 0;
+        return !hasFinalizers && !hasNamespaceFinalizers && graceSeconds == 0;
+    }
 
     // A Pod without running processes needs no time.
-    private static long Grace(ResourceKind kind, JsonObject json, DeleteRequest request)
+    private static long GetGraceSeconds(ResourceKind kind, JsonObject json, DeleteRequest request)
     {
         bool isRunning =
             kind == ResourceKinds.Pods
             && json.Text("spec", "nodeName") is { Length: > 0 }
             && json.Text("status", "phase") is not ("Succeeded" or "Failed");
-        return isRunning ? request.GracePeriodSeconds ?? json.Number("spec", "terminationGracePeriodSeconds") ?? 30 : 0;
+        if (!isRunning)
+        {
+            return 0;
+        }
+
+        return request.GracePeriodSeconds ?? json.Number("spec", "terminationGracePeriodSeconds") ?? 30;
     }
 }

@@ -38,14 +38,23 @@ internal static class JsonText
     public static string? Text(this JsonNode? json, params ReadOnlySpan<string> path) =>
         json.At(path) is JsonValue value && value.TryGetValue(out string? text) ? text : null;
 
-    public static long? Number(this JsonNode? json, params ReadOnlySpan<string> path) =>
-        json.At(path) is not JsonValue value ? null
-        : value.TryGetValue(out long number) ? number
-        : value.TryGetValue(out int small) ? small
-        : null;
+    public static long? Number(this JsonNode? json, params ReadOnlySpan<string> path)
+    {
+        if (json.At(path) is not JsonValue value)
+        {
+            return null;
+        }
+
+        if (value.TryGetValue(out long longValue))
+        {
+            return longValue;
+        }
+
+        return value.TryGetValue(out int intValue) ? intValue : null;
+    }
 
     public static bool? Truth(this JsonNode? json, params ReadOnlySpan<string> path) =>
-        json.At(path) is JsonValue value && value.TryGetValue(out bool truth) ? truth : null;
+        json.At(path) is JsonValue value && value.TryGetValue(out bool boolean) ? boolean : null;
 
     /// <summary>Returns the labels, or another map of strings, at a path. A missing map is empty.</summary>
     public static IReadOnlyDictionary<string, string> Map(this JsonNode? json, params ReadOnlySpan<string> path) =>
@@ -58,12 +67,13 @@ internal static class JsonText
     {
         foreach (string name in path)
         {
-            if (json[name] is not JsonObject next)
+            if (json[name] is not JsonObject child)
             {
-                json[name] = next = [];
+                child = [];
+                json[name] = child;
             }
 
-            json = next;
+            json = child;
         }
 
         return json;

@@ -51,7 +51,7 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
     public StoredObject Create(ResourceKind kind, string namespaceName, JsonObject json, WriteRequest request)
     {
         JsonObject metadata = json.Make("metadata");
-        string name = NameOf(metadata, kind);
+        string name = GetOrGenerateName(metadata, kind);
         if (kind.IsNamespaced)
         {
             RequireNamespace(kind, namespaceName, name);
@@ -87,9 +87,12 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         }
 
         Admit(kind, json, null, request);
-        return request.DryRun
-            ? new StoredObject(key, json, 0)
-            : store.Write(key, null, json) ?? throw ApiException.AlreadyExists(kind, name);
+        if (request.DryRun)
+        {
+            return new StoredObject(key, json, 0);
+        }
+
+        return store.Write(key, null, json) ?? throw ApiException.AlreadyExists(kind, name);
     }
 
     /// <summary>Changes an object. If another writer was faster, the change runs again on the latest version.</summary>
@@ -113,12 +116,12 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         while (true)
         {
             StoredObject live = Find(kind, namespaceName, name) ?? throw ApiException.NotFound(kind, name);
-            if (change(live.Copy()) is not { } wanted)
+            if (change(live.Copy()) is not { } desiredObject)
             {
                 return live;
             }
 
-            JsonObject json = Merge(kind, live, wanted, request);
+            JsonObject json = Merge(kind, live, desiredObject, request);
             if (JsonNode.DeepEquals(json, live.Json))
             {
                 return live;
@@ -129,12 +132,11 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
                 return new StoredObject(live.Key, json, live.Revision);
             }
 
-            if (
-                (Deletion.IsFinished(kind, json) ? store.Remove(live) : store.Write(live.Key, live, json)) is
-                { } written
-            )
+            bool isGone = Deletion.IsFinished(kind, json);
+            StoredObject? writtenObject = isGone ? store.Remove(live) : store.Write(live.Key, live, json);
+            if (writtenObject is not null)
             {
-                return written;
+                return writtenObject;
             }
         }
     }
@@ -154,7 +156,7 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         while (true)
         {
             StoredObject live = Find(kind, namespaceName, name) ?? throw ApiException.NotFound(kind, name);
-            RequireMeant(kind, live, request);
+            RequirePreconditions(kind, live, request);
             JsonObject json = live.Copy();
             Deletion.Mark(kind, json, request, clock.GetUtcNow());
             bool isGone = Deletion.IsFinished(kind, json);
@@ -163,14 +165,15 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
                 return (live, isGone);
             }
 
-            if ((isGone ? store.Remove(live) : store.Write(live.Key, live, json)) is { } written)
+            StoredObject? writtenObject = isGone ? store.Remove(live) : store.Write(live.Key, live, json);
+            if (writtenObject is not null)
             {
-                return (written, isGone);
+                return (writtenObject, isGone);
             }
         }
     }
 
-    private static string NameOf(JsonObject metadata, ResourceKind kind)
+    private static string GetOrGenerateName(JsonObject metadata, ResourceKind kind)
     {
         if (metadata.Text("name") is { Length: > 0 } name)
         {
@@ -187,9 +190,9 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
             throw ApiException.Invalid(kind, string.Empty, [problem]);
         }
 
-        string generated = prefix + RandomSuffix();
-        metadata["name"] = generated;
-        return generated;
+        string generatedName = prefix + RandomSuffix();
+        metadata["name"] = generatedName;
+        return generatedName;
     }
 
     /// <summary>
@@ -197,7 +200,7 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
     /// </summary>
     internal static string RandomSuffix() => new(Random.Shared.GetItems<char>("bcdfghjklmnpqrstvwxz2456789", 5));
 
-    private static void RequireMeant(ResourceKind kind, StoredObject live, DeleteRequest request)
+    private static void RequirePreconditions(ResourceKind kind, StoredObject live, DeleteRequest request)
     {
         if (request.Uid is not null && request.Uid != live.Uid)
         {
@@ -220,10 +223,10 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
     private void RequireNamespace(ResourceKind kind, string namespaceName, string name)
     {
-        StoredObject place = Find(ResourceKinds.Namespaces, string.Empty, namespaceName)
+        StoredObject namespaceObject = Find(ResourceKinds.Namespaces, string.Empty, namespaceName)
             ?? throw ApiException.NotFound(ResourceKinds.Namespaces, namespaceName);
 
-        if (place.IsBeingDeleted)
+        if (namespaceObject.IsBeingDeleted)
         {
             throw ApiException.Forbidden(
                 kind,
@@ -234,13 +237,11 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
     }
 
     // Fields that the writer cannot change come from the live object.
-    private JsonObject Merge(ResourceKind kind, StoredObject live, JsonObject wanted, WriteRequest request)
+    private JsonObject Merge(ResourceKind kind, StoredObject live, JsonObject desiredObject, WriteRequest request)
     {
-        JsonObject metadata = wanted.Make("metadata");
-        if (
-            metadata.Text("resourceVersion") is { Length: > 0 } version
-            && version != live.Revision.ToString(CultureInfo.InvariantCulture)
-        )
+        JsonObject metadata = desiredObject.Make("metadata");
+        string? version = metadata.Text("resourceVersion");
+        if (!string.IsNullOrEmpty(version) && version != live.Revision.ToString(CultureInfo.InvariantCulture))
         {
             throw ApiException.Conflict(kind, live.Name);
         }
@@ -256,16 +257,16 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
         if (request.Subresource == "status")
         {
-            JsonObject updated = live.Copy();
-            updated.Put("status", wanted["status"]);
-            updated["status"].DropNulls();
+            JsonObject updatedObject = live.Copy();
+            updatedObject.Put("status", desiredObject["status"]);
+            updatedObject["status"].DropNulls();
             if (request.OwnsFieldRecord)
             {
-                updated.Make("metadata").Put("managedFields", metadata["managedFields"]);
+                updatedObject.Make("metadata").Put("managedFields", metadata["managedFields"]);
             }
 
-            Record(kind, live.Json, updated, request);
-            return updated;
+            RecordManagedFields(kind, live.Json, updatedObject, request);
+            return updatedObject;
         }
 
         foreach (string field in (ReadOnlySpan<string>)["name", "namespace", .. ServerFields])
@@ -276,16 +277,16 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         metadata.Put("managedFields", metadata["managedFields"] ?? live.Json.At("metadata", "managedFields"));
         if (kind.HasStatus)
         {
-            wanted.Put("status", live.Json["status"]);
+            desiredObject.Put("status", live.Json["status"]);
         }
 
-        Admit(kind, wanted, live.Json, request);
-        if (kind.HasGeneration && !JsonNode.DeepEquals(wanted["spec"], live.Json["spec"]))
+        Admit(kind, desiredObject, live.Json, request);
+        if (kind.HasGeneration && !JsonNode.DeepEquals(desiredObject["spec"], live.Json["spec"]))
         {
             metadata["generation"] = (live.Json.Number("metadata", "generation") ?? 0) + 1;
         }
 
-        return wanted;
+        return desiredObject;
     }
 
     private void Admit(ResourceKind kind, JsonObject json, JsonObject? live, WriteRequest request)
@@ -305,7 +306,7 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
             throw ApiException.Invalid(kind, json.Text("metadata", "name") ?? string.Empty, problems);
         }
 
-        Record(kind, live, json, request);
+        RecordManagedFields(kind, live, json, request);
 
         // The API server allocates addresses after it has recorded the owners of the fields, so allocated addresses
         // have no owner.
@@ -315,7 +316,7 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         }
     }
 
-    private void Record(ResourceKind kind, JsonObject? before, JsonObject after, WriteRequest request)
+    private void RecordManagedFields(ResourceKind kind, JsonObject? before, JsonObject after, WriteRequest request)
     {
         if (!request.OwnsFieldRecord && request.Manager is not null)
         {

@@ -19,43 +19,43 @@ internal sealed partial class ObjectSelector
     public static ObjectSelector Parse(string? text) =>
         string.IsNullOrWhiteSpace(text)
             ? Everything
-            : new ObjectSelector([.. CommaOutsideParentheses().Split(text).Select(Read)]);
+            : new ObjectSelector([.. CommaOutsideParentheses().Split(text).Select(ParseRequirement)]);
 
     /// <summary>
     /// Reads the <c>selector</c> of a workload or a disruption budget. A missing selector selects nothing.
     /// </summary>
-    public static ObjectSelector OfManifest(JsonObject? selector) =>
-        new(
-            selector is null
-                ? null
-                :
-                [
-                    .. Labels(selector.Map("matchLabels")),
-                    .. selector
-                        .Items("matchExpressions")
-                        .Select(static item => new Requirement(
-                            item.Text("key") ?? string.Empty,
-                            item.Text("operator"),
-                            [.. item.Texts("values")]
-                        )),
-                ]
-        );
+    public static ObjectSelector OfManifest(JsonObject? selector)
+    {
+        if (selector is null)
+        {
+            return new ObjectSelector(requirements: null);
+        }
+
+        List<Requirement> requirements = [.. ToRequirements(selector.Map("matchLabels"))];
+        foreach (JsonObject expression in selector.Items("matchExpressions"))
+        {
+            string key = expression.Text("key") ?? string.Empty;
+            requirements.Add(new Requirement(key, expression.Text("operator"), [.. expression.Texts("values")]));
+        }
+
+        return new ObjectSelector(requirements);
+    }
 
     /// <summary>Creates the selector of a Service, which requires all of the labels.</summary>
-    public static ObjectSelector OfMap(IReadOnlyDictionary<string, string> labels) => new([.. Labels(labels)]);
+    public static ObjectSelector OfMap(IReadOnlyDictionary<string, string> labels) => new([.. ToRequirements(labels)]);
 
     public bool Matches(JsonObject json) => requirements is { Count: 0 } || Matches(json.Map("metadata", "labels"));
 
     /// <summary>Returns whether an object with these labels is selected.</summary>
     public bool Matches(IReadOnlyDictionary<string, string> labels) =>
-        requirements?.All(requirement => requirement.IsMet(labels)) == true;
+        requirements is not null && requirements.All(requirement => requirement.IsMet(labels));
 
-    private static IEnumerable<Requirement> Labels(IReadOnlyDictionary<string, string> labels) =>
+    private static IEnumerable<Requirement> ToRequirements(IReadOnlyDictionary<string, string> labels) =>
         labels.Select(static label => new Requirement(label.Key, "In", [label.Value]));
 
-    private static Requirement Read(string text)
+    private static Requirement ParseRequirement(string text)
     {
-        Match match = RequirementForm().Match(text);
+        Match match = RequirementPattern().Match(text);
         if (!match.Success || (match.Groups["not"].Success && match.Groups["operator"].Success))
         {
             throw new FormatException($"unable to parse requirement: {text}");
@@ -75,10 +75,11 @@ internal sealed partial class ObjectSelector
     private static partial Regex CommaOutsideParentheses();
 
     [GeneratedRegex(
-        @"^\s*((?<not>!)\s*)?(?<key>[^\s!=,()]+)\s*((?<operator>==?|!=)(?<values>[^=,()]*)|(?<operator>\b(in|notin))\s*\((?<values>[^()]*)\))?\s*$",
+        @"^\s*((?<not>!)\s*)?(?<key>[^\s!=,()]+)\s*"
+            + @"((?<operator>==?|!=)(?<values>[^=,()]*)|(?<operator>\b(in|notin))\s*\((?<values>[^()]*)\))?\s*$",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex RequirementForm();
+    private static partial Regex RequirementPattern();
 
     private sealed record Requirement(string Key, string? Operator, string[] Values)
     {

@@ -22,19 +22,20 @@ internal sealed class ObjectStore
 
     private static readonly Comparer<NamespacedName> ByNamespaceAndName = Comparer<NamespacedName>.Create(
         static (left, right) =>
-            string.CompareOrdinal(left.Namespace, right.Namespace) is var order and not 0
-                ? order
-                : string.CompareOrdinal(left.Name, right.Name)
+        {
+            int order = string.CompareOrdinal(left.Namespace, right.Namespace);
+            return order != 0 ? order : string.CompareOrdinal(left.Name, right.Name);
+        }
     );
 
     private readonly Lock gate = new();
     private readonly Dictionary<
         (string Group, string Resource),
         SortedDictionary<NamespacedName, StoredObject>
-    > kinds = [];
+    > objectsByKind = [];
     private readonly Queue<Change> history = new();
     private readonly List<Watcher> watchers = [];
-    private long forgotten;
+    private long compactedRevision;
 
     /// <summary>The revision of the latest write. It starts above zero because zero means "any" in a request.</summary>
     public long Revision { get; private set; } = 1;
@@ -54,7 +55,7 @@ internal sealed class ObjectStore
     {
         lock (gate)
         {
-            return Kind(key.Group, key.Resource).GetValueOrDefault((key.Namespace, key.Name));
+            return GetObjects(key.Group, key.Resource).GetValueOrDefault((key.Namespace, key.Name));
         }
     }
 
@@ -70,97 +71,104 @@ internal sealed class ObjectStore
     {
         lock (gate)
         {
-            return (
-                [
-                    .. Kind(group, resource)
-                        .Values.Where(item => string.IsNullOrEmpty(namespaceName) || item.Namespace == namespaceName),
-                ],
-                Revision
-            );
+            IEnumerable<StoredObject> items = GetObjects(group, resource).Values;
+            if (!string.IsNullOrEmpty(namespaceName))
+            {
+                items = items.Where(item => item.Namespace == namespaceName);
+            }
+
+            return ([.. items], Revision);
         }
     }
 
     /// <summary>Writes an object unless it changed since the caller read it.</summary>
-    /// <param name="expected">The object that the caller read. Null for a new object.</param>
+    /// <param name="expectedObject">The object that the caller read. Null for a new object.</param>
     /// <param name="json">
     /// The object to write. The store sets its <c>resourceVersion</c>. The caller must not change it afterwards.
     /// </param>
     /// <returns>The written object, or null if the object changed.</returns>
-    public StoredObject? Write(ObjectKey key, StoredObject? expected, JsonObject json)
+    public StoredObject? Write(ObjectKey key, StoredObject? expectedObject, JsonObject json)
     {
         lock (gate)
         {
-            if (!ReferenceEquals(Get(key), expected))
+            if (!ReferenceEquals(Get(key), expectedObject))
             {
                 return null;
             }
 
-            StoredObject written = Next(key, json);
-            Kind(key.Group, key.Resource)[(key.Namespace, key.Name)] = written;
-            Publish(new Change(expected is null ? ChangeKind.Added : ChangeKind.Modified, written, expected));
-            return written;
+            StoredObject writtenObject = CreateNextRevision(key, json);
+            GetObjects(key.Group, key.Resource)[(key.Namespace, key.Name)] = writtenObject;
+            Publish(
+                new Change(
+                    expectedObject is null ? ChangeKind.Added : ChangeKind.Modified,
+                    writtenObject,
+                    expectedObject
+                )
+            );
+            return writtenObject;
         }
     }
 
     /// <summary>Removes an object unless it changed since the caller read it.</summary>
     /// <returns>The last state with the revision of the removal, or null if the object changed.</returns>
-    public StoredObject? Remove(StoredObject expected)
+    public StoredObject? Remove(StoredObject expectedObject)
     {
         lock (gate)
         {
-            if (!ReferenceEquals(Get(expected.Key), expected))
+            if (!ReferenceEquals(Get(expectedObject.Key), expectedObject))
             {
                 return null;
             }
 
-            StoredObject removed = Next(expected.Key, expected.Copy());
-            Kind(expected.Key.Group, expected.Key.Resource).Remove((expected.Namespace, expected.Name));
-            Publish(new Change(ChangeKind.Deleted, removed, expected));
-            return removed;
+            StoredObject removedObject = CreateNextRevision(expectedObject.Key, expectedObject.Copy());
+            GetObjects(expectedObject.Key.Group, expectedObject.Key.Resource)
+                .Remove((expectedObject.Namespace, expectedObject.Name));
+            Publish(new Change(ChangeKind.Deleted, removedObject, expectedObject));
+            return removedObject;
         }
     }
 
     /// <summary>
     /// Watches changes. The watch fails with <see cref="RevisionExpiredException"/> if the reader is too slow.
     /// </summary>
-    /// <param name="wanted">Selects keys. It runs under the lock of the store.</param>
-    /// <param name="after">The revision after which the watch starts. Null for now.</param>
+    /// <param name="filter">Selects keys. It runs under the lock of the store.</param>
+    /// <param name="afterRevision">The revision after which the watch starts. Null for now.</param>
     /// <exception cref="RevisionExpiredException">The store no longer remembers the changes since then.</exception>
-    public StoreWatch Watch(Func<ObjectKey, bool> wanted, long? after = null)
+    public StoreWatch Watch(Func<ObjectKey, bool> filter, long? afterRevision = null)
     {
         lock (gate)
         {
-            if (after < forgotten)
+            if (afterRevision is not null && afterRevision.Value < compactedRevision)
             {
-                throw new RevisionExpiredException(after.Value, forgotten);
+                throw new RevisionExpiredException(afterRevision.Value, compactedRevision);
             }
 
             var watcher = new Watcher(
-                wanted,
+                filter,
                 Channel.CreateBounded<Change>(new BoundedChannelOptions(WaitingChanges) { SingleReader = true })
             );
-            foreach (
-                Change change in history.Where(change =>
-                    change.After.Revision > (after ?? Revision) && wanted(change.After.Key)
-                )
-            )
+            long startRevision = afterRevision ?? Revision;
+            foreach (Change change in history)
             {
-                watcher.Channel.Writer.TryWrite(change);
+                if (change.After.Revision > startRevision && filter(change.After.Key))
+                {
+                    watcher.Channel.Writer.TryWrite(change);
+                }
             }
 
             watchers.Add(watcher);
-            return new StoreWatch(watcher.Channel.Reader, () => End([watcher]));
+            return new StoreWatch(watcher.Channel.Reader, () => CloseWatchers([watcher]));
         }
     }
 
     /// <summary>Ends watches, as an API server does when it restarts.</summary>
-    /// <param name="which">A key that the watches select. Null for all watches.</param>
+    /// <param name="key">A key that the watches select. Null for all watches.</param>
     /// <returns>The number of ended watches.</returns>
-    public int EndWatches(ObjectKey? which = null)
+    public int EndWatches(ObjectKey? key = null)
     {
         lock (gate)
         {
-            return End([.. watchers.Where(watcher => which is null || watcher.Wanted(which))]);
+            return CloseWatchers([.. watchers.Where(watcher => key is null || watcher.Wanted(key))]);
         }
     }
 
@@ -170,21 +178,22 @@ internal sealed class ObjectStore
         lock (gate)
         {
             history.Clear();
-            forgotten = Revision;
+            compactedRevision = Revision;
         }
     }
 
-    private SortedDictionary<NamespacedName, StoredObject> Kind(string group, string resource)
+    private SortedDictionary<NamespacedName, StoredObject> GetObjects(string group, string resource)
     {
-        if (!kinds.TryGetValue((group, resource), out SortedDictionary<NamespacedName, StoredObject>? objects))
+        if (!objectsByKind.TryGetValue((group, resource), out SortedDictionary<NamespacedName, StoredObject>? objects))
         {
-            kinds[(group, resource)] = objects = new SortedDictionary<NamespacedName, StoredObject>(ByNamespaceAndName);
+            objects = new SortedDictionary<NamespacedName, StoredObject>(ByNamespaceAndName);
+            objectsByKind[(group, resource)] = objects;
         }
 
         return objects;
     }
 
-    private StoredObject Next(ObjectKey key, JsonObject json)
+    private StoredObject CreateNextRevision(ObjectKey key, JsonObject json)
     {
         Revision++;
         json.Make("metadata")["resourceVersion"] = Revision.ToString(CultureInfo.InvariantCulture);
@@ -196,33 +205,38 @@ internal sealed class ObjectStore
         history.Enqueue(change);
         while (history.Count > RememberedChanges)
         {
-            forgotten = history.Dequeue().After.Revision;
+            compactedRevision = history.Dequeue().After.Revision;
         }
 
-        Watcher[] slow =
-        [
-            .. watchers.Where(watcher => watcher.Wanted(change.After.Key) && !watcher.Channel.Writer.TryWrite(change)),
-        ];
-        End(slow, new RevisionExpiredException(change.After.Revision, change.After.Revision));
+        var slowWatchers = new List<Watcher>();
+        foreach (Watcher watcher in watchers.Where(watcher => watcher.Wanted(change.After.Key)))
+        {
+            if (!watcher.Channel.Writer.TryWrite(change))
+            {
+                slowWatchers.Add(watcher);
+            }
+        }
+
+        CloseWatchers(slowWatchers, new RevisionExpiredException(change.After.Revision, change.After.Revision));
     }
 
-    private int End(IReadOnlyCollection<Watcher> ended, Exception? reason = null)
+    private int CloseWatchers(List<Watcher> watchersToClose, Exception? reason = null)
     {
         lock (gate)
         {
-            foreach (Watcher watcher in ended)
+            foreach (Watcher watcher in watchersToClose)
             {
                 watchers.Remove(watcher);
                 watcher.Channel.Writer.TryComplete(reason);
             }
 
-            return ended.Count;
+            return watchersToClose.Count;
         }
     }
 
-    private sealed class Watcher(Func<ObjectKey, bool> wanted, Channel<Change> channel)
+    private sealed class Watcher(Func<ObjectKey, bool> filter, Channel<Change> channel)
     {
-        public Func<ObjectKey, bool> Wanted => wanted;
+        public Func<ObjectKey, bool> Wanted => filter;
 
         public Channel<Change> Channel => channel;
     }

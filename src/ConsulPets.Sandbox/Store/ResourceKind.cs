@@ -37,8 +37,11 @@ internal sealed record ResourceKind(
     public string QualifiedName => Group.Length == 0 ? Plural : $"{Plural}.{Group}";
 
     /// <summary>Returns the <c>apiVersion</c> for a version, by default the preferred one: <c>apps/v1</c>.</summary>
-    public string ApiVersion(string? version = null) =>
-        Group.Length == 0 ? version ?? Versions[0] : $"{Group}/{version ?? Versions[0]}";
+    public string ApiVersion(string? version = null)
+    {
+        version ??= Versions[0];
+        return Group.Length == 0 ? version : $"{Group}/{version}";
+    }
 
     /// <summary>Returns the key of an object. The namespace is ignored for cluster-wide kinds.</summary>
     public ObjectKey Key(string namespaceName, string name) =>

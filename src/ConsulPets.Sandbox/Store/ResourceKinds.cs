@@ -3,7 +3,7 @@ namespace ConsulPets.Sandbox.Store;
 /// <summary>All kinds that the sandbox serves.</summary>
 internal static class ResourceKinds
 {
-    private const string Rights = "rbac.authorization.k8s.io";
+    private const string RbacGroup = "rbac.authorization.k8s.io";
 
     public static readonly ResourceKind Namespaces = ClusterWide(
         "",
@@ -26,9 +26,9 @@ internal static class ResourceKinds
         "StorageClass",
         ["sc"]
     );
-    public static readonly ResourceKind ClusterRoles = ClusterWide(Rights, "clusterroles", "ClusterRole", []);
+    public static readonly ResourceKind ClusterRoles = ClusterWide(RbacGroup, "clusterroles", "ClusterRole", []);
     public static readonly ResourceKind ClusterRoleBindings = ClusterWide(
-        Rights,
+        RbacGroup,
         "clusterrolebindings",
         "ClusterRoleBinding",
         []
@@ -60,8 +60,8 @@ internal static class ResourceKinds
         []
     );
     public static readonly ResourceKind Leases = Namespaced("coordination.k8s.io", "leases", "Lease", []);
-    public static readonly ResourceKind Roles = Namespaced(Rights, "roles", "Role", []);
-    public static readonly ResourceKind RoleBindings = Namespaced(Rights, "rolebindings", "RoleBinding", []);
+    public static readonly ResourceKind Roles = Namespaced(RbacGroup, "roles", "Role", []);
+    public static readonly ResourceKind RoleBindings = Namespaced(RbacGroup, "rolebindings", "RoleBinding", []);
 
     public static readonly ResourceKind Pods = Namespaced("", "pods", "Pod", ["po"], hasStatus: true);
 

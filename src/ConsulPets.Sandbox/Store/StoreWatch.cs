@@ -23,22 +23,22 @@ internal sealed record Change(ChangeKind Kind, StoredObject After, StoredObject?
 /// <summary>
 /// The store no longer remembers the changes that a watch needs. The watcher must list again (HTTP 410).
 /// </summary>
-internal sealed class RevisionExpiredException(long asked, long oldest)
-    : Exception($"too old resource version: {asked} ({oldest})");
+internal sealed class RevisionExpiredException(long requestedRevision, long oldestRevision)
+    : Exception($"too old resource version: {requestedRevision} ({oldestRevision})");
 
 /// <summary>An open watch.</summary>
 internal sealed class StoreWatch : IDisposable
 {
-    private readonly Action end;
+    private readonly Action onDispose;
 
-    internal StoreWatch(ChannelReader<Change> changes, Action end)
+    internal StoreWatch(ChannelReader<Change> changes, Action onDispose)
     {
         Changes = changes;
-        this.end = end;
+        this.onDispose = onDispose;
     }
 
     /// <summary>The changes in order. The store completes the channel when it ends the watch.</summary>
     public ChannelReader<Change> Changes { get; }
 
-    public void Dispose() => end();
+    public void Dispose() => onDispose();
 }
