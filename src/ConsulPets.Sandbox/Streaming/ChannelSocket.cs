@@ -15,27 +15,27 @@ internal sealed class ChannelSocket : IAsyncDisposable
     private static readonly string[] Protocols = ["v5.channel.k8s.io", "v4.channel.k8s.io"];
 
     // A client that sends faster than the Pod reads has to wait.
-    private static readonly PipeOptions Buffering = new(
+    private static readonly PipeOptions BufferOptions = new(
         pauseWriterThreshold: 512 * 1024,
         resumeWriterThreshold: 256 * 1024
     );
 
     private readonly WebSocket socket;
     private readonly Pipe[] inputs;
-    private readonly CancellationTokenSource gone;
-    private readonly SemaphoreSlim writing = new(1, 1);
-    private readonly Task receiving;
+    private readonly CancellationTokenSource disconnectSource;
+    private readonly SemaphoreSlim writeLock = new(1, 1);
+    private readonly Task receiveTask;
 
-    private ChannelSocket(WebSocket socket, int channels, CancellationToken aborted)
+    private ChannelSocket(WebSocket socket, int channelCount, CancellationToken cancellationToken)
     {
         this.socket = socket;
-        inputs = [.. Enumerable.Range(0, channels).Select(static _ => new Pipe(Buffering))];
-        gone = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        receiving = ReceiveAsync();
+        inputs = [.. Enumerable.Range(0, channelCount).Select(static _ => new Pipe(BufferOptions))];
+        disconnectSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        receiveTask = ReceiveAsync();
     }
 
     /// <summary>Canceled when the client ends the connection.</summary>
-    public CancellationToken Gone => gone.Token;
+    public CancellationToken Gone => disconnectSource.Token;
 
     /// <summary>
     /// Accepts the client's upgrade to a WebSocket with a number of channels that the client can send on.
@@ -43,15 +43,15 @@ internal sealed class ChannelSocket : IAsyncDisposable
     public static async Task<ChannelSocket> AcceptAsync(HttpContext context, int channels)
     {
         string? protocol = context.WebSockets.WebSocketRequestedProtocols.FirstOrDefault(Protocols.Contains);
-        return context.WebSockets.IsWebSocketRequest && protocol is not null
-            ? new ChannelSocket(
-                await context.WebSockets.AcceptWebSocketAsync(protocol),
-                channels,
-                context.RequestAborted
-            )
-            : throw ApiException.BadRequest(
+        if (!context.WebSockets.IsWebSocketRequest || protocol is null)
+        {
+            throw ApiException.BadRequest(
                 $"a WebSocket with one of these protocols is required: {string.Join(", ", Protocols)}"
             );
+        }
+
+        WebSocket socket = await context.WebSockets.AcceptWebSocketAsync(protocol);
+        return new ChannelSocket(socket, channels, context.RequestAborted);
     }
 
     /// <summary>Copies what the client sends on a channel until it ends.</summary>
@@ -61,8 +61,13 @@ internal sealed class ChannelSocket : IAsyncDisposable
     public async Task SendAsync(int channel, Stream output)
     {
         byte[] buffer = new byte[32 * 1024];
-        while (await output.ReadAsync(buffer, Gone) is var length and > 0)
+        while (true)
         {
+            int length = await output.ReadAsync(buffer, Gone);
+            if (length == 0)
+            {
+                return;
+            }
             await SendAsync(channel, buffer.AsMemory(0, length));
         }
     }
@@ -70,14 +75,14 @@ internal sealed class ChannelSocket : IAsyncDisposable
     public async Task SendAsync(int channel, ReadOnlyMemory<byte> data)
     {
         byte[] message = [(byte)channel, .. data.Span];
-        await writing.WaitAsync(Gone);
+        await writeLock.WaitAsync(Gone);
         try
         {
             await socket.SendAsync(message.AsMemory(), WebSocketMessageType.Binary, endOfMessage: true, Gone);
         }
         finally
         {
-            writing.Release();
+            writeLock.Release();
         }
     }
 
@@ -85,17 +90,17 @@ internal sealed class ChannelSocket : IAsyncDisposable
     public async Task CloseAsync()
     {
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, Gone);
-        gone.CancelAfter(TimeSpan.FromSeconds(5));
-        await receiving;
+        disconnectSource.CancelAfter(TimeSpan.FromSeconds(5));
+        await receiveTask;
     }
 
     public async ValueTask DisposeAsync()
     {
-        await gone.CancelAsync();
-        await receiving;
+        await disconnectSource.CancelAsync();
+        await receiveTask;
         socket.Dispose();
-        writing.Dispose();
-        gone.Dispose();
+        writeLock.Dispose();
+        disconnectSource.Dispose();
     }
 
     private async Task ReceiveAsync()
@@ -104,20 +109,22 @@ internal sealed class ChannelSocket : IAsyncDisposable
         int channel = -1;
         try
         {
-            while (
-                await socket.ReceiveAsync(buffer.AsMemory(), Gone)
-                    is { MessageType: not WebSocketMessageType.Close } part
-            )
+            while (true)
             {
-                ReadOnlyMemory<byte> data = buffer.AsMemory(0, part.Count);
-                if (channel < 0 && part.Count > 0)
+                ValueWebSocketReceiveResult frame = await socket.ReceiveAsync(buffer.AsMemory(), Gone);
+                if (frame.MessageType == WebSocketMessageType.Close)
+                {
+                    break;
+                }
+                ReadOnlyMemory<byte> data = buffer.AsMemory(0, frame.Count);
+                if (channel < 0 && frame.Count > 0)
                 {
                     channel = buffer[0];
                     data = data[1..];
                 }
 
-                await TakeAsync(channel, data);
-                channel = part.EndOfMessage ? -1 : channel;
+                await DispatchAsync(channel, data);
+                channel = frame.EndOfMessage ? -1 : channel;
             }
         }
         catch (Exception exception) when (exception is WebSocketException or OperationCanceledException)
@@ -127,11 +134,11 @@ internal sealed class ChannelSocket : IAsyncDisposable
         finally
         {
             Array.ForEach(inputs, static input => input.Writer.Complete());
-            await gone.CancelAsync();
+            await disconnectSource.CancelAsync();
         }
     }
 
-    private async ValueTask TakeAsync(int channel, ReadOnlyMemory<byte> data)
+    private async ValueTask DispatchAsync(int channel, ReadOnlyMemory<byte> data)
     {
         if (channel == CloseChannel && data.Length > 0 && data.Span[0] < inputs.Length)
         {

@@ -15,7 +15,7 @@ internal static class Exec
     private const int Stdin = 0;
     private const int Stdout = 1;
     private const int Stderr = 2;
-    private const int Result = 3;
+    private const int StatusChannel = 3;
 
     public static async Task RunAsync(HttpContext context, StoredObject pod, IPodRuntime runtime)
     {
@@ -33,12 +33,12 @@ internal static class Exec
             await using IPodCommand command = runtime.Start(pod, query.Text("container"), arguments);
             result = await RunAsync(command, socket, query.Flag("stdin"));
         }
-        catch (ApiException refusal)
+        catch (ApiException exception)
         {
-            result = refusal.ToStatus();
+            result = exception.ToStatus();
         }
 
-        await socket.SendAsync(Result, JsonSerializer.SerializeToUtf8Bytes(result, JsonText.Options));
+        await socket.SendAsync(StatusChannel, JsonSerializer.SerializeToUtf8Bytes(result, JsonText.Options));
         await socket.CloseAsync();
     }
 
@@ -47,7 +47,8 @@ internal static class Exec
         // Not awaited: it ends with the connection, and the client can keep that open without sending more.
         _ = CopyInputAsync(command, socket, hasInput);
         await Task.WhenAll(socket.SendAsync(Stdout, command.Output), socket.SendAsync(Stderr, command.Error));
-        return Status(await command.ExitCode.WaitAsync(socket.Gone));
+        int exitCode = await command.ExitCode.WaitAsync(socket.Gone);
+        return CreateStatus(exitCode);
     }
 
     private static async Task CopyInputAsync(IPodCommand command, ChannelSocket socket, bool hasInput)
@@ -69,21 +70,24 @@ internal static class Exec
     }
 
     // Clients read the exit code from the cause.
-    private static JsonObject Status(int exitCode)
+    private static JsonObject CreateStatus(int exitCode)
     {
+        if (exitCode == 0)
+        {
+            return new JsonObject { ["metadata"] = new JsonObject(), ["status"] = "Success" };
+        }
+
         string code = exitCode.ToString(CultureInfo.InvariantCulture);
-        return exitCode == 0
-            ? new JsonObject { ["metadata"] = new JsonObject(), ["status"] = "Success" }
-            : new JsonObject
+        return new JsonObject
+        {
+            ["metadata"] = new JsonObject(),
+            ["status"] = "Failure",
+            ["message"] = $"command terminated with exit code {code}",
+            ["reason"] = "NonZeroExitCode",
+            ["details"] = new JsonObject
             {
-                ["metadata"] = new JsonObject(),
-                ["status"] = "Failure",
-                ["message"] = $"command terminated with exit code {code}",
-                ["reason"] = "NonZeroExitCode",
-                ["details"] = new JsonObject
-                {
-                    ["causes"] = new JsonArray(new JsonObject { ["reason"] = "ExitCode", ["message"] = code }),
-                },
-            };
+                ["causes"] = new JsonArray(new JsonObject { ["reason"] = "ExitCode", ["message"] = code }),
+            },
+        };
     }
 }

@@ -16,7 +16,7 @@ internal sealed class PodProxy(IPodRuntime runtime, IHttpForwarder forwarder) : 
     private static readonly HttpRequestOptionsKey<StoredObject> PodKey = new("pod");
 
     // Consul answers a blocking query after up to ten minutes.
-    private static readonly ForwarderRequestConfig Patient = new()
+    private static readonly ForwarderRequestConfig ForwarderConfig = new()
     {
         ActivityTimeout = TimeSpan.FromMinutes(15),
         Version = HttpVersion.Version11,
@@ -35,8 +35,8 @@ internal sealed class PodProxy(IPodRuntime runtime, IHttpForwarder forwarder) : 
             call.Http,
             destination,
             client,
-            Patient,
-            new ToPod(pod, call.Request.Rest)
+            ForwarderConfig,
+            new PodRequestTransformer(pod, call.Request.Rest)
         );
         if (error != ForwarderError.None && !call.Http.Response.HasStarted)
         {
@@ -73,10 +73,10 @@ internal sealed class PodProxy(IPodRuntime runtime, IHttpForwarder forwarder) : 
         return new HttpMessageInvoker(handler);
     }
 
-    private sealed class ToPod(StoredObject pod, string path) : HttpTransformer
+    private sealed class PodRequestTransformer(StoredObject pod, string path) : HttpTransformer
     {
         // Dots and escapes in the path are for the Pod to interpret.
-        private static readonly UriCreationOptions AsSent = new()
+        private static readonly UriCreationOptions RawUriOptions = new()
         {
             DangerousDisablePathAndQueryCanonicalization = true,
         };
@@ -90,7 +90,10 @@ internal sealed class PodProxy(IPodRuntime runtime, IHttpForwarder forwarder) : 
         {
             await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
             string target = path.Length == 0 ? "/" : path;
-            proxyRequest.RequestUri = new Uri($"{destinationPrefix}{target}{httpContext.Request.QueryString}", AsSent);
+            proxyRequest.RequestUri = new Uri(
+                $"{destinationPrefix}{target}{httpContext.Request.QueryString}",
+                RawUriOptions
+            );
             proxyRequest.Options.Set(PodKey, pod);
 
             // The token is for the API server, not for the Pod.

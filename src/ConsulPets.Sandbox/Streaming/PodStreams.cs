@@ -36,11 +36,15 @@ internal sealed class PodStreams(ObjectRegistry registry, IPodRuntime runtime, I
     private async Task SendLogAsync(HttpContext context, StoredObject pod)
     {
         IQueryCollection query = context.Request.Query;
-        DateTimeOffset? since =
-            query.Number("sinceSeconds") is { } seconds ? DateTimeOffset.UtcNow.AddSeconds(-seconds)
-            : query.Text("sinceTime") is { } time
-                ? DateTimeOffset.Parse(time, System.Globalization.CultureInfo.InvariantCulture)
-            : null;
+        DateTimeOffset? since = null;
+        if (query.Number("sinceSeconds") is { } seconds)
+        {
+            since = DateTimeOffset.UtcNow.AddSeconds(-seconds);
+        }
+        else if (query.Text("sinceTime") is { } time)
+        {
+            since = DateTimeOffset.Parse(time, System.Globalization.CultureInfo.InvariantCulture);
+        }
         var request = new LogRequest(
             query.Text("container"),
             query.Flag("follow"),

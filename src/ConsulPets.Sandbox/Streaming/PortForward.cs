@@ -17,7 +17,11 @@ internal static class PortForward
     {
         ushort[] ports =
         [
-            .. context.Request.Query["ports"].OfType<string>().SelectMany(static text => text.Split(',')).Select(Port),
+            .. context
+                .Request.Query["ports"]
+                .OfType<string>()
+                .SelectMany(static text => text.Split(','))
+                .Select(ParsePort),
         ];
         if (ports.Length == 0)
         {
@@ -29,7 +33,7 @@ internal static class PortForward
         await socket.CloseAsync();
     }
 
-    private static ushort Port(string text) =>
+    private static ushort ParsePort(string text) =>
         ushort.TryParse(text, CultureInfo.InvariantCulture, out ushort port) && port > 0
             ? port
             : throw ApiException.BadRequest($"unable to parse \"{text}\" as a port");
@@ -43,9 +47,9 @@ internal static class PortForward
     )
     {
         // The first message on each channel is the port.
-        byte[] number = [(byte)port, (byte)(port >> 8)];
-        await socket.SendAsync(channel, number);
-        await socket.SendAsync(channel + 1, number);
+        byte[] portBytes = [(byte)port, (byte)(port >> 8)];
+        await socket.SendAsync(channel, portBytes);
+        await socket.SendAsync(channel + 1, portBytes);
         try
         {
             await using Stream connection = await runtime.ConnectAsync(pod, port, socket.Gone);
