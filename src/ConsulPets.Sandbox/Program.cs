@@ -19,25 +19,26 @@ Option<bool> untilInputEnds = new("--until-input-ends")
     Description = "End when standard input ends, for programs that start the sandbox.",
 };
 using var signals = new Signals();
-SandboxOptions Options(ParseResult result) =>
+SandboxOptions ReadOptions(ParseResult result) =>
     new()
     {
         Folder = result.GetValue(folder),
         ConsulProgram = result.GetValue(consul),
         Nodes = result.GetValue(nodes),
     };
-static Task<int> OnLinux(Func<Task<int>> command) => SupportedSystem.RunAsync(command, RuntimeInformation.IsOSPlatform);
+static Task<int> RunOnLinux(Func<Task<int>> command) =>
+    SupportedSystem.RunAsync(command, RuntimeInformation.IsOSPlatform);
 
-Command demo = new("demo", "Plays a story with real Consul servers.") { folder, consul, nodes };
-demo.SetAction((result, _) => OnLinux(() => SandboxCommands.DemoAsync(Options(result), signals)));
-Command shell = new("shell", "Opens a PowerShell prompt with the module and a sandbox of its own.")
+Command demoCommand = new("demo", "Plays a story with real Consul servers.") { folder, consul, nodes };
+demoCommand.SetAction((result, _) => RunOnLinux(() => SandboxCommands.DemoAsync(ReadOptions(result), signals)));
+Command shellCommand = new("shell", "Opens a PowerShell prompt with the module and a sandbox of its own.")
 {
     folder,
     consul,
     nodes,
 };
-shell.SetAction((result, _) => OnLinux(() => SandboxCommands.ShellAsync(Options(result), signals)));
-Command start = new("start", "Runs a sandbox for other programs until Ctrl-C.")
+shellCommand.SetAction((result, _) => RunOnLinux(() => SandboxCommands.ShellAsync(ReadOptions(result), signals)));
+Command startCommand = new("start", "Runs a sandbox for other programs until Ctrl-C.")
 {
     folder,
     consul,
@@ -45,26 +46,29 @@ Command start = new("start", "Runs a sandbox for other programs until Ctrl-C.")
     quiet,
     untilInputEnds,
 };
-start.SetAction(
+startCommand.SetAction(
     (result, _) =>
-        OnLinux(() =>
+        RunOnLinux(() =>
             SandboxCommands.StartAsync(
-                Options(result),
+                ReadOptions(result),
                 result.GetValue(quiet),
                 result.GetValue(untilInputEnds),
                 signals.Ending
             )
         )
 );
-Command find = new("consul", "Finds or downloads a Consul program, and prints its version and its path.") { consul };
-find.SetAction((result, _) => SandboxCommands.FindConsulAsync(result.GetValue(consul), signals.Ending));
+Command consulCommand = new("consul", "Finds or downloads a Consul program, and prints its version and its path.")
+{
+    consul,
+};
+consulCommand.SetAction((result, _) => SandboxCommands.FindConsulAsync(result.GetValue(consul), signals.Ending));
 
 RootCommand root = new("A small Kubernetes API on this machine that runs Pods as local processes, for demos and tests.")
 {
-    demo,
-    shell,
-    start,
-    find,
+    demoCommand,
+    shellCommand,
+    startCommand,
+    consulCommand,
 };
 try
 {

@@ -28,20 +28,20 @@ internal sealed record SandboxOptions
 /// <summary>A running sandbox: the API server, the controllers, and the Pods.</summary>
 internal sealed class SandboxHost : IAsyncDisposable
 {
-    private readonly CancellationTokenSource ending = new();
+    private readonly CancellationTokenSource shutdownSource = new();
     private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SandboxOptions options;
-    private readonly FileStream claim;
+    private readonly FileStream folderLock;
     private readonly ConsulFinder finder;
     private readonly LoopbackAddresses addresses;
-    private readonly List<Task> running = [];
+    private readonly List<Task> controllerTasks = [];
     private SandboxCertificates? certificates;
     private ApiServer? server;
 
     private SandboxHost(SandboxOptions options, Action<string> progress)
     {
         this.options = options;
-        claim = options.Folder is null ? ClaimUserFolder() : FolderClaim.Take(Path.GetFullPath(options.Folder));
+        folderLock = options.Folder is null ? LockUserFolder() : FolderClaim.Take(Path.GetFullPath(options.Folder));
         addresses = LoopbackAddresses.Claim();
         finder = new ConsulFinder(ConsulSearch.OfMachine(options.ConsulProgram), progress);
     }
@@ -51,7 +51,7 @@ internal sealed class SandboxHost : IAsyncDisposable
     /// <summary>The image that stands for the Consul program.</summary>
     public string ConsulImage { get; private set; } = string.Empty;
 
-    private string Folder => Path.GetDirectoryName(claim.Name)!;
+    private string Folder => Path.GetDirectoryName(folderLock.Name)!;
 
     /// <exception cref="InvalidOperationException">
     /// Another sandbox uses the folder, or no Consul program can be found.
@@ -88,10 +88,10 @@ internal sealed class SandboxHost : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await ending.CancelAsync();
+        await shutdownSource.CancelAsync();
 
         // The Pods still report to the store while they stop, so the API server ends after them.
-        await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(controllerTasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (server is not null)
         {
             await server.DisposeAsync();
@@ -100,19 +100,19 @@ internal sealed class SandboxHost : IAsyncDisposable
         addresses.Dispose();
         certificates?.Dispose();
         finder.Dispose();
-        ending.Dispose();
+        shutdownSource.Dispose();
         if (options.Folder is null)
         {
             LeftOverProcesses.Delete(Folder);
         }
 
-        await claim.DisposeAsync();
+        await folderLock.DisposeAsync();
     }
 
     // If a sandbox is killed, its Pods keep running. The next sandbox takes the same folder and ends them.
-    private static FileStream ClaimUserFolder()
+    private static FileStream LockUserFolder()
     {
-        string data = Environment.GetFolderPath(
+        string dataFolder = Environment.GetFolderPath(
             Environment.SpecialFolder.LocalApplicationData,
             Environment.SpecialFolderOption.DoNotVerify
         );
@@ -120,7 +120,7 @@ internal sealed class SandboxHost : IAsyncDisposable
         {
             try
             {
-                return FolderClaim.Take(Path.Combine(data, "consulpets", $"sandbox-{number}"));
+                return FolderClaim.Take(Path.Combine(dataFolder, "consulpets", $"sandbox-{number}"));
             }
             catch (InvalidOperationException) when (number < 10)
             {
@@ -131,15 +131,15 @@ internal sealed class SandboxHost : IAsyncDisposable
 
     private async Task StartAsync(CancellationToken cancellationToken)
     {
-        Task<SandboxCertificates> creating = Task.Run(SandboxCertificates.Create, cancellationToken);
+        Task<SandboxCertificates> certificatesTask = Task.Run(SandboxCertificates.Create, cancellationToken);
         IReadOnlyList<ConsulBinary> programs = await finder.FindAllAsync(cancellationToken);
-        certificates = await creating;
+        certificates = await certificatesTask;
         ConsulImage = $"hashicorp/consul:{programs[0].Version}";
         var store = new ObjectStore();
         var registry = new ObjectRegistry(store, TimeProvider.System, new ServiceAddresses(addresses.Block));
         var images = new ImageCatalogue(
             programs.Select(static program => (program.Version, program.Path)),
-            async version => (await finder.FindAsync(version, ending.Token))?.Path
+            async version => (await finder.FindAsync(version, shutdownSource.Token))?.Path
         );
         var context = new ControllerContext
         {
@@ -155,7 +155,7 @@ internal sealed class SandboxHost : IAsyncDisposable
                 "docker.io/library/busybox:latest",
             ],
         };
-        var pods = new PodRuntime(
+        var podRuntime = new PodRuntime(
             context,
             addresses,
             images,
@@ -166,12 +166,12 @@ internal sealed class SandboxHost : IAsyncDisposable
             }
         );
         var rules = new FaultRules();
-        var faults = new FaultRoutes(rules, pods);
+        var faults = new FaultRoutes(rules, podRuntime);
         string token = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
         server = await ApiServer.StartAsync(
             new ApiServerSettings(
                 registry,
-                pods,
+                podRuntime,
                 new FaultGate(rules, store),
                 token,
                 certificates,
@@ -180,17 +180,17 @@ internal sealed class SandboxHost : IAsyncDisposable
             cancellationToken
         );
         Bootstrap.Write(context);
-        foreach (IController controller in (IEnumerable<IController>)[pods, .. context.CreateControllers()])
+        foreach (IController controller in (IEnumerable<IController>)[podRuntime, .. context.CreateControllers()])
         {
-            running.Add(RunAsync(controller));
+            controllerTasks.Add(RunAsync(controller));
         }
 
         KubeConfigWriter.Write(KubeConfig, server.Address, certificates, token);
     }
 
     private string? IssueToken(ObjectRegistry registry, string namespaceName, string account) =>
-        registry.Find(ResourceKinds.ServiceAccounts, namespaceName, account) is { } found
-            ? server?.Tokens.Issue(found)
+        registry.Find(ResourceKinds.ServiceAccounts, namespaceName, account) is { } serviceAccount
+            ? server?.Tokens.Issue(serviceAccount)
             : null;
 
     // Without one of its controllers, the sandbox would look like a cluster that does not respond.
@@ -198,9 +198,9 @@ internal sealed class SandboxHost : IAsyncDisposable
     {
         try
         {
-            await Task.Run(() => controller.RunAsync(ending.Token), CancellationToken.None);
+            await Task.Run(() => controller.RunAsync(shutdownSource.Token), CancellationToken.None);
         }
-        catch (OperationCanceledException) when (ending.IsCancellationRequested)
+        catch (OperationCanceledException) when (shutdownSource.IsCancellationRequested)
         {
             // The sandbox is stopping.
         }

@@ -23,8 +23,11 @@ function Remove-Pod {
     param([Parameter(Mandatory, ValueFromPipelineByPropertyName)] [string] $Name)
 
     process {
-        $server, $token = 'server', 'token' | ForEach-Object { (Select-String "^ +${_}: (.+)" $env:KUBECONFIG).Matches.Groups[1].Value }
-        $null = Invoke-RestMethod "$server/api/v1/namespaces/default/pods/$Name" -Method Delete -Headers @{ Authorization = "Bearer $token" } -SkipCertificateCheck
+        $server, $token = 'server', 'token' |
+            ForEach-Object { (Select-String "^ +${_}: (.+)" $env:KUBECONFIG).Matches.Groups[1].Value }
+        $uri = "$server/api/v1/namespaces/default/pods/$Name"
+        $headers = @{ Authorization = "Bearer $token" }
+        $null = Invoke-RestMethod $uri -Method Delete -Headers $headers -SkipCertificateCheck
     }
 }
 

@@ -14,25 +14,30 @@ internal static class ExternalProgram
         string folder = ""
     )
     {
-        var start = new ProcessStartInfo(program, arguments)
+        var startInfo = new ProcessStartInfo(program, arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = folder,
         };
-        using Process process = Process.Start(start)!;
+        using Process process = Process.Start(startInfo)!;
         try
         {
             process.StandardInput.Close();
             Task<string> output = process.StandardOutput.ReadToEndAsync(cancellationToken);
             Task<string> error = process.StandardError.ReadToEndAsync(cancellationToken);
             await process.WaitForExitAsync(cancellationToken);
-            return process.ExitCode == 0
-                ? await output
-                : throw new IOException(
-                    $"'{Path.GetFileName(program)} {arguments[0]}' failed. {await error}{await output}".Trim()
-                );
+            if (process.ExitCode == 0)
+            {
+                return await output;
+            }
+
+            string errorText = await error;
+            string outputText = await output;
+            throw new IOException(
+                $"'{Path.GetFileName(program)} {arguments[0]}' failed. {errorText}{outputText}".Trim()
+            );
         }
         catch (OperationCanceledException)
         {

@@ -8,16 +8,16 @@ internal static class PowerShellProcess
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(3);
 
     /// <summary>The manifest of the module in the clone that contains this program.</summary>
-    public static string ModuleManifest { get; } = Path.Combine(FindClone(), "ConsulPets.psd1");
+    public static string ModuleManifest { get; } = Path.Combine(FindRepositoryRoot(), "ConsulPets.psd1");
 
-    private static string Clone => Path.GetDirectoryName(ModuleManifest)!;
+    private static string RepositoryRoot => Path.GetDirectoryName(ModuleManifest)!;
 
     /// <summary>Installs PowerShell in NuGet's folder if it is not there.</summary>
     public static async Task InstallAsync(CancellationToken cancellationToken)
     {
         try
         {
-            await ExternalProgram.RunAsync("dotnet", ["tool", "restore"], cancellationToken, Clone);
+            await ExternalProgram.RunAsync("dotnet", ["tool", "restore"], cancellationToken, RepositoryRoot);
         }
         catch (IOException exception)
         {
@@ -44,24 +44,26 @@ internal static class PowerShellProcess
             "-Image",
             sandbox.ConsulImage,
         ];
-        var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = Clone };
+        var startInfo = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = RepositoryRoot };
 
         // These variables lead to the user's own Consul, which is not in the sandbox.
-        foreach (
-            string name in start
-                .Environment.Keys.Where(static name => name.StartsWith("CONSUL_", StringComparison.OrdinalIgnoreCase))
-                .ToArray()
-        )
+        string[] consulVariables =
+        [
+            .. startInfo.Environment.Keys.Where(static name =>
+                name.StartsWith("CONSUL_", StringComparison.OrdinalIgnoreCase)
+            ),
+        ];
+        foreach (string name in consulVariables)
         {
-            start.Environment.Remove(name);
+            startInfo.Environment.Remove(name);
         }
 
-        start.Environment["KUBECONFIG"] = sandbox.KubeConfig;
-        start.Environment["POWERSHELL_UPDATECHECK"] = "Off";
+        startInfo.Environment["KUBECONFIG"] = sandbox.KubeConfig;
+        startInfo.Environment["POWERSHELL_UPDATECHECK"] = "Off";
 
         // At an interactive prompt, Ctrl-C ends a command and not the prompt.
         signals.IgnoreInterrupt = options.Contains("-NoExit");
-        using Process process = Process.Start(start)!;
+        using Process process = Process.Start(startInfo)!;
         try
         {
             await sandbox.WaitAsync(process.WaitForExitAsync(CancellationToken.None), signals.Ending);
@@ -91,7 +93,7 @@ internal static class PowerShellProcess
         }
     }
 
-    private static string FindClone()
+    private static string FindRepositoryRoot()
     {
         string? folder = AppContext.BaseDirectory;
         while (folder is not null && !File.Exists(Path.Combine(folder, "ConsulPets.psd1")))

@@ -7,7 +7,7 @@ namespace ConsulPets.Sandbox.Hosting;
 /// </summary>
 internal static class SandboxCommands
 {
-    private const string Limits =
+    private const string BackupNotice =
         "Scheduled backups do not work in the sandbox. To save data, use Save-ConsulSnapshot.";
 
     public static async Task<int> DemoAsync(SandboxOptions options, Signals signals)
@@ -19,7 +19,7 @@ internal static class SandboxCommands
     public static async Task<int> ShellAsync(SandboxOptions options, Signals signals)
     {
         Console.WriteLine("Opening PowerShell on a sandbox. To end both, run: exit");
-        Console.WriteLine(Limits);
+        Console.WriteLine(BackupNotice);
         return await RunScriptAsync("session.ps1", ["-NoExit"], options, signals);
     }
 
@@ -45,7 +45,7 @@ internal static class SandboxCommands
                   Import-Module '{PowerShellProcess.ModuleManifest}'
                   New-ConsulPetSet consul -Image {sandbox.ConsulImage} -Wait
 
-                {Limits}
+                {BackupNotice}
                 """
         );
         Task inputEnds = untilInputEnds
@@ -58,9 +58,9 @@ internal static class SandboxCommands
     public static async Task<int> FindConsulAsync(string? program, CancellationToken cancellationToken)
     {
         using var finder = new ConsulFinder(ConsulSearch.OfMachine(program), Console.Error.WriteLine);
-        ConsulBinary found = await finder.FindAsync(cancellationToken);
-        Console.WriteLine(found.Version);
-        Console.WriteLine(found.Path);
+        ConsulBinary binary = await finder.FindAsync(cancellationToken);
+        Console.WriteLine(binary.Version);
+        Console.WriteLine(binary.Path);
         return 0;
     }
 
@@ -71,14 +71,14 @@ internal static class SandboxCommands
         Signals signals
     )
     {
-        Task installing = PowerShellProcess.InstallAsync(signals.Ending);
+        Task installTask = PowerShellProcess.InstallAsync(signals.Ending);
         TextWriter messages = Console.Error;
         await using SandboxHost sandbox = await SandboxHost.StartAsync(
             options,
             text => messages.WriteLine(text),
             signals.Ending
         );
-        await installing;
+        await installTask;
 
         // PowerShell has the terminal now, and a line would break its prompt or progress bar. A Pod reports a failed
         // download in its status.

@@ -14,7 +14,7 @@ internal sealed class Signals : IDisposable
     public Signals() =>
         registrations = [
             .. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(signal =>
-                PosixSignalRegistration.Create(signal, Receive)
+                PosixSignalRegistration.Create(signal, HandleSignal)
             ),
         ];
 
@@ -29,7 +29,7 @@ internal sealed class Signals : IDisposable
         source.Dispose();
     }
 
-    private void Receive(PosixSignalContext context)
+    private void HandleSignal(PosixSignalContext context)
     {
         context.Cancel = true;
         if (context.Signal != PosixSignal.SIGINT || !IgnoreInterrupt)
