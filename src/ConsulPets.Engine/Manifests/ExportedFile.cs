@@ -10,14 +10,14 @@ internal sealed record ExportedFile(string? Name, string Text, bool IsSecret)
     /// </summary>
     public static IReadOnlyList<ExportedFile> Of(IReadOnlyList<PetSetExport> sets, ManifestLayout layout)
     {
-        string[] missing =
+        string[] missingSecrets =
         [
             .. sets.SelectMany(static set => set.MissingSecrets).Distinct().Order(StringComparer.Ordinal),
         ];
         string header =
-            missing.Length == 0
+            missingSecrets.Length == 0
                 ? string.Empty
-                : $"# Requires these Secrets, which are not included: {string.Join(", ", missing)}\n";
+                : $"# Requires these Secrets, which are not included: {string.Join(", ", missingSecrets)}\n";
         JsonObject[] objects =
         [
             .. sets.SelectMany(static set => set.Objects)
@@ -28,17 +28,19 @@ internal sealed record ExportedFile(string? Name, string Text, bool IsSecret)
             return [new ExportedFile(null, header + ToYaml(objects), objects.Any(HasSecret))];
         }
 
-        ExportedFile[] files =
-        [
-            .. objects
-                .GroupBy(static item => (string)item["kind"]!, StringComparer.Ordinal)
-                .Select(kind => new ExportedFile(
-                    $"{kind.Key.ToLowerInvariant()}.yaml",
-                    (kind.Key is "StatefulSet" or "DaemonSet" ? header : string.Empty) + ToYaml(kind),
-                    kind.Any(HasSecret)
-                )),
-        ];
-        return layout == ManifestLayout.Kinds ? files : [.. files, Kustomization(files)];
+        var files = new List<ExportedFile>();
+        foreach (
+            IGrouping<string, JsonObject> group in objects.GroupBy(
+                static item => (string)item["kind"]!,
+                StringComparer.Ordinal
+            )
+        )
+        {
+            bool isWorkload = group.Key is "StatefulSet" or "DaemonSet";
+            string text = isWorkload ? header + ToYaml(group) : ToYaml(group);
+            files.Add(new ExportedFile($"{group.Key.ToLowerInvariant()}.yaml", text, group.Any(HasSecret)));
+        }
+        return layout == ManifestLayout.Kinds ? files : [.. files, CreateKustomization(files)];
     }
 
     private static bool HasSecret(JsonObject item) =>
@@ -47,7 +49,7 @@ internal sealed record ExportedFile(string? Name, string Text, bool IsSecret)
     private static string ToYaml(IEnumerable<JsonObject> objects) =>
         string.Join("---\n", objects.Select(ManifestWriter.Write));
 
-    private static ExportedFile Kustomization(IEnumerable<ExportedFile> files)
+    private static ExportedFile CreateKustomization(IEnumerable<ExportedFile> files)
     {
         var kustomization = new JsonObject
         {

@@ -10,10 +10,11 @@ namespace ConsulPets.Engine.Manifests;
 internal sealed class FieldOwners(JsonElement item)
 {
     private const string Strategy = "f:updateStrategy";
-    private readonly ILookup<bool, JsonElement> entries = item.Items("metadata", "managedFields")
-        .ToLookup(static entry =>
-            entry.Text("manager") == KubernetesApi.FieldManager && entry.Text("operation") == "Update"
-        );
+    private readonly JsonElement[] moduleEntries = [.. item.Items("metadata", "managedFields").Where(IsModuleUpdate)];
+    private readonly JsonElement[] otherEntries =
+    [
+        .. item.Items("metadata", "managedFields").Where(static entry => !IsModuleUpdate(entry)),
+    ];
 
     public static string[] Replicas { get; } = ["f:spec", "f:replicas"];
 
@@ -23,47 +24,41 @@ internal sealed class FieldOwners(JsonElement item)
     /// <summary>
     /// Returns whether this module has written a field, and no tool has applied the same value since.
     /// </summary>
-    public bool IsOnlyOurs(string[] field) => Owns(true, field) && !Owns(false, field);
+    public bool IsOnlyOurs(string[] field) => HasField(moduleEntries, field) && !HasField(otherEntries, field);
 
     /// <summary>
-    /// Returns the patch that gives up all fields of the specification or the data. Null if there are none.
+    /// Returns the patch that releases this module's ownership of the fields in <c>spec</c> and <c>data</c>. Null if
+    /// there is nothing to release.
     /// </summary>
-    /// <param name="kept">The fields whose conflict must protect the set.</param>
-    public JsonObject? GiveBack(IEnumerable<string[]> kept)
+    /// <param name="keptFields">
+    /// The fields that this module keeps, so that a conflict stops the tool from reverting them.
+    /// </param>
+    public JsonObject? GiveBack(IEnumerable<string[]> keptFields)
     {
-        JsonObject fields = [];
-        foreach (string[] field in kept.Where(field => Owns(true, field)))
+        JsonObject remainingFields = [];
+        foreach (string[] field in keptFields.Where(field => HasField(moduleEntries, field)))
         {
-            _ = field.Aggregate((JsonNode)fields, static (parent, name) => parent[name] ??= new JsonObject());
+            AddField(remainingFields, field);
         }
 
-        JsonObject[] ours = [.. entries[true].Select(static entry => JsonObject.Create(entry)!)];
-        if (
-            !Owns(true, ["f:data"])
-            && ours.All(entry => JsonNode.DeepEquals(entry["fieldsV1"]?["f:spec"], fields["f:spec"]))
-        )
+        JsonObject[] moduleOwners = [.. moduleEntries.Select(static entry => JsonObject.Create(entry)!)];
+        bool isSpecReleased = moduleOwners.All(entry =>
+            JsonNode.DeepEquals(entry["fieldsV1"]?["f:spec"], remainingFields["f:spec"])
+        );
+        if (isSpecReleased && !HasField(moduleEntries, ["f:data"]))
         {
             return null;
         }
 
-        // A pause without an owner would stay when the tool no longer asks for it.
-        JsonObject[] others = [.. entries[false].Select(static entry => JsonObject.Create(entry)!)];
-        if (
-            item.Count("spec", "updateStrategy", "rollingUpdate", "partition") > 0
-            && others
-                .Select(static entry => entry["fieldsV1"]?["f:spec"])
-                .FirstOrDefault(static spec => spec?["f:selector"] is not null)
-                is { } tool
-        )
+        // A partition without an owner would stay when the tool no longer sets it.
+        JsonObject[] otherOwners = [.. otherEntries.Select(static entry => JsonObject.Create(entry)!)];
+        if (item.Count("spec", "updateStrategy", "rollingUpdate", "partition") > 0)
         {
-            ServerConfiguration.Merge(
-                tool.AsObject(),
-                new JsonObject { [Strategy] = JsonNode.Parse("""{"f:rollingUpdate":{"f:partition":{}},"f:type":{}}""") }
-            );
+            AssignPartitionToTool(otherOwners);
         }
 
-        ours[0]["fieldsV1"] = fields;
-        return Patch(fields.Count == 0 ? others : [.. others, ours[0]]);
+        moduleOwners[0]["fieldsV1"] = remainingFields;
+        return Patch(remainingFields.Count == 0 ? otherOwners : [.. otherOwners, moduleOwners[0]]);
     }
 
     /// <summary>Returns the patch that replaces all entries.</summary>
@@ -77,6 +72,32 @@ internal sealed class FieldOwners(JsonElement item)
             },
         };
 
-    private bool Owns(bool isOurs, string[] field) =>
-        entries[isOurs].Any(entry => entry.Find(["fieldsV1", .. field]) is not null);
+    // The tool that applies the workload is the owner of its selector.
+    private static void AssignPartitionToTool(JsonObject[] owners)
+    {
+        JsonNode? toolFields = owners
+            .Select(static entry => entry["fieldsV1"]?["f:spec"])
+            .FirstOrDefault(static spec => spec?["f:selector"] is not null);
+        if (toolFields is not null)
+        {
+            JsonNode? strategyFields = JsonNode.Parse("""{"f:rollingUpdate":{"f:partition":{}},"f:type":{}}""");
+            ServerConfiguration.Merge(toolFields.AsObject(), new JsonObject { [Strategy] = strategyFields });
+        }
+    }
+
+    private static void AddField(JsonObject fields, string[] path)
+    {
+        JsonNode parent = fields;
+        foreach (string name in path)
+        {
+            parent[name] ??= new JsonObject();
+            parent = parent[name]!;
+        }
+    }
+
+    private static bool IsModuleUpdate(JsonElement entry) =>
+        entry.Text("manager") == KubernetesApi.FieldManager && entry.Text("operation") == "Update";
+
+    private static bool HasField(JsonElement[] entries, string[] field) =>
+        entries.Any(entry => entry.Find(["fieldsV1", .. field]) is not null);
 }

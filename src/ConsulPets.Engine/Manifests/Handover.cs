@@ -10,9 +10,9 @@ namespace ConsulPets.Engine.Manifests;
 internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workload)
 {
     private const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
-    private const int MostAttempts = 5;
+    private const int MaxAttempts = 5;
 
-    private static readonly string[] Template = ["f:spec", "f:template"];
+    private static readonly string[] TemplatePath = ["f:spec", "f:template"];
 
     private readonly KubernetesApi api = cluster.Api;
     private readonly KubernetesResource resource = KubernetesResource.Of(workload.Kind);
@@ -28,8 +28,8 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
             return null;
         }
 
-        JsonElement live = await cluster.GetAsync(workload, cancellationToken);
-        if (Patch(live) is not { } patch)
+        JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
+        if (Patch(liveWorkload) is not { } patch)
         {
             return null;
         }
@@ -43,22 +43,22 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
             patch,
             cancellationToken
         );
-        string[] deleted =
+        string[] deletedFields =
         [
             .. FieldDifference
-                .Between(JsonObject.Create(live.Template())!, JsonObject.Create(result.Template())!)
+                .Between(JsonObject.Create(liveWorkload.Template())!, JsonObject.Create(result.Template())!)
                 .Select(static field => field.Path),
         ];
-        if (deleted.Length > 0 && !workload.IsOnDelete)
+        if (deletedFields.Length > 0 && !workload.IsOnDelete)
         {
             cluster.OnRemark?.Invoke(
-                $"These fields of the Pod template are not in Git: {Phrases.List(deleted)}. "
+                $"These fields of the Pod template are not in Git: {Phrases.List(deletedFields)}. "
                     + "Update-ConsulPetSet deletes them only if the set has the update strategy OnDelete."
             );
             return null;
         }
 
-        return deleted;
+        return deletedFields;
     }
 
     /// <summary>Hands the workload over last, so that an interrupted run is repeated.</summary>
@@ -70,100 +70,116 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
             withSecrets: false,
             cancellationToken
         );
-        foreach (
-            LiveObject item in set
-                .Objects.SkipLast(1)
-                .Where(static item => item.Resource.Kind != "ConfigMap" && IsShared(item.Json))
-        )
+        IEnumerable<LiveObject> sharedObjects = set
+            .Objects.SkipLast(1)
+            .Where(static item => item.Resource.Kind != "ConfigMap" && IsShared(item.Json));
+        foreach (LiveObject item in sharedObjects)
         {
             await api.TryMergeAsync(
                 item.Resource,
                 workload.Namespace,
                 item.Name,
-                WithoutOwnApply(item.Json),
+                CreateReleasePatch(item.Json),
                 cancellationToken
             );
         }
 
-        for (
-            int attempt = 0;
-            attempt < MostAttempts && Patch(await cluster.GetAsync(workload, cancellationToken)) is { } patch;
-            attempt++
-        )
+        for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
+            JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
+            JsonObject? patch = Patch(liveWorkload);
+            if (patch is null)
+            {
+                return;
+            }
             await new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken);
         }
     }
 
     /// <summary>
     /// Returns the patch that deletes from the Pod template what only this module owns, and gives up the rest. Null if
-    /// it is too early.
+    /// the controller and this module have not both applied the workload.
     /// </summary>
-    internal static JsonObject? Patch(JsonElement live)
+    internal static JsonObject? Patch(JsonElement liveWorkload)
     {
-        if (!IsShared(live))
+        if (!IsShared(liveWorkload))
         {
             return null;
         }
 
-        ILookup<bool, JsonNode> owners = Entries(live)
-            .Where(static entry => entry.Find(["fieldsV1", .. Template]) is not null)
-            .ToLookup(IsOurs, static entry =>
-                (JsonNode)JsonObject.Create(entry.Find(["fieldsV1", .. Template])!.Value)!
-            );
-        JsonObject template = JsonObject.Create(live.Template())!.DeepClone().AsObject();
-        JsonNode? applied = live.Annotations().GetValueOrDefault(LastApplied) is { } text
+        JsonNode[] moduleFieldSets = GetTemplateFields(GetManagedFields(liveWorkload).Where(IsModuleEntry));
+        JsonNode[] otherFieldSets = GetTemplateFields(
+            GetManagedFields(liveWorkload).Where(static entry => !IsModuleEntry(entry))
+        );
+        JsonObject template = JsonObject.Create(liveWorkload.Template())!.DeepClone().AsObject();
+        JsonNode? lastAppliedNode = liveWorkload.Annotations().GetValueOrDefault(LastApplied) is { } text
             ? ServerConfiguration.TryParse(text)?["spec"]?["template"]
             : null;
-        foreach (JsonNode ours in owners[true])
+        foreach (JsonNode moduleFields in moduleFieldSets)
         {
-            Prune(template, ours.AsObject(), [.. owners[false]], applied);
+            Prune(template, moduleFields.AsObject(), otherFieldSets, lastAppliedNode);
         }
 
         StartGuard.Complete(template);
-        JsonObject patch = WithoutOwnApply(live);
+        JsonObject patch = CreateReleasePatch(liveWorkload);
         patch["spec"] = new JsonObject
         {
-            ["template"] = MergePatch.Between(JsonObject.Create(live.Template())!, template),
+            ["template"] = MergePatch.Between(JsonObject.Create(liveWorkload.Template())!, template),
         };
         return patch;
     }
 
-    // The controller has applied the whole object: on the server, or as kubectl does on the client.
+    // Returns whether both this module and a GitOps controller have applied the object.
     private static bool IsShared(JsonElement item) =>
-        Entries(item).Any(IsOwnApply)
-        && Entries(item)
-            .Any(static entry =>
-                (entry.Text("manager") == "kustomize-controller" || GitOpsReader.IsArgo(entry.Text("manager")))
-                && (
-                    entry.Text("operation") == "Apply"
-                    || entry.Find("fieldsV1", "f:metadata", "f:annotations", $"f:{LastApplied}") is not null
-                )
-            );
+        GetManagedFields(item).Any(IsModuleApply) && GetManagedFields(item).Any(IsControllerApply);
 
-    private static JsonObject WithoutOwnApply(JsonElement item) =>
+    private static bool IsControllerApply(JsonElement entry)
+    {
+        string manager = entry.Text("manager");
+        bool isController = manager == "kustomize-controller" || GitOpsReader.IsArgo(manager);
+        bool isServerSideApply = entry.Text("operation") == "Apply";
+        bool isClientSideApply = entry.Find("fieldsV1", "f:metadata", "f:annotations", $"f:{LastApplied}") is not null;
+        return isController && (isServerSideApply || isClientSideApply);
+    }
+
+    private static JsonNode[] GetTemplateFields(IEnumerable<JsonElement> entries) =>
+        [
+            .. entries
+                .Select(static entry => entry.Find(["fieldsV1", .. TemplatePath]))
+                .OfType<JsonElement>()
+                .Select(static fields => JsonObject.Create(fields)!),
+        ];
+
+    private static JsonObject CreateReleasePatch(JsonElement item) =>
         new FieldOwners(item).Patch(
-            Entries(item).Where(static entry => !IsOwnApply(entry)).Select(static entry => JsonObject.Create(entry))
+            GetManagedFields(item)
+                .Where(static entry => !IsModuleApply(entry))
+                .Select(static entry => JsonObject.Create(entry))
         );
 
-    /// <param name="ours">The fields of the node that this module owns, in the format FieldsV1.</param>
-    /// <param name="others">Those of the other owners.</param>
-    /// <param name="applied">The same node in the last apply on the client.</param>
-    private static void Prune(JsonNode node, JsonObject ours, JsonNode[] others, JsonNode? applied)
+    /// <param name="moduleFields">The fields of the node that this module owns, in the format FieldsV1.</param>
+    /// <param name="otherFieldSets">Those of the other owners.</param>
+    /// <param name="lastAppliedNode">The same node in the last apply on the client.</param>
+    private static void Prune(
+        JsonNode node,
+        JsonObject moduleFields,
+        JsonNode[] otherFieldSets,
+        JsonNode? lastAppliedNode
+    )
     {
-        foreach ((string key, JsonNode? fields) in ours)
+        foreach ((string key, JsonNode? fields) in moduleFields)
         {
             // A container needs its image. This module keeps a different one until Git has it.
-            if (key == "f:image" || Child(node, key) is not { } child)
+            if (key == "f:image" || FindChild(node, key) is not { } child)
             {
                 continue;
             }
 
-            JsonNode[] shared = [.. others.Select(owner => owner[key]).OfType<JsonNode>()];
-            JsonNode? same = Child(applied, key);
-            if (shared.Length > 0 || same is not null)
+            JsonNode[] otherChildFields = [.. otherFieldSets.Select(owner => owner[key]).OfType<JsonNode>()];
+            JsonNode? lastAppliedChild = FindChild(lastAppliedNode, key);
+            if (otherChildFields.Length > 0 || lastAppliedChild is not null)
             {
-                Prune(child, fields!.AsObject(), shared, same);
+                Prune(child, fields!.AsObject(), otherChildFields, lastAppliedChild);
             }
             else if (node is JsonArray list)
             {
@@ -176,24 +192,42 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
         }
     }
 
-    // "f:name" is a field, and "k:{...}" is the item of a list with these values. A manifest can omit the default
-    // protocol.
-    private static JsonNode? Child(JsonNode? node, string key) =>
-        (node, key) switch
+    // "f:name" is a field, and "k:{...}" is the item of a list with these values.
+    private static JsonNode? FindChild(JsonNode? node, string key)
+    {
+        if (node is JsonObject map && key.StartsWith("f:", StringComparison.Ordinal))
         {
-            (JsonObject map, ['f', ':', .. var name]) => map[name],
-            (JsonArray list, ['k', ':', .. var values]) => list.FirstOrDefault(item =>
-                JsonNode
-                    .Parse(values)!
-                    .AsObject()
-                    .All(pair => $"{item?[pair.Key] ?? (pair.Key == "protocol" ? "TCP" : null)}" == $"{pair.Value}")
-            ),
-            _ => null,
-        };
+            return map[key[2..]];
+        }
 
-    private static IEnumerable<JsonElement> Entries(JsonElement item) => item.Items("metadata", "managedFields");
+        if (node is JsonArray list && key.StartsWith("k:", StringComparison.Ordinal))
+        {
+            return list.FirstOrDefault(item => HasValues(item, key[2..]));
+        }
 
-    private static bool IsOurs(JsonElement entry) => entry.Text("manager") == KubernetesApi.FieldManager;
+        return null;
+    }
 
-    private static bool IsOwnApply(JsonElement entry) => IsOurs(entry) && entry.Text("operation") == "Apply";
+    private static bool HasValues(JsonNode? item, string valuesJson)
+    {
+        foreach ((string field, JsonNode? expectedValue) in JsonNode.Parse(valuesJson)!.AsObject())
+        {
+            // A manifest can omit the default protocol.
+            string defaultValue = field == "protocol" ? "TCP" : string.Empty;
+            string value = item?[field]?.ToString() ?? defaultValue;
+            if (value != $"{expectedValue}")
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static IEnumerable<JsonElement> GetManagedFields(JsonElement item) =>
+        item.Items("metadata", "managedFields");
+
+    private static bool IsModuleEntry(JsonElement entry) => entry.Text("manager") == KubernetesApi.FieldManager;
+
+    private static bool IsModuleApply(JsonElement entry) => IsModuleEntry(entry) && entry.Text("operation") == "Apply";
 }

@@ -11,7 +11,7 @@ internal static class HelmHooks
     private const string Annotation = "helm.sh/hook";
 
     // Helm 3 expects the objects of the old hook "crd-install" in another folder, and installs them too.
-    private static readonly string[] First = ["pre-install", "crd-install"];
+    private static readonly string[] PreInstallEvents = ["pre-install", "crd-install"];
 
     /// <summary>
     /// Returns the objects that <c>helm install</c> creates, with its hooks in their order. Notes the others.
@@ -24,38 +24,46 @@ internal static class HelmHooks
                 item,
                 $"metadata.annotations['{Annotation}']",
                 "Helm does not create this object during an installation, "
-                    + $"but only for '{Value(item, string.Empty)}', so it is left out"
+                    + $"but only for '{FindHookAnnotation(item, string.Empty)}', so it is left out"
             );
         }
 
-        return [.. objects.Where(IsInstalled).OrderBy(Phase).ThenBy(Weight)];
+        return [.. objects.Where(IsInstalled).OrderBy(GetInstallRank).ThenBy(GetWeight)];
     }
 
     /// <summary>Returns whether <c>helm install</c> creates the object.</summary>
     public static bool IsInstalled(JsonObject item) =>
-        Events(item) is not { } events || events.Any(static name => First.Contains(name) || name == "post-install");
+        FindEvents(item) is not { } events
+        || events.Any(static name => PreInstallEvents.Contains(name) || name == "post-install");
 
-    private static int Phase(JsonObject item) =>
-        Events(item) switch
+    // Hooks come before or after the ordinary objects, which have the rank 0.
+    private static int GetInstallRank(JsonObject item)
+    {
+        string[]? events = FindEvents(item);
+        if (events is null)
         {
-            null => 0,
-            { } events => events.Any(First.Contains) ? -1 : 1,
-        };
+            return 0;
+        }
 
-    private static int Weight(JsonObject item) =>
-        Events(item) is not null
-        && int.TryParse(
-            Value(item, "-weight"),
-            NumberStyles.AllowLeadingSign,
-            CultureInfo.InvariantCulture,
-            out int weight
-        )
+        return events.Any(PreInstallEvents.Contains) ? -1 : 1;
+    }
+
+    private static int GetWeight(JsonObject item)
+    {
+        if (FindEvents(item) is null)
+        {
+            return 0;
+        }
+
+        string? text = FindHookAnnotation(item, "-weight");
+        return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int weight)
             ? weight
             : 0;
+    }
 
-    private static string[]? Events(JsonObject item) =>
-        Value(item, string.Empty)?.ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries);
+    private static string[]? FindEvents(JsonObject item) =>
+        FindHookAnnotation(item, string.Empty)?.ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries);
 
-    private static string? Value(JsonObject item, string suffix) =>
+    private static string? FindHookAnnotation(JsonObject item, string suffix) =>
         item["metadata"]?["annotations"]?[Annotation + suffix]?.ToString();
 }

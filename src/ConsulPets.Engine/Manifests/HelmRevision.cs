@@ -28,7 +28,11 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
 
         try
         {
-            string selector = $"owner=helm,name={workload.Release}{(onlyDeployed ? ",status=deployed" : null)}";
+            string selector = $"owner=helm,name={workload.Release}";
+            if (onlyDeployed)
+            {
+                selector += ",status=deployed";
+            }
             IReadOnlyList<JsonElement> secrets = await cluster.Api.ListAsync(
                 KubernetesResource.Secrets,
                 workload.Namespace,
@@ -39,7 +43,7 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
             return
             [
                 .. secrets
-                    .Select(Read)
+                    .Select(FromSecret)
                     .OfType<HelmRevision>()
                     .OrderBy(static revision => (revision.Created, revision.Number)),
             ];
@@ -64,11 +68,11 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
         {
             return Manifest
                 .Split("\n---\n")
-                .Where(part =>
-                    part.Contains($"\nkind: {kind}", StringComparison.Ordinal)
-                    && part.Contains(name, StringComparison.Ordinal)
+                .Where(document =>
+                    document.Contains($"\nkind: {kind}", StringComparison.Ordinal)
+                    && document.Contains(name, StringComparison.Ordinal)
                 )
-                .SelectMany(static part => ManifestConverter.Read(part, null))
+                .SelectMany(static document => ManifestConverter.Read(document, null))
                 .FirstOrDefault(item => (string?)item["metadata"]?["name"] == name);
         }
         catch (ConsulPetsException)
@@ -77,7 +81,7 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
         }
     }
 
-    private static HelmRevision? Read(JsonElement secret)
+    private static HelmRevision? FromSecret(JsonElement secret)
     {
         if (SecretData.Entry(secret, "release") is not { } text)
         {
@@ -86,7 +90,7 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
 
         using var json = new GZipStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
         JsonElement release = JsonSerializer.Deserialize<JsonElement>(json);
-        return new(secret.Created(), release.Text("manifest"), release.Find("config") ?? default)
+        return new HelmRevision(secret.Created(), release.Text("manifest"), release.Find("config") ?? default)
         {
             Number = release.Number("version"),
         };

@@ -31,57 +31,67 @@ internal static class HelmValues
     ];
 
     /// <summary>Returns the values that make a release equal to its set.</summary>
-    /// <param name="server">The name of the Consul container.</param>
+    /// <param name="containerName">The name of the Consul container.</param>
     /// <param name="isOfChart">
     /// False for other charts and tools, whose values are unknown. The result then names fields.
     /// </param>
     /// <param name="values">The values that the user has set.</param>
     public static IReadOnlyList<string> ToSet(
         IEnumerable<ConsulPetSetDifference> differences,
-        string server,
+        string containerName,
         bool isOfChart,
         JsonElement values
-    ) =>
-        [
-            .. (
-                from difference in differences
-                where !difference.Path.EndsWith("imagePullPolicy", StringComparison.Ordinal)
-                where
-                    !difference.Path.Contains("containers[", StringComparison.OrdinalIgnoreCase)
-                    || difference.Path.Contains($".containers[{server}]", StringComparison.Ordinal)
-                from field in Fields
-                    .Where(field => difference.Path.Contains(field.Field, StringComparison.Ordinal))
-                    .Take(1)
-                let value = field.Value == "global.image" && values.TextOrNull("server", "image") is not null
-                    ? "server.image"
-                    : field.Value
-                select (isOfChart ? value : difference.Path) + (field.IsText ? $"={difference.Live}" : string.Empty)
-            ).Distinct(),
-        ];
+    )
+    {
+        var assignments = new List<string>();
+        foreach (ConsulPetSetDifference difference in differences)
+        {
+            string path = difference.Path;
+            bool isOtherContainer =
+                path.Contains("containers[", StringComparison.OrdinalIgnoreCase)
+                && !path.Contains($".containers[{containerName}]", StringComparison.Ordinal);
+            if (isOtherContainer || path.EndsWith("imagePullPolicy", StringComparison.Ordinal))
+            {
+                continue;
+            }
+
+            int index = Array.FindIndex(Fields, field => path.Contains(field.Field, StringComparison.Ordinal));
+            if (index < 0)
+            {
+                continue;
+            }
+
+            (_, string helmValue, bool isText) = Fields[index];
+            if (helmValue == "global.image" && values.TextOrNull("server", "image") is not null)
+            {
+                helmValue = "server.image";
+            }
+
+            string name = isOfChart ? helmValue : path;
+            assignments.Add(isText ? $"{name}={difference.Live}" : name);
+        }
+
+        return [.. assignments.Distinct()];
+    }
 
     /// <summary>Returns how to change the settings of the servers with Helm.</summary>
-    /// <param name="current">The current value. It is JSON or HCL.</param>
+    /// <param name="currentValue">The current value. It is JSON or HCL.</param>
     /// <param name="settings">The settings to change, as JSON.</param>
-    public static string ExtraConfig(string current, string settings)
+    public static string ExtraConfig(string currentValue, string settings)
     {
-        bool isJson = ServerConfiguration.TryParse(current) is not null;
+        bool isJson = ServerConfiguration.TryParse(currentValue) is not null;
         JsonObject changes = ServerConfigText.Parse(settings);
 
         // The chart refuses these in extraConfig (hashicorp/consul-k8s, _helpers.tpl).
-        string debug = Take(changes, "enable_debug", "\n  enableAgentDebug: ");
+        string debugLine = ExtractAsLine(changes, "enable_debug", "\n  enableAgentDebug: ");
         JsonObject telemetry = changes["telemetry"] as JsonObject ?? [];
-        string metrics =
-            Take(telemetry, "disable_hostname", "\n    disableAgentHostName: ")
-            + Take(telemetry, "enable_host_metrics", "\n    enableHostMetrics: ");
-        if (telemetry["prefix_filter"] is { } filter && telemetry.Remove("prefix_filter"))
+        string metricsLines =
+            ExtractAsLine(telemetry, "disable_hostname", "\n    disableAgentHostName: ")
+            + ExtractAsLine(telemetry, "enable_host_metrics", "\n    enableHostMetrics: ");
+        if (telemetry["prefix_filter"] is { } filter)
         {
-            ILookup<bool, string> prefixes = (filter as JsonArray ?? [filter]).ToLookup(
-                static prefix => $"{prefix}".StartsWith('-'),
-                static prefix => $"{prefix}".TrimStart('+', '-')
-            );
-            metrics +=
-                "\n    prefixFilter: "
-                + $"{JsonSerializer.Serialize(new { allowList = prefixes[false], blockList = prefixes[true] })}";
+            telemetry.Remove("prefix_filter");
+            metricsLines += "\n    prefixFilter: " + FormatPrefixFilter(filter);
         }
 
         if (telemetry.Count == 0)
@@ -90,18 +100,43 @@ internal static class HelmValues
         }
 
         string value = ServerConfiguration
-            .Change(isJson ? current : "{}", changes.ToJsonString())
+            .Change(isJson ? currentValue : "{}", changes.ToJsonString())
             .ReplaceLineEndings("\n    ");
-        return $"{(isJson ? "Set this value" : "Add these settings to the existing value")} of the Helm release, "
+        string instruction = isJson ? "Set this value" : "Add these settings to the existing value";
+        string globalValues =
+            metricsLines.Length == 0
+                ? string.Empty
+                : $"global:\n  metrics:\n    enabled: true\n    enableAgentMetrics: true{metricsLines}\n";
+        return $"{instruction} of the Helm release, "
             + "and run 'helm upgrade'. Then roll it out with Update-ConsulPetSet:\n"
-            + (
-                metrics.Length == 0
-                    ? string.Empty
-                    : $"global:\n  metrics:\n    enabled: true\n    enableAgentMetrics: true{metrics}\n"
-            )
-            + $"server:\n  updatePartition: 99{debug}\n  extraConfig: |\n    {value}";
+            + globalValues
+            + $"server:\n  updatePartition: 99{debugLine}\n  extraConfig: |\n    {value}";
+    }
 
-        static string Take(JsonObject parent, string setting, string line) =>
-            parent[setting] is { } found && parent.Remove(setting) ? $"{line}{found}" : string.Empty;
+    // Removes a setting, and returns it as a line of Helm values. The line is empty if the setting is missing.
+    private static string ExtractAsLine(JsonObject parent, string setting, string linePrefix)
+    {
+        JsonNode? value = parent[setting];
+        if (value is null)
+        {
+            return string.Empty;
+        }
+
+        parent.Remove(setting);
+        return $"{linePrefix}{value}";
+    }
+
+    private static string FormatPrefixFilter(JsonNode filter)
+    {
+        var allowList = new List<string>();
+        var blockList = new List<string>();
+        foreach (JsonNode? item in filter as JsonArray ?? [filter])
+        {
+            string rule = $"{item}";
+            List<string> targetList = rule.StartsWith('-') ? blockList : allowList;
+            targetList.Add(rule.TrimStart('+', '-'));
+        }
+
+        return JsonSerializer.Serialize(new { allowList, blockList });
     }
 }

@@ -32,27 +32,25 @@ internal sealed record ImportChanges(
         string name = set.Workload.Name;
         ManagingTool? tool = ManagingTool.Of(workload);
         var steps = new List<ConsulPetStep>();
-        ImportedObject[] objects =
-        [
-            .. set
-                .Objects.Where(static item => ImportedKinds.Contains(item.Resource.Kind))
-                .Select(item => Import(item, name, item == set.Workload ? tokenSecret : null, steps))
-                .OfType<ImportedObject>(),
-        ];
-        bool needsBudget = set.Workload.Resource.Kind == "StatefulSet" && !set.HasBudget;
-        JsonObject? budget = needsBudget
-            ? PreparedManifest.Budget(
-                name,
-                workload.Namespace(),
-                JsonNode.Parse(workload.Find("spec", "selector")!.Value.GetRawText())!
-            )
-            : null;
-        if (needsBudget)
+        var objects = new List<ImportedObject>();
+        foreach (LiveObject item in set.Objects.Where(static item => ImportedKinds.Contains(item.Resource.Kind)))
         {
-            steps.Add(new("create the PodDisruptionBudget", name, "one server unavailable at a time"));
+            ImportedObject? importedObject = PlanObject(item, name, item == set.Workload ? tokenSecret : null, steps);
+            if (importedObject is not null)
+            {
+                objects.Add(importedObject);
+            }
         }
 
-        string[] others =
+        JsonObject? budget = null;
+        if (set.Workload.Resource.Kind == "StatefulSet" && !set.HasBudget)
+        {
+            JsonNode selector = JsonNode.Parse(workload.Find("spec", "selector")!.Value.GetRawText())!;
+            budget = PreparedManifest.Budget(name, workload.Namespace(), selector);
+            steps.Add(new ConsulPetStep("create the PodDisruptionBudget", name, "one server unavailable at a time"));
+        }
+
+        string[] unchangedObjects =
         [
             .. set
                 .Objects.Where(static item => item.Resource.Kind is "ConfigMap" or "ServiceAccount")
@@ -64,9 +62,9 @@ internal sealed record ImportChanges(
                 new($"leave to {tool.Name}:", "images, sizes, arguments, Services, and configuration", tool.Effect)
             );
         }
-        else if (others.Length > 0)
+        else if (unchangedObjects.Length > 0)
         {
-            steps.Add(new("leave unchanged:", string.Join(", ", others), "other workloads can use them"));
+            steps.Add(new("leave unchanged:", string.Join(", ", unchangedObjects), "other workloads can use them"));
         }
 
         return new ImportChanges(tool, objects, budget, steps);
@@ -83,30 +81,35 @@ internal sealed record ImportChanges(
                 && entry.Find("fieldsV1", "f:status") is null
             );
 
-    private static ImportedObject? Import(LiveObject item, string set, string? tokenSecret, List<ConsulPetStep> steps)
+    private static ImportedObject? PlanObject(
+        LiveObject item,
+        string set,
+        string? tokenSecret,
+        List<ConsulPetStep> steps
+    )
     {
         var changes = new ManifestChanges();
-        JsonObject desired = ObjectNormalizer.Normalize(item.Resource, item.Json);
+        JsonObject desiredObject = ObjectNormalizer.Normalize(item.Resource, item.Json);
         if (item.Json.Annotations().ContainsKey(OperationAnnotation.Name))
         {
             // An unfinished update needs its pause.
-            desired["spec"]!["updateStrategy"] = JsonObject.Create(
+            desiredObject["spec"]!["updateStrategy"] = JsonObject.Create(
                 item.Json.GetProperty("spec").GetProperty("updateStrategy")
             );
         }
 
         if (item.Resource.Kind == "StatefulSet")
         {
-            ManifestCompleter.AddPartition(desired, changes);
+            ManifestCompleter.AddPartition(desiredObject, changes);
         }
 
         if (tokenSecret is not null)
         {
-            JsonObject annotations = desired["metadata"]!["annotations"] as JsonObject ?? [];
+            JsonObject annotations = desiredObject["metadata"]!["annotations"] as JsonObject ?? [];
             annotations[SecretNames.TokenAnnotation] = tokenSecret;
-            desired["metadata"]!["annotations"] = annotations;
+            desiredObject["metadata"]!["annotations"] = annotations;
             changes.Add(
-                desired,
+                desiredObject,
                 $"metadata.annotations['{SecretNames.TokenAnnotation}']",
                 null,
                 tokenSecret,
@@ -115,15 +118,15 @@ internal sealed record ImportChanges(
         }
 
         return ManagingTool.Of(item.Json) is null
-            ? TakeOver(item, desired, set, changes, steps)
-            : Patch(item, desired, tokenSecret, changes, steps);
+            ? PlanTakeover(item, desiredObject, set, changes, steps)
+            : PlanPatch(item, desiredObject, tokenSecret, changes, steps);
     }
 
     // Adds only the fields that the module needs and the tool does not set. Helm, Flux, and Argo CD would overwrite the
     // others.
-    private static ImportedObject? Patch(
+    private static ImportedObject? PlanPatch(
         LiveObject item,
-        JsonObject desired,
+        JsonObject desiredObject,
         string? tokenSecret,
         ManifestChanges changes,
         List<ConsulPetStep> steps
@@ -134,17 +137,15 @@ internal sealed record ImportChanges(
             return null;
         }
 
-        steps.Add(
-            new(
-                $"change the {item.Resource.Kind}",
-                item.Name,
-                $"adds {string.Join(", ", changes.All.Select(static change => $"{change.Path}: {change.To}"))}"
-            )
-        );
+        string additions = string.Join(", ", changes.All.Select(static change => $"{change.Path}: {change.To}"));
+        steps.Add(new ConsulPetStep($"change the {item.Resource.Kind}", item.Name, $"adds {additions}"));
         var patch = new JsonObject();
         if (changes.All.Any(static change => change.Path.StartsWith("spec.", StringComparison.Ordinal)))
         {
-            patch["spec"] = new JsonObject { ["updateStrategy"] = desired["spec"]!["updateStrategy"]!.DeepClone() };
+            patch["spec"] = new JsonObject
+            {
+                ["updateStrategy"] = desiredObject["spec"]!["updateStrategy"]!.DeepClone(),
+            };
         }
 
         patch["metadata"] = new JsonObject
@@ -154,27 +155,28 @@ internal sealed record ImportChanges(
         return new ImportedObject(item, null, patch);
     }
 
-    private static ImportedObject? TakeOver(
+    private static ImportedObject? PlanTakeover(
         LiveObject item,
-        JsonObject desired,
+        JsonObject desiredObject,
         string set,
         ManifestChanges changes,
         List<ConsulPetStep> steps
     )
     {
         string[] managers = [.. OtherManagers(item.Json).Select(static entry => entry.Text("manager")).Distinct()];
-        ManifestCompleter.AddLabels(desired, set, changes);
+        ManifestCompleter.AddLabels(desiredObject, set, changes);
         if (changes.All.Count == 0 && managers.Length == 0)
         {
             return null;
         }
 
-        string source = managers.Length == 0 ? "no current owner" : $"from {string.Join(", ", managers)}";
-        string added =
-            changes.All.Count == 0
-                ? string.Empty
-                : $", adds {string.Join(", ", changes.All.Select(static change => change.To))}";
-        steps.Add(new($"take over the {item.Resource.Kind}", item.Name, source + added));
-        return new ImportedObject(item, desired, null);
+        string reason = managers.Length == 0 ? "no current owner" : $"from {string.Join(", ", managers)}";
+        if (changes.All.Count > 0)
+        {
+            reason += ", adds " + string.Join(", ", changes.All.Select(static change => change.To));
+        }
+
+        steps.Add(new ConsulPetStep($"take over the {item.Resource.Kind}", item.Name, reason));
+        return new ImportedObject(item, desiredObject, null);
     }
 }

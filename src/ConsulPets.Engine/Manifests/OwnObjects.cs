@@ -5,27 +5,32 @@ namespace ConsulPets.Engine.Manifests;
 internal static class OwnObjects
 {
     /// <summary>
-    /// Returns whether an object with the labels of this module is one of a set. If Argo CD has written it, its label
+    /// Returns whether an object with the labels of this module belongs to a set. If Argo CD has written it, its label
     /// can be wrong.
     /// </summary>
-    public static bool BelongsTo(JsonElement item, string set)
+    public static bool BelongsTo(JsonElement item, string setName)
     {
-        if (item.Labels().GetValueOrDefault(PetSetLabels.Instance) == set)
+        if (item.Labels().GetValueOrDefault(PetSetLabels.Instance) == setName)
         {
             return true;
         }
 
-        string? selected = item.TextOrNull("spec", "selector", "matchLabels", PetSetLabels.Instance)
+        if (GitOpsReader.Marked(item) is not { Kind: GitOpsController.Application })
+        {
+            return false;
+        }
+
+        string? selectedSet = item.TextOrNull("spec", "selector", "matchLabels", PetSetLabels.Instance)
             ?? item.TextOrNull("spec", "selector", PetSetLabels.Instance);
+        if (selectedSet is not null)
+        {
+            return selectedSet == setName;
+        }
+
         string name = item.Name();
-        return GitOpsReader.Marked(item) is { Kind: GitOpsController.Application }
-            && (
-                selected is null
-                    ? name == set
-                        || name == ServerConfigMaps.NameOf(set)
-                        || name == SecretNames.CA(set)
-                        || ServerConfigMaps.IsFromUpdate(name, set)
-                    : selected == set
-            );
+        return name == setName
+            || name == ServerConfigMaps.NameOf(setName)
+            || name == SecretNames.CA(setName)
+            || ServerConfigMaps.IsFromUpdate(name, setName);
     }
 }

@@ -21,16 +21,28 @@ internal sealed record PetSetExport(
     /// </exception>
     public static PetSetExport Of(PetSetObjects set, bool withSecrets)
     {
-        LiveObject[] exported = [.. set.Objects.Where(item => withSecrets || item.Resource.Kind != "Secret")];
+        LiveObject[] exportedObjects = [.. set.Objects.Where(item => withSecrets || item.Resource.Kind != "Secret")];
         JsonObject[] objects =
         [
-            .. exported.Select(static item => ObjectNormalizer.Normalize(item.Resource, item.Json)),
+            .. exportedObjects.Select(static item => ObjectNormalizer.Normalize(item.Resource, item.Json)),
         ];
-        var plain = new List<string>();
-        foreach (JsonObject item in withSecrets ? [] : objects)
+        List<string> secretNotes = withSecrets ? [] : CheckPlaintextSecrets(set, objects);
+        IEnumerable<string> exportedSecrets = exportedObjects
+            .Where(static item => item.Resource.Kind == "Secret")
+            .Select(static item => item.Name);
+        string[] missingSecrets = [.. set.Secrets.Except(exportedSecrets)];
+        List<string> warnings = CheckNamespaceReferences(objects, set.Workload.Json.Namespace());
+        return new PetSetExport(objects, missingSecrets, warnings) { PlainSecrets = secretNotes };
+    }
+
+    // Throws for a secret that must not be exported, and returns notes about the other secrets.
+    private static List<string> CheckPlaintextSecrets(PetSetObjects set, JsonObject[] objects)
+    {
+        var notes = new List<string>();
+        foreach (JsonObject item in objects)
         {
-            FoundSecret[] found = [.. PlaintextSecrets.In(item)];
-            if (PlaintextSecrets.Refused(found) is { } setting)
+            FoundSecret[] secrets = [.. PlaintextSecrets.In(item)];
+            if (PlaintextSecrets.Refused(secrets) is { } setting)
             {
                 throw new ConsulPetsException(
                     ErrorId.ManifestContainsSecret,
@@ -41,37 +53,36 @@ internal sealed record PetSetExport(
                 );
             }
 
-            if (found.Length > 0)
+            if (secrets.Length > 0)
             {
-                string names = Phrases.List([.. found.Select(static secret => $"{secret}").Distinct()]);
-                plain.Add(
+                string names = Phrases.List([.. secrets.Select(static secret => $"{secret}").Distinct()]);
+                notes.Add(
                     $"The {item["kind"]} '{item["metadata"]!["name"]}' contains {names} in plain text. "
                         + "Remove it before you commit or share the export."
                 );
             }
         }
 
-        IEnumerable<string> secrets = exported
-            .Where(static item => item.Resource.Kind == "Secret")
-            .Select(static item => item.Name);
-        string namespaceName = set.Workload.Json.Namespace();
-        return new PetSetExport(
-            objects,
-            [.. set.Secrets.Except(secrets)],
-            [
-                .. objects
-                    .Where(item => item.ToJsonString().Contains($".{namespaceName}.svc", StringComparison.Ordinal))
-                    .Select(item =>
-                        $"The {item["kind"]} '{item["metadata"]!["name"]}' contains the namespace "
+        return notes;
+    }
+
+    private static List<string> CheckNamespaceReferences(JsonObject[] objects, string namespaceName)
+    {
+        var warnings = new List<string>();
+        foreach (JsonObject item in objects)
+        {
+            if (item.ToJsonString().Contains($".{namespaceName}.svc", StringComparison.Ordinal))
+            {
+                warnings.Add(
+                    $"The {item["kind"]} '{item["metadata"]!["name"]}' contains the namespace "
                         + $"'{namespaceName}'. Replace '.{namespaceName}.svc' before you apply the export to "
                         + "another namespace. "
                         + $"Otherwise, the new servers can join the servers in '{namespaceName}'."
-                    ),
-            ]
-        )
-        {
-            PlainSecrets = plain,
-        };
+                );
+            }
+        }
+
+        return warnings;
     }
 
     /// <summary>
@@ -81,7 +92,7 @@ internal sealed record PetSetExport(
     public PetSetExport WithNewSecrets(ObservedWorkload set, PetSetSecurity security)
     {
         JsonObject workload = Objects[^1].DeepClone().AsObject();
-        JsonObject annotations = (workload["metadata"]!["annotations"] ??= new JsonObject()).AsObject();
+        JsonObject annotations = GetOrAddAnnotations(workload);
         annotations[PreparedManifest.NewSecretsAnnotation] = PreparedManifest.NewSecrets(security);
         if (security.Tls)
         {
@@ -90,13 +101,7 @@ internal sealed record PetSetExport(
 
         return this with
         {
-            Objects =
-            [
-                .. Objects
-                    .SkipLast(1)
-                    .Where(item => ((string?)item["kind"], item.Name()) != ("ConfigMap", set.CAConfigMap)),
-                workload,
-            ],
+            Objects = [.. Objects.SkipLast(1).Where(item => !IsCAConfigMap(item, set)), workload],
             MissingSecrets = [.. MissingSecrets.Except(SecretNames.Secrets(set.Name))],
         };
     }
@@ -105,7 +110,7 @@ internal sealed record PetSetExport(
     /// Returns the manifests with the strategy OnDelete. The CA certificates go with the Secrets, because a rotation
     /// changes both.
     /// </summary>
-    public PetSetExport ForGitOps(ObservedWorkload set, PetSetObjects live, IReadOnlyList<ObservedPod> pods)
+    public PetSetExport ForGitOps(ObservedWorkload set, PetSetObjects liveObjects, IReadOnlyList<ObservedPod> pods)
     {
         JsonObject workload = Objects[^1].DeepClone().AsObject();
         bool isOnDelete = (string?)workload["spec"]!["updateStrategy"]?["type"] == "OnDelete";
@@ -115,54 +120,63 @@ internal sealed record PetSetExport(
         // (argoproj/argo-cd#11143).
         foreach (JsonObject claim in workload.ObjectsAt("spec.volumeClaimTemplates[]"))
         {
-            (claim["apiVersion"], claim["kind"]) = ("v1", KubernetesResource.Claims.Kind);
-            (claim["spec"] ??= new JsonObject())["volumeMode"] ??= "Filesystem";
+            claim["apiVersion"] = "v1";
+            claim["kind"] = KubernetesResource.Claims.Kind;
+            claim["spec"] ??= new JsonObject();
+            claim["spec"]!["volumeMode"] ??= "Filesystem";
         }
 
         // The module does not change what Git applies. With this label, a server can leave the Service before it
         // restarts.
-        JsonObject[] others = [.. Objects.SkipLast(1).Select(static item => item.DeepClone().AsObject())];
+        JsonObject[] otherObjects = [.. Objects.SkipLast(1).Select(static item => item.DeepClone().AsObject())];
         bool hasLabel = set is { Operation: null } && ServiceLabel.IsOnAll(set, pods);
-        if (hasLabel && others.FirstOrDefault(item => ExpectedObjects.IsClientService(item, set)) is { } service)
+        if (hasLabel && otherObjects.FirstOrDefault(item => ExpectedObjects.IsClientService(item, set)) is { } service)
         {
             service["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;
         }
 
         // A controller would prune a ConfigMap that it has marked.
-        bool lacksCA =
-            MissingSecrets.Count > 0
-            && live.Find("ConfigMap", set.CAConfigMap ?? string.Empty) is { } ca
-            && GitOpsReader.Marked(ca.Json) is null;
-        string patch = set.Scope.Locate(
+        LiveObject? caConfigMap = liveObjects.Find("ConfigMap", set.CAConfigMap ?? string.Empty);
+        if (MissingSecrets.Count > 0 && caConfigMap is not null && GitOpsReader.Marked(caConfigMap.Json) is null)
+        {
+            otherObjects = [.. otherObjects.Where(item => !IsCAConfigMap(item, set))];
+        }
+        string patchCommand = set.Scope.Locate(
             $"kubectl patch {KubernetesResource.Of(set.Kind).Plural} {set.Name} --type merge -p "
                 + $"{ObservedUpdate.OnDeletePatch}"
         );
+        List<string> warnings = [.. Warnings];
+        if (!isOnDelete)
+        {
+            warnings.Add(
+                "A GitOps controller cannot change the update strategy of the running set to OnDelete. "
+                    + $"After you commit the export, run: {patchCommand}"
+            );
+        }
+
         return this with
         {
-            Objects =
-            [
-                .. others
-                    .Where(item => !lacksCA || ((string?)item["kind"], item.Name()) != ("ConfigMap", set.CAConfigMap))
-                    .Append(workload)
-                    .Select(Marked),
-            ],
-            Warnings = isOnDelete
-                ? Warnings
-                :
-                [
-                    .. Warnings,
-                    "A GitOps controller cannot change the update strategy of the running set to OnDelete. "
-                        + $"After you commit the export, run: {patch}",
-                ],
+            Objects = [.. otherObjects.Append(workload).Select(WithGitOpsAnnotation)],
+            Warnings = warnings,
         };
     }
 
-    // With the mark, each object differs from the running one. Argo CD then applies it once, and only after that can it
-    // notice a deleted field.
-    private static JsonObject Marked(JsonObject item)
+    // With this annotation, each object differs from the running one. Argo CD then applies it once, and only after that
+    // can it notice a deleted field.
+    private static JsonObject WithGitOpsAnnotation(JsonObject item)
     {
         JsonObject copy = item.DeepClone().AsObject();
-        (copy["metadata"]!["annotations"] ??= new JsonObject())[GitOpsController.Mark] = "true";
+        GetOrAddAnnotations(copy)[GitOpsController.Mark] = "true";
         return copy;
     }
+
+    private static JsonObject GetOrAddAnnotations(JsonObject item)
+    {
+        JsonNode metadata = item["metadata"]!;
+        metadata["annotations"] ??= new JsonObject();
+        return metadata["annotations"]!.AsObject();
+    }
+
+    private static bool IsCAConfigMap(JsonObject item, ObservedWorkload set) =>
+        (string?)item["kind"] == "ConfigMap" && item.Name() == set.CAConfigMap;
 }

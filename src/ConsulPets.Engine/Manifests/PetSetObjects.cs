@@ -52,18 +52,18 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         JsonElement item = await api.FindAsync(kind, workload.Namespace, workload.Name, cancellationToken)
             ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
         var references = new TemplateReferences(item);
-        Task<IReadOnlyList<LiveObject>> services = ServicesAsync(workload.Namespace, references, cancellationToken);
-        Task<(IReadOnlyList<LiveObject> Own, bool HasAny)> budgets = BudgetsAsync(
+        Task<IReadOnlyList<LiveObject>> services = ReadServicesAsync(workload.Namespace, references, cancellationToken);
+        Task<(IReadOnlyList<LiveObject> Own, bool HasAny)> budgets = ReadBudgetsAsync(
             workload.Namespace,
             references,
             cancellationToken
         );
-        Task<IReadOnlyList<LiveObject>> accounts = AccountsAsync(
+        Task<IReadOnlyList<LiveObject>> accounts = ReadServiceAccountsAsync(
             workload,
             references.ServiceAccount,
             cancellationToken
         );
-        Task<IReadOnlyList<LiveObject>> configMaps = NamedAsync(
+        Task<IReadOnlyList<LiveObject>> configMaps = ReadByNameAsync(
             KubernetesResource.ConfigMaps,
             workload.Namespace,
             [.. references.ConfigMaps.Append(workload.CAConfigMap).OfType<string>()],
@@ -71,16 +71,17 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         );
         string[] secretNames =
         [
-            .. references.Secrets.Concat(UnmountedSecrets(workload)).Distinct().Order(StringComparer.Ordinal),
+            .. references.Secrets.Concat(GetUnmountedSecrets(workload)).Distinct().Order(StringComparer.Ordinal),
         ];
-        Task<IReadOnlyList<LiveObject>> secrets = NamedAsync(
+        Task<IReadOnlyList<LiveObject>> secrets = ReadByNameAsync(
             KubernetesResource.Secrets,
             workload.Namespace,
             withSecrets ? secretNames : [],
             cancellationToken
         );
-        IReadOnlyList<LiveObject>[] parts = await Task.WhenAll(accounts, secrets, configMaps);
-        IEnumerable<LiveObject> normal = (await services).Select(static service =>
+        IReadOnlyList<LiveObject>[] referencedObjects = await Task.WhenAll(accounts, secrets, configMaps);
+        IReadOnlyList<LiveObject> liveServices = await services;
+        IEnumerable<LiveObject> restoredServices = liveServices.Select(static service =>
             service with
             {
                 Json = ServiceSelectors.Restored(service.Json),
@@ -88,20 +89,22 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         );
         (IReadOnlyList<LiveObject> ownBudgets, bool hasBudget) = await budgets;
         return new PetSetObjects(
-            [.. parts.SelectMany(static part => part), .. normal, .. ownBudgets, new LiveObject(kind, item)],
+            [
+                .. referencedObjects.SelectMany(static objects => objects),
+                .. restoredServices,
+                .. ownBudgets,
+                new LiveObject(kind, item),
+            ],
             secretNames
         )
         {
             HasBudget = hasBudget,
-            Narrowed =
-            [
-                .. (await services).Where(static service => ServiceSelectors.Temporary(service.Json) is not null),
-            ],
+            Narrowed = [.. liveServices.Where(static service => ServiceSelectors.Temporary(service.Json) is not null)],
         };
     }
 
     // No Pod mounts these. The Secret with the CA's key has the name of the ConfigMap with its certificate.
-    private static IEnumerable<string> UnmountedSecrets(ObservedWorkload workload)
+    private static IEnumerable<string> GetUnmountedSecrets(ObservedWorkload workload)
     {
         if (workload.TokenSecret is not null)
         {
@@ -117,22 +120,26 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         }
     }
 
-    private async Task<IReadOnlyList<LiveObject>> ServicesAsync(
+    private async Task<IReadOnlyList<LiveObject>> ReadServicesAsync(
         string namespaceName,
-        TemplateReferences pods,
+        TemplateReferences references,
         CancellationToken cancellationToken
-    ) =>
-        LiveObjects(
+    )
+    {
+        IReadOnlyList<JsonElement> allServices = await api.ListAsync(
             KubernetesResource.Services,
-            (await api.ListAsync(KubernetesResource.Services, namespaceName, null, null, cancellationToken)).Where(
-                pods.IsServedBy
-            )
+            namespaceName,
+            null,
+            null,
+            cancellationToken
         );
+        return ToLiveObjects(KubernetesResource.Services, allServices.Where(references.IsServedBy));
+    }
 
     // A budget for all Pods of the namespace does not belong to the set.
-    private async Task<(IReadOnlyList<LiveObject> Own, bool HasAny)> BudgetsAsync(
+    private async Task<(IReadOnlyList<LiveObject> Own, bool HasAny)> ReadBudgetsAsync(
         string namespaceName,
-        TemplateReferences pods,
+        TemplateReferences references,
         CancellationToken cancellationToken
     )
     {
@@ -141,41 +148,59 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
             return ([], false);
         }
 
-        IReadOnlyList<JsonElement> all = await api.ListAsync(budgets, namespaceName, null, null, cancellationToken);
+        IReadOnlyList<JsonElement> allBudgets = await api.ListAsync(
+            budgets,
+            namespaceName,
+            null,
+            null,
+            cancellationToken
+        );
         return (
-            LiveObjects(budgets, all.Where(budget => pods.IsProtectedBy(budget, budgets.Version))),
-            all.Any(budget => pods.IsLimitedBy(budget, budgets.Version))
+            ToLiveObjects(budgets, allBudgets.Where(budget => references.IsProtectedBy(budget, budgets.Version))),
+            allBudgets.Any(budget => references.IsLimitedBy(budget, budgets.Version))
         );
     }
 
-    private async Task<IReadOnlyList<LiveObject>> AccountsAsync(
+    private async Task<IReadOnlyList<LiveObject>> ReadServiceAccountsAsync(
         ObservedWorkload workload,
         string? name,
         CancellationToken cancellationToken
-    ) =>
-        name is not (null or "default")
-        && await api.FindInListAsync(KubernetesResource.ServiceAccounts, workload.Namespace, name, cancellationToken)
-            is { } account
-            ? LiveObjects(KubernetesResource.ServiceAccounts, [account])
-            : [];
+    )
+    {
+        if (name is null or "default")
+        {
+            return [];
+        }
 
-    private async Task<IReadOnlyList<LiveObject>> NamedAsync(
+        JsonElement? account = await api.FindInListAsync(
+            KubernetesResource.ServiceAccounts,
+            workload.Namespace,
+            name,
+            cancellationToken
+        );
+        return account is null ? [] : ToLiveObjects(KubernetesResource.ServiceAccounts, [account.Value]);
+    }
+
+    private async Task<IReadOnlyList<LiveObject>> ReadByNameAsync(
         KubernetesResource resource,
         string namespaceName,
         IEnumerable<string> names,
         CancellationToken cancellationToken
     )
     {
-        JsonElement?[] found = await Task.WhenAll(
+        JsonElement?[] items = await Task.WhenAll(
             names
                 .Distinct()
                 .Where(static name => name != ClusterCA)
                 .Select(name => api.FindAsync(resource, namespaceName, name, cancellationToken))
         );
-        return LiveObjects(resource, found.OfType<JsonElement>());
+        return ToLiveObjects(resource, items.OfType<JsonElement>());
     }
 
-    private static IReadOnlyList<LiveObject> LiveObjects(KubernetesResource resource, IEnumerable<JsonElement> items) =>
+    private static IReadOnlyList<LiveObject> ToLiveObjects(
+        KubernetesResource resource,
+        IEnumerable<JsonElement> items
+    ) =>
         [
             .. items
                 .Select(item => new LiveObject(resource, item))

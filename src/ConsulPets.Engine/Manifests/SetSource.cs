@@ -5,11 +5,12 @@ using ConsulPets.Manifests;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>
-/// Compares a set with what its tool has applied last, and gives the fields back that this module has written.
+/// Compares a set with what its tool has applied last, and releases the ownership of the fields that this module has
+/// written.
 /// </summary>
 internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private const int MostAttempts = 5;
+    private const int MaxAttempts = 5;
     private readonly KubernetesResource resource = KubernetesResource.Of(workload.Kind);
 
     /// <summary>
@@ -31,14 +32,14 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             return null;
         }
 
-        JsonElement live = await cluster.GetAsync(workload, cancellationToken);
-        (JsonObject? released, JsonElement values) = await ReleaseAsync(cancellationToken);
-        JsonObject source = released ?? (Guesses ? WithoutOwnChanges(live) : JsonObject.Create(live)!);
-        JsonObject next = JsonObject.Create(live)!;
-        foreach (JsonObject set in (JsonObject[])[source, next])
+        JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
+        (JsonObject? helmWorkload, JsonElement values) = await ReadHelmReleaseAsync(cancellationToken);
+        JsonObject source = helmWorkload ?? (Guesses ? InferSource(liveWorkload) : JsonObject.Create(liveWorkload)!);
+        JsonObject plannedWorkload = JsonObject.Create(liveWorkload)!;
+        foreach (JsonObject set in (JsonObject[])[source, plannedWorkload])
         {
-            // The state of an operation can be unreadable. A comparison would accept any class where the source names
-            // none.
+            // Ignore the annotations, because the operation state in them can be unreadable. Fill in a missing storage
+            // class, because the comparison would otherwise accept any class.
             set["metadata"]!.AsObject().Remove("annotations");
             foreach (JsonObject claim in set.ObjectsAt("spec.volumeClaimTemplates[].spec"))
             {
@@ -46,27 +47,31 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             }
         }
 
-        next["spec"]!["template"] = JsonObject.Create(template ?? live.GetProperty("spec").GetProperty("template"));
+        plannedWorkload["spec"]!["template"] = JsonObject.Create(
+            template ?? liveWorkload.GetProperty("spec").GetProperty("template")
+        );
         if (replicas is not null)
         {
-            next["spec"]!["replicas"] = replicas;
+            plannedWorkload["spec"]!["replicas"] = replicas;
         }
 
         IEnumerable<ConsulPetSetDifference> differences = ObjectDifferences.Between(
             (workload.Namespace, workload.Name),
             resource,
-            JsonSerializer.SerializeToElement(next),
+            JsonSerializer.SerializeToElement(plannedWorkload),
             source
         );
-        bool isOfChart = workload.IsOfChart;
-        return new(
-            workload.Tool,
-            HelmValues.ToSet(differences, Server(live).Text("name"), isOfChart, values),
-            released is not null,
-            Patch(live, released) is not null
-        )
+        IReadOnlyList<string> valuesToSet = HelmValues.ToSet(
+            differences,
+            GetConsulContainer(liveWorkload).Text("name"),
+            workload.IsOfChart,
+            values
+        );
+        bool isSourceReadable = helmWorkload is not null;
+        bool hasFieldsToRelease = CreateReleasePatch(liveWorkload, helmWorkload) is not null;
+        return new SourceDifferences(workload.Tool, valuesToSet, isSourceReadable, hasFieldsToRelease)
         {
-            IsOfChart = isOfChart,
+            IsOfChart = workload.IsOfChart,
         };
     }
 
@@ -82,18 +87,21 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
 
         try
         {
-            (JsonObject? released, _) = await ReleaseAsync(cancellationToken);
-            await WriteAsync(resource, workload.Name, live => Patch(live, released));
+            (JsonObject? helmWorkload, _) = await ReadHelmReleaseAsync(cancellationToken);
+            await PatchWithRetriesAsync(resource, workload.Name, liveWorkload =>
+                CreateReleasePatch(liveWorkload, helmWorkload)
+            );
 
             // A GitOps controller takes fields by force, and the owners of a file show whether it has changed.
-            bool isForced = workload.Controller is { Kind: not GitOpsController.HelmRelease };
-            foreach (
-                string name in isForced
-                    ? []
-                    : new TemplateReferences(await cluster.GetAsync(workload, cancellationToken)).ConfigMaps
-            )
+            if (workload.Controller is { Kind: not GitOpsController.HelmRelease })
             {
-                await WriteAsync(KubernetesResource.ConfigMaps, name, static map =>
+                return;
+            }
+
+            JsonElement patchedWorkload = await cluster.GetAsync(workload, cancellationToken);
+            foreach (string name in new TemplateReferences(patchedWorkload).ConfigMaps)
+            {
+                await PatchWithRetriesAsync(KubernetesResource.ConfigMaps, name, static map =>
                     ManagingTool.Of(map) is null ? null : new FieldOwners(map).GiveBack([])
                 );
             }
@@ -106,16 +114,24 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             );
         }
 
-        // The controller writes the status at any time.
-        async Task WriteAsync(KubernetesResource kind, string name, Func<JsonElement, JsonObject?> change)
+        // The controller writes the status at any time, which causes a conflict.
+        async Task PatchWithRetriesAsync(
+            KubernetesResource kind,
+            string name,
+            Func<JsonElement, JsonObject?> createPatch
+        )
         {
-            for (int attempt = 0; attempt < MostAttempts; attempt++)
+            for (int attempt = 0; attempt < MaxAttempts; attempt++)
             {
-                if (
-                    await cluster.Api.FindAsync(kind, workload.Namespace, name, cancellationToken) is not { } item
-                    || change(item) is not { } patch
-                    || await SendAsync(kind, name, patch)
-                )
+                JsonElement? item = await cluster.Api.FindAsync(kind, workload.Namespace, name, cancellationToken);
+                JsonObject? patch = item is null ? null : createPatch(item.Value);
+                if (patch is null)
+                {
+                    return;
+                }
+
+                bool wasWritten = await SendAsync(kind, name, patch);
+                if (wasWritten)
                 {
                     return;
                 }
@@ -131,58 +147,74 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
     // The image and the size stay with this module until the tool's source has the same value. The conflict keeps the
     // tool from reverting them. An unfinished operation needs its pause and its size. But a tool that pauses rollouts
     // itself must be able to correct one that failed, and each tool must be able to follow a rollback.
-    private JsonObject? Patch(JsonElement live, JsonObject? released)
+    private JsonObject? CreateReleasePatch(JsonElement liveWorkload, JsonObject? helmWorkload)
     {
-        JsonObject source = released ?? WithoutOwnChanges(live);
-        JsonElement server = Server(live);
-        (bool Differs, string[] Field)[] fields =
-        [
-            (
-                source["spec"]!["replicas"]?.ToString() != live.Find("spec", "replicas")?.ToString(),
-                FieldOwners.Replicas
-            ),
-            (
-                Server(JsonSerializer.SerializeToElement(source)).Text("image") != server.Text("image"),
-                FieldOwners.Image(server.Text("name"))
-            ),
-        ];
-        return
-            WorkloadReader.Workload(live, workload.Kind)
-                is {
-                    HasOperation: true,
-                    Operation: not ({ TemplateHash: not null, Borrowed.Partition: > 0 } or { Kind: OperationKind.Undo })
-                }
-            ? null
-            : new FieldOwners(live).GiveBack(fields.Where(static one => one.Differs).Select(static one => one.Field));
+        JsonObject source = helmWorkload ?? InferSource(liveWorkload);
+        JsonElement container = GetConsulContainer(liveWorkload);
+        var keptFields = new List<string[]>();
+        string? sourceReplicas = source["spec"]!["replicas"]?.ToString();
+        string? liveReplicas = liveWorkload.Find("spec", "replicas")?.ToString();
+        if (sourceReplicas != liveReplicas)
+        {
+            keptFields.Add(FieldOwners.Replicas);
+        }
+
+        string sourceImage = GetConsulContainer(JsonSerializer.SerializeToElement(source)).Text("image");
+        if (sourceImage != container.Text("image"))
+        {
+            keptFields.Add(FieldOwners.Image(container.Text("name")));
+        }
+
+        ObservedWorkload currentWorkload = WorkloadReader.Workload(liveWorkload, workload.Kind);
+        bool isPausedByTool = currentWorkload.Operation is { TemplateHash: not null, Borrowed.Partition: > 0 };
+        bool isRollback = currentWorkload.Operation is { Kind: OperationKind.Undo };
+        if (currentWorkload.HasOperation && !isPausedByTool && !isRollback)
+        {
+            return null;
+        }
+
+        return new FieldOwners(liveWorkload).GiveBack(keptFields);
     }
 
-    private static JsonElement Server(JsonElement set) => ConsulContainer.Find(set.PodSpec());
+    private static JsonElement GetConsulContainer(JsonElement set) => ConsulContainer.Find(set.PodSpec());
 
     // Without access to the source, the owners show what the tool has not applied.
-    private static JsonObject WithoutOwnChanges(JsonElement live)
+    private static JsonObject InferSource(JsonElement liveWorkload)
     {
-        (JsonObject source, FieldOwners owners, string server) = (
-            JsonObject.Create(live)!,
-            new(live),
-            Server(live).Text("name")
-        );
+        JsonObject source = JsonObject.Create(liveWorkload)!;
+        var owners = new FieldOwners(liveWorkload);
+        string containerName = GetConsulContainer(liveWorkload).Text("name");
         if (owners.IsOnlyOurs(FieldOwners.Replicas))
         {
             source["spec"]!["replicas"] = -1;
         }
 
-        if (owners.IsOnlyOurs(FieldOwners.Image(server)))
+        if (owners.IsOnlyOurs(FieldOwners.Image(containerName)))
         {
-            source
+            JsonObject consulContainer = source
                 .ObjectsAt("spec.template.spec.containers[]")
-                .First(container => (string?)container["name"] == server)["image"] = "unknown:0";
+                .First(container => (string?)container["name"] == containerName);
+            consulContainer["image"] = "unknown:0";
         }
 
         return source;
     }
 
-    private async Task<(JsonObject? Workload, JsonElement Values)> ReleaseAsync(CancellationToken cancellationToken) =>
-        await HelmRevision.ListAsync(cluster, workload, onlyDeployed: true, cancellationToken) is [var deployed]
-            ? (deployed.Find(resource.Kind, workload.Name), deployed.Values)
-            : default;
+    private async Task<(JsonObject? Workload, JsonElement Values)> ReadHelmReleaseAsync(
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<HelmRevision> revisions = await HelmRevision.ListAsync(
+            cluster,
+            workload,
+            onlyDeployed: true,
+            cancellationToken
+        );
+        if (revisions is not [var revision])
+        {
+            return (null, default);
+        }
+
+        return (revision.Find(resource.Kind, workload.Name), revision.Values);
+    }
 }

@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Manifests;
 internal static class UserRange
 {
     // No policy applies in these, so nothing assigns a user (OpenShift's documentation, "Default admission plugins").
-    private static readonly string[] Exempt =
+    private static readonly string[] ExemptNamespaces =
     [
         "default",
         "kube-public",
@@ -33,16 +33,17 @@ internal static class UserRange
     /// </summary>
     public static void Adapt(JsonObject securityContext, bool isAssigned)
     {
-        bool isFixed = FixedUser.All(one => $"{securityContext[one.Field]}" == $"{one.Value}");
-        bool isMissing =
-            $"{securityContext["runAsNonRoot"]}" == "true" && FixedUser.All(one => securityContext[one.Field] is null);
+        bool hasFixedUser = FixedUser.All(entry => $"{securityContext[entry.Field]}" == $"{entry.Value}");
+        bool lacksUser =
+            $"{securityContext["runAsNonRoot"]}" == "true"
+            && FixedUser.All(entry => securityContext[entry.Field] is null);
         foreach ((string field, int value) in FixedUser)
         {
-            if (isAssigned && isFixed)
+            if (isAssigned && hasFixedUser)
             {
                 securityContext.Remove(field);
             }
-            else if (!isAssigned && isMissing)
+            else if (!isAssigned && lacksUser)
             {
                 securityContext[field] = value;
             }
@@ -59,12 +60,12 @@ internal static class UserRange
         CancellationToken cancellationToken
     )
     {
-        if (Exempt.Contains(namespaceName))
+        if (ExemptNamespaces.Contains(namespaceName))
         {
             return false;
         }
 
-        IReadOnlyList<JsonElement>? found = await cluster.TryAsync(
+        IReadOnlyList<JsonElement>? namespaces = await cluster.TryAsync(
             "cannot read the namespace",
             () =>
                 cluster.Api.ListAsync(
@@ -76,9 +77,14 @@ internal static class UserRange
                 ),
             ErrorId.KubernetesForbidden
         );
-        return found is [var item]
-            ? item.Annotations().ContainsKey("openshift.io/sa.scc.uid-range")
-                && item.Labels().GetValueOrDefault("openshift.io/run-level") is not ("0" or "1")
-            : (await cluster.Api.ServedVersionsAsync("security.openshift.io", cancellationToken)).Count > 0;
+        if (namespaces is [var item])
+        {
+            bool hasRange = item.Annotations().ContainsKey("openshift.io/sa.scc.uid-range");
+            bool isExempt = item.Labels().GetValueOrDefault("openshift.io/run-level") is "0" or "1";
+            return hasRange && !isExempt;
+        }
+
+        var openShiftVersions = await cluster.Api.ServedVersionsAsync("security.openshift.io", cancellationToken);
+        return openShiftVersions.Count > 0;
     }
 }

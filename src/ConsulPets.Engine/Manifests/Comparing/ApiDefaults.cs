@@ -14,7 +14,7 @@ internal static class ApiDefaults
     private const string Pod = "spec.template.spec";
 
     // The paths are those of JsonObjects.ObjectsAt, the values are JSON.
-    private static readonly (string Path, string Value)[] Workloads =
+    private static readonly (string Path, string Value)[] WorkloadDefaults =
     [
         ("spec.podManagementPolicy", "\"OrderedReady\""),
         ("spec.revisionHistoryLimit", "10"),
@@ -31,16 +31,16 @@ internal static class ApiDefaults
         ($"{Pod}.terminationGracePeriodSeconds", "30"),
         ($"{Pod}.enableServiceLinks", "true"),
         ($"{Pod}.securityContext", "{}"),
-        .. Volumes($"{Pod}.volumes[]"),
-        .. Volumes($"{Pod}.volumes[].projected.sources[]"),
+        .. GetVolumeDefaults($"{Pod}.volumes[]"),
+        .. GetVolumeDefaults($"{Pod}.volumes[].projected.sources[]"),
         ($"{Pod}.volumes[].projected.defaultMode", "420"),
         ($"{Pod}.volumes[].hostPath.type", "\"\""),
         ($"{Pod}.volumes[].projected.sources[].serviceAccountToken.expirationSeconds", "3600"),
-        .. Containers($"{Pod}.containers[]"),
-        .. Containers($"{Pod}.initContainers[]"),
+        .. GetContainerDefaults($"{Pod}.containers[]"),
+        .. GetContainerDefaults($"{Pod}.initContainers[]"),
     ];
 
-    private static readonly (string Path, string Value)[] Services =
+    private static readonly (string Path, string Value)[] ServiceDefaults =
     [
         ("spec.type", "\"ClusterIP\""),
         ("spec.sessionAffinity", "\"None\""),
@@ -86,13 +86,13 @@ internal static class ApiDefaults
         string kind = (string?)item["kind"] ?? string.Empty;
         if (kind is "StatefulSet" or "DaemonSet")
         {
-            Remove(item, Workloads);
+            Remove(item, WorkloadDefaults);
             RemovePullPolicies(item, forComparing);
             RemoveHostPorts(item);
         }
         else if (kind == "Service")
         {
-            Remove(item, Services);
+            Remove(item, ServiceDefaults);
             RemoveTargetPorts(item);
         }
         else if (kind == "Secret")
@@ -106,7 +106,7 @@ internal static class ApiDefaults
         }
     }
 
-    private static IEnumerable<(string Path, string Value)> Volumes(string volume) =>
+    private static IEnumerable<(string Path, string Value)> GetVolumeDefaults(string volume) =>
         [
             ($"{volume}.configMap.defaultMode", "420"),
             ($"{volume}.secret.defaultMode", "420"),
@@ -114,38 +114,39 @@ internal static class ApiDefaults
             ($"{volume}.downwardAPI.items[].fieldRef.apiVersion", "\"v1\""),
         ];
 
-    private static IEnumerable<(string Path, string Value)> Containers(string container) =>
+    private static IEnumerable<(string Path, string Value)> GetContainerDefaults(string container) =>
         [
             ($"{container}.terminationMessagePath", "\"/dev/termination-log\""),
             ($"{container}.terminationMessagePolicy", "\"File\""),
             ($"{container}.resources", "{}"),
             ($"{container}.env[].valueFrom.fieldRef.apiVersion", "\"v1\""),
             ($"{container}.env[].valueFrom.resourceFieldRef.divisor", "\"0\""),
-            .. ((string[])["livenessProbe", "readinessProbe", "startupProbe"]).SelectMany(probe =>
-                (IEnumerable<(string, string)>)
-                    [
-                        ($"{container}.{probe}.timeoutSeconds", "1"),
-                        ($"{container}.{probe}.periodSeconds", "10"),
-                        ($"{container}.{probe}.successThreshold", "1"),
-                        ($"{container}.{probe}.failureThreshold", "3"),
-                        ($"{container}.{probe}.httpGet.scheme", "\"HTTP\""),
-                        ($"{container}.{probe}.httpGet.path", "\"/\""),
-                    ]
-            ),
-            .. ((string[])["postStart", "preStop"]).Select(hook =>
-                ($"{container}.lifecycle.{hook}.httpGet.scheme", "\"HTTP\"")
-            ),
+            .. GetProbeDefaults($"{container}.livenessProbe"),
+            .. GetProbeDefaults($"{container}.readinessProbe"),
+            .. GetProbeDefaults($"{container}.startupProbe"),
+            ($"{container}.lifecycle.postStart.httpGet.scheme", "\"HTTP\""),
+            ($"{container}.lifecycle.preStop.httpGet.scheme", "\"HTTP\""),
+        ];
+
+    private static (string Path, string Value)[] GetProbeDefaults(string probe) =>
+        [
+            ($"{probe}.timeoutSeconds", "1"),
+            ($"{probe}.periodSeconds", "10"),
+            ($"{probe}.successThreshold", "1"),
+            ($"{probe}.failureThreshold", "3"),
+            ($"{probe}.httpGet.scheme", "\"HTTP\""),
+            ($"{probe}.httpGet.path", "\"/\""),
         ];
 
     private static void Remove(JsonObject item, IEnumerable<(string Path, string Value)> defaults)
     {
         foreach ((string path, string value) in defaults)
         {
-            int last = path.LastIndexOf('.');
-            string key = path[(last + 1)..];
-            foreach (JsonObject parent in last < 0 ? [item] : item.ObjectsAt(path[..last]))
+            int lastDot = path.LastIndexOf('.');
+            string key = path[(lastDot + 1)..];
+            foreach (JsonObject parent in lastDot < 0 ? [item] : item.ObjectsAt(path[..lastDot]))
             {
-                if (parent[key] is { } found && JsonNode.DeepEquals(found, JsonNode.Parse(value)))
+                if (parent[key] is { } actualValue && JsonNode.DeepEquals(actualValue, JsonNode.Parse(value)))
                 {
                     parent.Remove(key);
                 }
@@ -160,10 +161,8 @@ internal static class ApiDefaults
                 .Concat(item.ObjectsAt($"{Pod}.initContainers[]"))
         )
         {
-            string defaultPolicy =
-                (string?)container["image"] is { } image && ImageReference.Parse(image).IsFloating
-                    ? "Always"
-                    : "IfNotPresent";
+            bool hasFloatingTag = (string?)container["image"] is { } image && ImageReference.Parse(image).IsFloating;
+            string defaultPolicy = hasFloatingTag ? "Always" : "IfNotPresent";
             if (forComparing)
             {
                 // The default depends on the image. Two objects with different images can have the same policy, so
@@ -185,23 +184,23 @@ internal static class ApiDefaults
             return;
         }
 
-        foreach (
-            JsonObject port in item.ObjectsAt($"{Pod}.containers[].ports[]")
-                .Where(static port => JsonNode.DeepEquals(port["hostPort"], port["containerPort"]))
-        )
+        foreach (JsonObject port in item.ObjectsAt($"{Pod}.containers[].ports[]"))
         {
-            port.Remove("hostPort");
+            if (JsonNode.DeepEquals(port["hostPort"], port["containerPort"]))
+            {
+                port.Remove("hostPort");
+            }
         }
     }
 
     private static void RemoveTargetPorts(JsonObject item)
     {
-        foreach (
-            JsonObject port in item.ObjectsAt("spec.ports[]")
-                .Where(static port => JsonNode.DeepEquals(port["targetPort"], port["port"]))
-        )
+        foreach (JsonObject port in item.ObjectsAt("spec.ports[]"))
         {
-            port.Remove("targetPort");
+            if (JsonNode.DeepEquals(port["targetPort"], port["port"]))
+            {
+                port.Remove("targetPort");
+            }
         }
     }
 }

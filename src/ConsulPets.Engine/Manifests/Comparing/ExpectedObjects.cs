@@ -16,11 +16,13 @@ internal static class ExpectedObjects
     )
     {
         LiveObject? configMap = ConfigMap(set);
-        PetSetSpecification specification = Specification(workload, set.Workload.Json, Configuration(configMap));
-        string policyVersion = set.Objects.FirstOrDefault(static item =>
-            item.Resource.Kind == "PodDisruptionBudget"
-        )?.Resource.Version
-            ?? "v1";
+        PetSetSpecification specification = InferSpecification(
+            workload,
+            set.Workload.Json,
+            ReadConfiguration(configMap)
+        );
+        LiveObject? budget = set.Objects.FirstOrDefault(static item => item.Resource.Kind == "PodDisruptionBudget");
+        string policyVersion = budget?.Resource.Version ?? "v1";
         return
         [
             .. PetSetManifest
@@ -41,39 +43,38 @@ internal static class ExpectedObjects
     /// <summary>Returns the values of an existing set, for a creation that continues.</summary>
     public static PetSetSpecification SpecificationOf(ObservedWorkload workload, PetSetObjects set)
     {
-        string configuration = Configuration(ConfigMap(set));
-        PetSetSpecification specification = Specification(workload, set.Workload.Json, configuration) with
+        string configuration = ReadConfiguration(ConfigMap(set));
+        PetSetSpecification specification = InferSpecification(workload, set.Workload.Json, configuration) with
         {
             ServerConfigJson = null,
         };
 
-        // Without the module's own settings, so that those for another size or datacenter can follow.
-        JsonObject own = MergePatch.Between(
+        // Keep only the user's settings, so that the defaults can be rebuilt for another size or datacenter.
+        JsonObject userSettings = MergePatch.Between(
             JsonNode.Parse(NewServerConfiguration.Build(specification))!.AsObject(),
             JsonNode.Parse(configuration)!.AsObject()
         );
         return specification with
         {
-            ServerConfigJson = own.Count == 0 || configuration == "{}" ? null : own.ToJsonString(),
+            ServerConfigJson = userSettings.Count == 0 || configuration == "{}" ? null : userSettings.ToJsonString(),
         };
     }
 
     /// <summary>Checks the value of -ServerConfig against the settings that an existing set controls.</summary>
     public static void CheckSettings(
         ObservedWorkload workload,
-        string current,
+        string currentSettings,
         string settings,
         Action<string>? onRemark
     )
     {
-        foreach (
-            string remark in NewServerConfiguration.CheckControlled(
-                current,
-                settings,
-                workload.Replicas,
-                IsFromParameters(workload)
-            )
-        )
+        IReadOnlyList<string> remarks = NewServerConfiguration.CheckControlled(
+            currentSettings,
+            settings,
+            workload.Replicas,
+            IsFromParameters(workload)
+        );
+        foreach (string remark in remarks)
         {
             onRemark?.Invoke(remark);
         }
@@ -85,13 +86,17 @@ internal static class ExpectedObjects
             item.Resource.Kind == "ConfigMap" && item.Json.Map("data").ContainsKey(ServerConfigMaps.File)
         );
 
-    private static string Configuration(LiveObject? configMap) =>
+    private static string ReadConfiguration(LiveObject? configMap) =>
         configMap?.Json.Map("data")[ServerConfigMaps.File] ?? "{}";
 
-    private static PetSetSpecification Specification(ObservedWorkload workload, JsonElement item, string configuration)
+    private static PetSetSpecification InferSpecification(
+        ObservedWorkload workload,
+        JsonElement item,
+        string configuration
+    )
     {
-        JsonElement pod = item.PodSpec();
-        JsonElement container = ConsulContainer.Find(pod);
+        JsonElement podSpec = item.PodSpec();
+        JsonElement container = ConsulContainer.Find(podSpec);
         JsonElement claim = item.Items("spec", "volumeClaimTemplates").FirstOrDefault();
         JsonObject settings = JsonNode.Parse(configuration)!.AsObject();
         settings.Remove("bootstrap_expect");
@@ -110,7 +115,7 @@ internal static class ExpectedObjects
             StorageClass = claim.TextOrNull("spec", "storageClassName"),
             ServerConfigJson = settings.ToJsonString(),
             Security = new PetSetSecurity(
-                pod.Items("volumes").Any(static volume => volume.Text("name") == PetSetVolumes.SecretsVolume),
+                podSpec.Items("volumes").Any(static volume => volume.Text("name") == PetSetVolumes.SecretsVolume),
                 workload.CAConfigMap is not null,
                 workload.TokenSecret is not null
             ),
@@ -119,11 +124,11 @@ internal static class ExpectedObjects
                 .Placement(item)
                 .Rules.Any(static rule => rule.TopologyKey == PlacementRules.Zone),
             HasGuard = item.Template().Annotations().ContainsKey(ServerStart.Annotation),
-            HasOverlay = SettingsOverlay.IsIn(pod),
+            HasOverlay = SettingsOverlay.IsIn(podSpec),
             HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),
             License = ServerLicense.Of(container),
             HasAssignedUser =
-                pod.Is("securityContext", "runAsNonRoot") && pod.Find("securityContext", "runAsUser") is null,
+                podSpec.Is("securityContext", "runAsNonRoot") && podSpec.Find("securityContext", "runAsUser") is null,
         };
     }
 
@@ -134,8 +139,8 @@ internal static class ExpectedObjects
         string? configMap
     )
     {
-        JsonObject desired = item.Json;
-        JsonNode metadata = desired["metadata"]!;
+        JsonObject desiredObject = item.Json;
+        JsonNode metadata = desiredObject["metadata"]!;
 
         // After an update of the configuration, the ConfigMap has another name.
         if (item.Resource.Kind == "ConfigMap" && configMap is not null)
@@ -143,8 +148,8 @@ internal static class ExpectedObjects
             metadata["name"] = configMap;
         }
 
-        LiveObject? live = set.Find(item.Resource.Kind, (string)metadata["name"]!);
-        Dictionary<string, string> labels = live?.Json.Labels() ?? [];
+        LiveObject? liveObject = set.Find(item.Resource.Kind, (string)metadata["name"]!);
+        Dictionary<string, string> labels = liveObject?.Json.Labels() ?? [];
         foreach ((string label, string value) in PetSetLabels.All(workload.Name))
         {
             labels[label] = value;
@@ -154,46 +159,49 @@ internal static class ExpectedObjects
 
         // An export for Git adds this label.
         if (
-            IsClientService(desired, workload)
-            && live?.Json.TextOrNull("spec", "selector", ServiceLabel.Name) == ServiceLabel.Inside
+            IsClientService(desiredObject, workload)
+            && liveObject?.Json.TextOrNull("spec", "selector", ServiceLabel.Name) == ServiceLabel.Inside
         )
         {
-            desired["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;
+            desiredObject["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;
         }
 
         // An older cluster drops optional fields.
-        foreach (string field in item.Optional.Where(field => live?.Json.Find(field.Split('.')) is null))
+        foreach (string field in item.Optional.Where(field => liveObject?.Json.Find(field.Split('.')) is null))
         {
-            int last = field.LastIndexOf('.');
-            desired.ObjectsAt(field[..last]).Single().Remove(field[(last + 1)..]);
+            int lastDot = field.LastIndexOf('.');
+            desiredObject.ObjectsAt(field[..lastDot]).Single().Remove(field[(lastDot + 1)..]);
         }
 
         if (item.Resource != KubernetesResource.Of(workload.Kind))
         {
-            return desired;
+            return desiredObject;
         }
 
         if (workload.Kind == PetSetKind.StatefulSet)
         {
-            desired["spec"]!["replicas"] = workload.Replicas;
+            desiredObject["spec"]!["replicas"] = workload.Replicas;
         }
 
         JsonElement probe = ConsulContainer.Find(set.Workload.Json.PodSpec()).Find("readinessProbe") ?? default;
-        ReadinessProbe.MatchAge(desired.ObjectsAt("spec.template.spec.containers[].readinessProbe").Single(), probe);
+        ReadinessProbe.MatchAge(
+            desiredObject.ObjectsAt("spec.template.spec.containers[].readinessProbe").Single(),
+            probe
+        );
 
         // Before 0.5, a template kept the default ports whatever the settings were.
         ServerPorts.CopyDefaults(
             JsonObject.Create(set.Workload.Json.Template())!,
-            desired["spec"]!["template"]!.AsObject()
+            desiredObject["spec"]!["template"]!.AsObject()
         );
         if (configMap is not null)
         {
-            desired
+            JsonObject configVolume = desiredObject
                 .ObjectsAt("spec.template.spec.volumes[]")
-                .Single(static volume => (string?)volume["name"] == PetSetVolumes.ConfigVolume)["configMap"]!["name"] =
-                configMap;
+                .Single(static volume => (string?)volume["name"] == PetSetVolumes.ConfigVolume);
+            configVolume["configMap"]!["name"] = configMap;
         }
 
-        return desired;
+        return desiredObject;
     }
 }

@@ -12,7 +12,7 @@ namespace ConsulPets.Engine.Manifests;
 internal sealed partial record FieldDifference(string Path, JsonNode? Live, JsonNode? Desired)
 {
     // If a manifest omits these, the cluster selects a value.
-    private static readonly string[] ClusterSelected = ["nodePort", "storageClassName", "volumeName"];
+    private static readonly string[] ClusterAssignedFields = ["nodePort", "storageClassName", "volumeName"];
 
     // In these maps each entry is a field of its own, so a missing map equals an empty one.
     private static readonly string[] UserMaps = ["labels", "annotations", "data"];
@@ -21,99 +21,106 @@ internal sealed partial record FieldDifference(string Path, JsonNode? Live, Json
 
     public static IReadOnlyList<FieldDifference> Between(JsonObject live, JsonObject desired)
     {
-        var found = new List<FieldDifference>();
-        Compare(live, desired, string.Empty, found);
-        return found;
+        var differences = new List<FieldDifference>();
+        Compare(live, desired, string.Empty, differences);
+        return differences;
     }
 
-    private static void Compare(JsonNode? live, JsonNode? desired, string path, List<FieldDifference> found)
+    private static void Compare(JsonNode? live, JsonNode? desired, string path, List<FieldDifference> differences)
     {
-        switch (live, desired)
+        if (live is JsonObject liveMap && desired is JsonObject desiredMap)
         {
-            case (JsonObject one, JsonObject other):
-                CompareMaps(one, other, path, found);
-                break;
-            case (JsonArray one, JsonArray other)
-                when ByName(one) is { } liveItems && ByName(other) is { } desiredItems:
-                foreach (string name in liveItems.Keys.Union(desiredItems.Keys, StringComparer.Ordinal))
-                {
-                    Compare(
-                        liveItems.GetValueOrDefault(name),
-                        desiredItems.GetValueOrDefault(name),
-                        $"{path}[{name}]",
-                        found
-                    );
-                }
-
-                break;
-            case (JsonArray one, JsonArray other) when one.Concat(other).All(static item => item is JsonValue):
-                CompareValues(one, other, path, found);
-                break;
-            case (JsonArray one, JsonArray other):
-                for (int index = 0; index < Math.Max(one.Count, other.Count); index++)
-                {
-                    Compare(
-                        one.ElementAtOrDefault(index),
-                        other.ElementAtOrDefault(index),
-                        FormattableString.Invariant($"{path}[{index}]"),
-                        found
-                    );
-                }
-
-                break;
-            case (JsonValue one, JsonValue other)
-                when ParseSettings(one) is { } liveSettings && ParseSettings(other) is { } desiredSettings:
-                CompareMaps(liveSettings, desiredSettings, path, found);
-                break;
-            default:
-                if (!JsonNode.DeepEquals(live, desired))
-                {
-                    found.Add(new FieldDifference(path, live, desired));
-                }
-
-                break;
+            CompareMaps(liveMap, desiredMap, path, differences);
+        }
+        else if (live is JsonArray liveList && desired is JsonArray desiredList)
+        {
+            CompareLists(liveList, desiredList, path, differences);
+        }
+        else if (ParseSettings(live) is { } liveSettings && ParseSettings(desired) is { } desiredSettings)
+        {
+            CompareMaps(liveSettings, desiredSettings, path, differences);
+        }
+        else if (!JsonNode.DeepEquals(live, desired))
+        {
+            differences.Add(new FieldDifference(path, live, desired));
         }
     }
 
-    private static void CompareMaps(JsonObject live, JsonObject desired, string path, List<FieldDifference> found)
+    private static void CompareLists(JsonArray live, JsonArray desired, string path, List<FieldDifference> differences)
+    {
+        if (IndexByName(live) is { } liveItems && IndexByName(desired) is { } desiredItems)
+        {
+            foreach (string name in liveItems.Keys.Union(desiredItems.Keys, StringComparer.Ordinal))
+            {
+                Compare(
+                    liveItems.GetValueOrDefault(name),
+                    desiredItems.GetValueOrDefault(name),
+                    $"{path}[{name}]",
+                    differences
+                );
+            }
+
+            return;
+        }
+
+        if (live.Concat(desired).All(static item => item is JsonValue))
+        {
+            CompareScalarLists(live, desired, path, differences);
+            return;
+        }
+
+        for (int index = 0; index < Math.Max(live.Count, desired.Count); index++)
+        {
+            string itemPath = FormattableString.Invariant($"{path}[{index}]");
+            Compare(live.ElementAtOrDefault(index), desired.ElementAtOrDefault(index), itemPath, differences);
+        }
+    }
+
+    private static void CompareMaps(JsonObject live, JsonObject desired, string path, List<FieldDifference> differences)
     {
         bool hasQuantities = QuantityMaps.Any(part => path.EndsWith($".{part}", StringComparison.Ordinal));
-        foreach (
-            string key in live.Select(static entry => entry.Key)
-                .Union(desired.Select(static entry => entry.Key), StringComparer.Ordinal)
-        )
+        IEnumerable<string> keys = live.Concat(desired)
+            .Select(static entry => entry.Key)
+            .Distinct(StringComparer.Ordinal);
+        foreach (string key in keys)
         {
-            if (
-                (!desired.ContainsKey(key) && ClusterSelected.Contains(key))
-                || (
-                    (hasQuantities || key is "sizeLimit" or "divisor")
-                    && AreEqual(live[key]?.ToString(), desired[key]?.ToString())
-                )
-            )
+            if (!desired.ContainsKey(key) && ClusterAssignedFields.Contains(key))
             {
                 continue;
             }
 
-            JsonObject? missing = UserMaps.Contains(key) && (live[key] ?? desired[key]) is JsonObject ? [] : null;
-            Compare(live[key] ?? missing, desired[key] ?? missing, Join(path, key), found);
+            bool isQuantity = hasQuantities || key is "sizeLimit" or "divisor";
+            if (isQuantity && AreEqualQuantities(live[key]?.ToString(), desired[key]?.ToString()))
+            {
+                continue;
+            }
+
+            bool isUserMap = UserMaps.Contains(key) && (live[key] ?? desired[key]) is JsonObject;
+            JsonObject? fallback = isUserMap ? [] : null;
+            Compare(live[key] ?? fallback, desired[key] ?? fallback, AppendKey(path, key), differences);
         }
     }
 
-    private static string Join(string path, string key)
+    private static string AppendKey(string path, string key)
     {
         if (path.Length == 0)
         {
             return key;
         }
 
-        return PlainKey().IsMatch(key) ? $"{path}.{key}" : $"{path}['{key}']";
+        return PlainKeyPattern().IsMatch(key) ? $"{path}.{key}" : $"{path}['{key}']";
     }
 
-    private static bool AreEqual(string? one, string? other) =>
-        Quantity.Parse(one) is { } value && Quantity.Parse(other) == value;
+    private static bool AreEqualQuantities(string? left, string? right) =>
+        Quantity.Parse(left) is { } value && Quantity.Parse(right) == value;
 
     // Reports only added and removed items, so that one new argument does not make all following ones differ.
-    private static void CompareValues(JsonArray live, JsonArray desired, string path, List<FieldDifference> found)
+    private static void CompareScalarLists(
+        JsonArray live,
+        JsonArray desired,
+        string path,
+        List<FieldDifference> differences
+    )
     {
         if (JsonNode.DeepEquals(live, desired))
         {
@@ -121,12 +128,18 @@ internal sealed partial record FieldDifference(string Path, JsonNode? Live, Json
         }
 
         List<string> onlyLive = [.. live.Select(static item => item!.ToJsonString())];
-        List<string> onlyDesired =
-        [
-            .. desired.Select(static item => item!.ToJsonString()).Where(item => !onlyLive.Remove(item)),
-        ];
+        List<string> onlyDesired = [];
+        foreach (JsonNode? item in desired)
+        {
+            string json = item!.ToJsonString();
+            bool isInBoth = onlyLive.Remove(json);
+            if (!isInBoth)
+            {
+                onlyDesired.Add(json);
+            }
+        }
         bool isReordered = onlyLive.Count + onlyDesired.Count == 0;
-        found.Add(
+        differences.Add(
             isReordered
                 ? new FieldDifference(path, live, desired)
                 : new FieldDifference(path, ParseItems(onlyLive), ParseItems(onlyDesired))
@@ -137,7 +150,7 @@ internal sealed partial record FieldDifference(string Path, JsonNode? Live, Json
         items.Count == 0 ? null : new JsonArray([.. items.Select(static item => JsonNode.Parse(item))]);
 
     // Returns null if an item has no name, or if a name is not unique.
-    private static Dictionary<string, JsonNode>? ByName(JsonArray list)
+    private static Dictionary<string, JsonNode>? IndexByName(JsonArray list)
     {
         foreach (string key in (string[])["name", "mountPath"])
         {
@@ -158,9 +171,13 @@ internal sealed partial record FieldDifference(string Path, JsonNode? Live, Json
     }
 
     // A ConfigMap contains configuration files as strings.
-    private static JsonObject? ParseSettings(JsonValue value)
+    private static JsonObject? ParseSettings(JsonNode? value)
     {
-        if (value.GetValueKind() != JsonValueKind.String || !value.GetValue<string>().TrimStart().StartsWith('{'))
+        if (
+            value is not JsonValue
+            || value.GetValueKind() != JsonValueKind.String
+            || !value.GetValue<string>().TrimStart().StartsWith('{')
+        )
         {
             return null;
         }
@@ -169,5 +186,5 @@ internal sealed partial record FieldDifference(string Path, JsonNode? Live, Json
     }
 
     [GeneratedRegex("^[A-Za-z0-9_-]+$", RegexOptions.CultureInvariant)]
-    private static partial Regex PlainKey();
+    private static partial Regex PlainKeyPattern();
 }

@@ -26,23 +26,34 @@ internal static class Kustomization
             );
         }
 
-        return
-        [
-            .. maps.SelectMany(map => Check(map, errors, ignored: onNamespace is null ? null : "namespace"))
-                .Select(item =>
-                    item is ManifestScalar name && Path.Combine(folder, name.Text) is var file && File.Exists(file)
-                        ? file
-                        : throw errors.NeedsKustomize(item, "the resource is not a local file")
-                ),
-        ];
+        string? ignoredKey = onNamespace is null ? null : "namespace";
+        var files = new List<string>();
+        foreach (ManifestNode resource in maps.SelectMany(map => Check(map, errors, ignoredKey)))
+        {
+            string? file = resource is ManifestScalar name ? Path.Combine(folder, name.Text) : null;
+            if (file is null || !File.Exists(file))
+            {
+                throw errors.NeedsKustomize(resource, "the resource is not a local file");
+            }
+
+            files.Add(file);
+        }
+
+        return [.. files];
     }
 
     /// <summary>Refuses a configuration that changes objects, and returns its resources.</summary>
-    public static IReadOnlyList<ManifestNode> Check(ManifestMap map, ManifestErrors errors, string? ignored = null) =>
-        map.Entries.Find(entry =>
-            entry.Key.Text is not ("apiVersion" or "kind" or "metadata" or "resources") && entry.Key.Text != ignored
-        )
-            is { } other
-            ? throw errors.NeedsKustomize(other.Key, $"only Kustomize can apply '{other.Key.Text}'")
-            : (map.Entry("resources")?.Content as ManifestList)?.Items ?? [];
+    public static IReadOnlyList<ManifestNode> Check(ManifestMap map, ManifestErrors errors, string? ignoredKey = null)
+    {
+        foreach (ManifestEntry entry in map.Entries)
+        {
+            string key = entry.Key.Text;
+            if (key is not ("apiVersion" or "kind" or "metadata" or "resources") && key != ignoredKey)
+            {
+                throw errors.NeedsKustomize(entry.Key, $"only Kustomize can apply '{key}'");
+            }
+        }
+
+        return map.Entry("resources")?.Content is ManifestList resources ? resources.Items : [];
+    }
 }

@@ -17,31 +17,30 @@ internal static class ObjectDifferences
     )
     {
         string name = desired.Name();
-        if (live is not { } existing)
+        if (live is not { } liveObject)
         {
-            return [Difference(string.Empty, null, "exists")];
+            return [CreateDifference(string.Empty, null, "exists")];
         }
 
-        existing = StartGuard.AsIn(desired, existing);
+        liveObject = StartGuard.AsIn(desired, liveObject);
 
-        // The defaults of other kinds are unknown, so compare only the fields that the manifest contains.
+        JsonObject normalizedLive = ObjectNormalizer.Normalize(resource, liveObject, forComparing: true);
+        JsonObject normalizedDesired = ObjectNormalizer.Normalize(resource, desired, forComparing: true);
+
+        // If the defaults of a kind are unknown, compare only the fields that the manifest contains.
         return FieldDifference
-            .Between(
-                ObjectNormalizer.Normalize(resource, existing, forComparing: true),
-                ObjectNormalizer.Normalize(resource, desired, forComparing: true)
-            )
-            .Where(field =>
-                (field.Desired is not null || ApiDefaults.AreKnown(resource.Kind)) && !IsToolMetadata(field, set.Name)
-            )
+            .Between(normalizedLive, normalizedDesired)
+            .Where(field => field.Desired is not null || ApiDefaults.AreKnown(resource.Kind))
+            .Where(field => !IsToolMetadata(field, set.Name))
             .Select(field =>
-                Difference(
+                CreateDifference(
                     field.Path,
-                    Text(resource, field.Path, field.Live),
-                    Text(resource, field.Path, field.Desired)
+                    FormatValue(resource, field.Path, field.Live),
+                    FormatValue(resource, field.Path, field.Desired)
                 )
             );
 
-        ConsulPetSetDifference Difference(string path, string? liveValue, string? desiredValue) =>
+        ConsulPetSetDifference CreateDifference(string path, string? liveValue, string? desiredValue) =>
             new()
             {
                 PetSet = set.Name,
@@ -62,19 +61,25 @@ internal static class ObjectDifferences
             return false;
         }
 
-        string key = field.Path.Split('\'') is [_, { } quoted, ..]
-            ? quoted
-            : field.Path[(field.Path.LastIndexOf('.') + 1)..];
+        string key = GetMetadataKey(field.Path);
         string? value = field.Live?.ToString();
-        return ManagingTool.IsTrackingMetadata(key, value)
-            || key.StartsWith("consulpets.io/", StringComparison.Ordinal)
-            || (
-                field.Path.StartsWith("metadata.", StringComparison.Ordinal)
-                && PetSetLabels.All(set).GetValueOrDefault(key) == value
-            );
+        if (ManagingTool.IsTrackingMetadata(key, value) || key.StartsWith("consulpets.io/", StringComparison.Ordinal))
+        {
+            return true;
+        }
+
+        bool isTopLevel = field.Path.StartsWith("metadata.", StringComparison.Ordinal);
+        return isTopLevel && PetSetLabels.All(set).GetValueOrDefault(key) == value;
     }
 
-    private static string? Text(KubernetesResource resource, string path, JsonNode? value)
+    // The path is like "metadata.labels['example.com/key']" or "metadata.labels.key".
+    private static string GetMetadataKey(string path)
+    {
+        string[] parts = path.Split('\'');
+        return parts.Length > 1 ? parts[1] : path[(path.LastIndexOf('.') + 1)..];
+    }
+
+    private static string? FormatValue(KubernetesResource resource, string path, JsonNode? value)
     {
         if (value is null)
         {

@@ -53,7 +53,7 @@ internal static class ObjectNormalizer
 
     private static readonly string[] DefaultsToZero = ["initialDelaySeconds", "minReadySeconds", "partition"];
 
-    private static readonly string[] First = ["apiVersion", "kind", "metadata", "name"];
+    private static readonly string[] LeadingKeys = ["apiVersion", "kind", "metadata", "name"];
 
     /// <param name="resource">The kind, which items of a list do not contain.</param>
     /// <param name="forComparing">Whether to remove all defaults, and to keep the tools' metadata.</param>
@@ -66,15 +66,18 @@ internal static class ObjectNormalizer
         JsonObject item = original.DeepClone().AsObject();
         item["apiVersion"] = resource.ApiVersion;
         item["kind"] = resource.Kind;
-        string? managedFields = item["metadata"]?["resourceVersion"] is null
-            ? null
-            : $"{item["metadata"]!["managedFields"]?.ToJsonString()}";
-        item["metadata"] = Metadata(item["metadata"] as JsonObject, forComparing);
+        string? managedFields = null;
+        bool isFromCluster = item["metadata"]?["resourceVersion"] is not null;
+        if (isFromCluster)
+        {
+            managedFields = item["metadata"]!["managedFields"]?.ToJsonString() ?? string.Empty;
+        }
+        item["metadata"] = NormalizeMetadata(item["metadata"] as JsonObject, forComparing);
         item.Remove("status");
         switch (resource.Kind)
         {
             case "Service" when item["spec"] is JsonObject spec:
-                RemoveAllocated(spec, managedFields);
+                RemoveAllocatedFields(spec, managedFields);
                 break;
             case "Secret" when item["stringData"] is JsonObject texts:
                 JsonObject data = item["data"] as JsonObject ?? [];
@@ -91,7 +94,7 @@ internal static class ObjectNormalizer
                 item.Remove("secrets");
                 break;
             case "StatefulSet" or "DaemonSet":
-                RemoveObsolete(item);
+                RemoveObsoleteFields(item);
                 RemovePause(item, original["metadata"]?["annotations"]?[OperationAnnotation.Name]?.ToString());
                 break;
         }
@@ -99,21 +102,21 @@ internal static class ObjectNormalizer
         ApiDefaults.Remove(item, forComparing);
         if (forComparing)
         {
-            RemoveEmpty(item);
+            RemoveEmptyValues(item);
         }
 
         // Parsed again, because JsonNode.DeepEquals distinguishes parsed numbers from created ones.
-        return JsonNode.Parse(Sort(item)!.ToJsonString(), documentOptions: JsonObjects.Deep)!.AsObject();
+        return JsonNode.Parse(SortKeys(item)!.ToJsonString(), documentOptions: JsonObjects.Deep)!.AsObject();
     }
 
     // The API server omits empty values, and a manifest can contain them.
-    private static void RemoveEmpty(JsonNode? node)
+    private static void RemoveEmptyValues(JsonNode? node)
     {
         if (node is JsonArray list)
         {
             foreach (JsonNode? item in list)
             {
-                RemoveEmpty(item);
+                RemoveEmptyValues(item);
             }
         }
         else if (node is JsonObject map)
@@ -122,7 +125,7 @@ internal static class ObjectNormalizer
             {
                 if (!UserMaps.Contains(key))
                 {
-                    RemoveEmpty(value);
+                    RemoveEmptyValues(value);
                 }
 
                 if (IsEmpty(key, value))
@@ -143,24 +146,28 @@ internal static class ObjectNormalizer
             _ => false,
         };
 
-    private static JsonObject Metadata(JsonObject? original, bool keepTracking)
+    private static JsonObject NormalizeMetadata(JsonObject? original, bool keepTracking)
     {
         var metadata = new JsonObject { ["name"] = original?["name"]?.DeepClone() };
-        foreach (string part in (string[])["labels", "annotations"])
+        foreach (string field in (string[])["labels", "annotations"])
         {
-            KeyValuePair<string, JsonNode?>[] kept =
-            [
-                .. (original?[part] as JsonObject ?? [])
-                    .Where(entry => !ToolAnnotations.Contains(entry.Key))
-                    .Where(static entry => !entry.Key.StartsWith(GkeAutopilotPrefix, StringComparison.Ordinal))
-                    .Where(entry =>
-                        keepTracking || !ManagingTool.IsTrackingMetadata(entry.Key, entry.Value?.ToString())
-                    )
-                    .Select(static entry => KeyValuePair.Create(entry.Key, entry.Value?.DeepClone())),
-            ];
-            if (kept.Length > 0)
+            var keptEntries = new JsonObject();
+            foreach ((string key, JsonNode? value) in original?[field] as JsonObject ?? [])
             {
-                metadata[part] = new JsonObject(kept);
+                if (ToolAnnotations.Contains(key) || key.StartsWith(GkeAutopilotPrefix, StringComparison.Ordinal))
+                {
+                    continue;
+                }
+
+                if (keepTracking || !ManagingTool.IsTrackingMetadata(key, value?.ToString()))
+                {
+                    keptEntries[key] = value?.DeepClone();
+                }
+            }
+
+            if (keptEntries.Count > 0)
+            {
+                metadata[field] = keptEntries;
             }
         }
 
@@ -170,7 +177,7 @@ internal static class ObjectNormalizer
     // Removes the addresses and node ports that the cluster allocated. If a user requested them, managedFields contains
     // them, because the cluster allocates after it records the fields (kubernetes, pkg/registry/core/service/storage).
     // A manifest has no managedFields, and all its fields are requested.
-    private static void RemoveAllocated(JsonObject spec, string? managedFields)
+    private static void RemoveAllocatedFields(JsonObject spec, string? managedFields)
     {
         bool IsAllocated(string field) =>
             managedFields is not null && !managedFields.Contains($"\"f:{field}\"", StringComparison.Ordinal);
@@ -191,13 +198,16 @@ internal static class ObjectNormalizer
 
         spec.Remove("clusterIPs");
         spec.Remove("healthCheckNodePort");
-        foreach (JsonObject port in IsAllocated("nodePort") ? spec.ObjectsAt("ports[]") : [])
+        if (IsAllocated("nodePort"))
         {
-            port.Remove("nodePort");
+            foreach (JsonObject port in spec.ObjectsAt("ports[]"))
+            {
+                port.Remove("nodePort");
+            }
         }
     }
 
-    private static void RemoveObsolete(JsonObject item)
+    private static void RemoveObsoleteFields(JsonObject item)
     {
         // serviceAccount is the deprecated name of serviceAccountName.
         if (item["spec"]?["template"]?["spec"] is JsonObject pod && pod["serviceAccountName"] is not null)
@@ -222,7 +232,8 @@ internal static class ObjectNormalizer
             kind,
             $"{item["metadata"]!["name"]}"
         );
-        if ((state?.Replaced ?? state) is not { TemplateHash: not null } update)
+        OperationState? update = state?.Replaced ?? state;
+        if (update is null || update.TemplateHash is null)
         {
             return;
         }
@@ -236,18 +247,22 @@ internal static class ObjectNormalizer
         item["spec"]!["updateStrategy"] = strategy;
     }
 
-    private static JsonNode? Sort(JsonNode? node) =>
+    private static int GetKeyRank(string key)
+    {
+        int index = Array.IndexOf(LeadingKeys, key);
+        return index >= 0 ? index : LeadingKeys.Length;
+    }
+
+    private static JsonNode? SortKeys(JsonNode? node) =>
         node switch
         {
             JsonObject map => new JsonObject(
                 map.Where(static entry => entry.Value is not null)
-                    .OrderBy(static entry =>
-                        Array.IndexOf(First, entry.Key) is >= 0 and int index ? index : First.Length
-                    )
+                    .OrderBy(static entry => GetKeyRank(entry.Key))
                     .ThenBy(static entry => entry.Key, StringComparer.Ordinal)
-                    .Select(static entry => KeyValuePair.Create(entry.Key, Sort(entry.Value)))
+                    .Select(static entry => KeyValuePair.Create(entry.Key, SortKeys(entry.Value)))
             ),
-            JsonArray list => new JsonArray([.. list.Select(Sort)]),
+            JsonArray list => new JsonArray([.. list.Select(SortKeys)]),
             _ => node?.DeepClone(),
         };
 }

@@ -26,12 +26,11 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
     )
     {
         manifest = Rename([.. manifest.Where(static item => HelmHooks.IsInstalled(item.Converted))], workload);
-        if (
-            !manifest.Any(item =>
-                (string?)item.Converted["kind"] == $"{workload.Kind}"
-                && (string?)item.Converted["metadata"]?["name"] == workload.Name
-            )
-        )
+        bool containsWorkload = manifest.Any(item =>
+            (string?)item.Converted["kind"] == $"{workload.Kind}"
+            && (string?)item.Converted["metadata"]?["name"] == workload.Name
+        );
+        if (!containsWorkload)
         {
             throw new ConsulPetsException(
                 ErrorId.PetSetNotInManifest,
@@ -59,13 +58,9 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             JsonElement? live;
             try
             {
-                live = set.Find(resource.Kind, name)?.Json
-                    ?? await cluster.Api.FindAsync(
-                        resource,
-                        resource.IsNamespaced ? workload.Namespace : null,
-                        name,
-                        cancellationToken
-                    );
+                string? namespaceName = resource.IsNamespaced ? workload.Namespace : null;
+                live = set.Find(resource.Kind, name)?.Json;
+                live ??= await cluster.Api.FindAsync(resource, namespaceName, name, cancellationToken);
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
             {
@@ -73,34 +68,32 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
                 continue;
             }
 
-            ConsulPetSetDifference[] found =
+            ConsulPetSetDifference[] objectDifferences =
             [
                 .. ObjectDifferences.Between((workload.Namespace, workload.Name), resource, live, desired),
             ];
 
             // If the manifest was applied with kubectl, the set matches the original and not the improved object.
             if (
-                found.Length > 0
+                objectDifferences.Length > 0
                 && original is not null
                 && JsonNode.DeepEquals(original["apiVersion"], desired["apiVersion"])
             )
             {
-                ConsulPetSetDifference[] others =
+                ConsulPetSetDifference[] originalDifferences =
                 [
                     .. ObjectDifferences.Between((workload.Namespace, workload.Name), resource, live, original),
                 ];
-                found = others.Length < found.Length ? others : found;
+                objectDifferences =
+                    originalDifferences.Length < objectDifferences.Length ? originalDifferences : objectDifferences;
             }
 
-            differences.AddRange(found);
+            differences.AddRange(objectDifferences);
         }
 
-        return
-        [
-            .. differences,
-            .. await CompareSelectorsAsync(workload, set, cancellationToken),
-            .. await CompareConsulAsync(workload, set, cancellationToken),
-        ];
+        differences.AddRange(await CompareSelectorsAsync(workload, set, cancellationToken));
+        differences.AddRange(await CompareConsulAsync(workload, set, cancellationToken));
+        return differences;
     }
 
     /// <summary>Compares a set of New-ConsulPetSet with the objects that this version would create.</summary>
@@ -128,22 +121,18 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             );
         }
 
-        IEnumerable<ConsulPetSetDifference> differences = ExpectedObjects
-            .Of(workload, set)
-            .SelectMany(item =>
-                ObjectDifferences.Between(
-                    (workload.Namespace, workload.Name),
-                    item.Resource,
-                    set.Find(item.Resource.Kind, item.Desired.Name())?.Json,
-                    item.Desired
-                )
+        var differences = new List<ConsulPetSetDifference>();
+        foreach ((KubernetesResource resource, JsonObject desired) in ExpectedObjects.Of(workload, set))
+        {
+            JsonElement? live = set.Find(resource.Kind, desired.Name())?.Json;
+            differences.AddRange(
+                ObjectDifferences.Between((workload.Namespace, workload.Name), resource, live, desired)
             );
-        return
-        [
-            .. differences,
-            .. await CompareSelectorsAsync(workload, set, cancellationToken),
-            .. await CompareConsulAsync(workload, set, cancellationToken),
-        ];
+        }
+
+        differences.AddRange(await CompareSelectorsAsync(workload, set, cancellationToken));
+        differences.AddRange(await CompareConsulAsync(workload, set, cancellationToken));
+        return differences;
     }
 
     // A temporary selector is a difference only if its command no longer runs.
@@ -158,13 +147,13 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
         {
             if (await new AbandonedSelector(cluster, workload).IsInAsync(service.Name, cancellationToken))
             {
-                JsonObject normal = JsonObject.Create(ServiceSelectors.Restored(service.Json))!;
+                JsonObject restoredService = JsonObject.Create(ServiceSelectors.Restored(service.Json))!;
                 differences.AddRange(
                     ObjectDifferences.Between(
                         (workload.Namespace, workload.Name),
                         service.Resource,
                         service.Json,
-                        normal
+                        restoredService
                     )
                 );
             }
@@ -187,9 +176,9 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             return manifest;
         }
 
-        JsonObject[] renamed = [.. manifest.Select(static item => (JsonObject)item.Converted.DeepClone())];
-        new PetSetRenamer(renamed, oldName, workload.Name, new ManifestChanges()).Rename();
-        return [.. renamed.Select(static item => new DesiredObject(item, null))];
+        JsonObject[] copies = [.. manifest.Select(static item => (JsonObject)item.Converted.DeepClone())];
+        new PetSetRenamer(copies, oldName, workload.Name, new ManifestChanges()).Rename();
+        return [.. copies.Select(static item => new DesiredObject(item, null))];
     }
 
     private async Task<IReadOnlyList<ConsulPetSetDifference>> CompareConsulAsync(
@@ -208,36 +197,41 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             return [];
         }
 
-        if (
-            observation.Consul is not { HasLeader: true } consul
-            || observation.Pods.FirstOrDefault(pod => pod.Name == consul.AnsweredBy) is not { } pod
-        )
+        ObservedPod? pod = null;
+        if (observation.Consul is { HasLeader: true } consul)
+        {
+            pod = observation.Pods.FirstOrDefault(candidate => candidate.Name == consul.AnsweredBy);
+        }
+
+        if (pod is null)
         {
             OnSkipped?.Invoke($"Cannot compare the settings of Consul, because '{workload.FullName}' has no leader.");
             return [];
         }
 
-        ConsulPetSetDifference[] versions = [.. ConsulSettingDifferences.Versions(observation)];
+        ConsulPetSetDifference[] versionDifferences = [.. ConsulSettingDifferences.Versions(observation)];
         IEnumerable<LiveObject> configMaps = set.Objects.Where(static item => item.Resource.Kind == "ConfigMap");
-        if (
-            ServerConfiguration.Autopilot([.. configMaps.SelectMany(static item => item.Json.Map("data").Values)])
-            is not { } configured
-        )
+        string[] files = [.. configMaps.SelectMany(static item => item.Json.Map("data").Values)];
+        if (ServerConfiguration.Autopilot(files) is not { } configuredAutopilot)
         {
-            return versions;
+            return versionDifferences;
         }
 
         try
         {
-            AutopilotConfiguration live = await cluster
+            AutopilotConfiguration liveAutopilot = await cluster
                 .Agent(workload, pod)
                 .AutopilotConfigurationAsync(stale: false, cancellationToken);
-            return [.. versions, .. ConsulSettingDifferences.Autopilot(observation, live, configured)];
+            return
+            [
+                .. versionDifferences,
+                .. ConsulSettingDifferences.Autopilot(observation, liveAutopilot, configuredAutopilot),
+            ];
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
             OnSkipped?.Invoke($"Cannot compare the settings of autopilot: {exception.Message}");
-            return versions;
+            return versionDifferences;
         }
     }
 }

@@ -12,8 +12,8 @@ internal static class ApiVersionRules
             return;
         }
 
-        const string Rewrite = "Rewrite the object for v1, which has other fields";
-        (string? current, string? advice) = (group, item.Kind) switch
+        const string RewriteAdvice = "Rewrite the object for v1, which has other fields";
+        (string? newGroup, string? advice) = (group, item.Kind) switch
         {
             ("policy", "PodDisruptionBudget") when HasEmptySelector(item) => (
                 null,
@@ -27,8 +27,8 @@ internal static class ApiVersionRules
             ("apps" or "extensions", "Deployment" or "ReplicaSet") => ("apps", null),
             ("extensions", "NetworkPolicy") => ("networking.k8s.io", null),
             ("extensions" or "policy", "PodSecurityPolicy") => (null, "Use Pod security admission instead"),
-            ("extensions" or "networking.k8s.io", "Ingress") or ("apiextensions.k8s.io", _) => (null, Rewrite),
-            (_, "MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration") => (null, Rewrite),
+            ("extensions" or "networking.k8s.io", "Ingress") or ("apiextensions.k8s.io", _) => (null, RewriteAdvice),
+            (_, "MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration") => (null, RewriteAdvice),
             _ => default((string?, string?)),
         };
         const string Reason = "current versions of Kubernetes do not serve this API version";
@@ -37,12 +37,12 @@ internal static class ApiVersionRules
         {
             item.Warn(version, "apiVersion", $"{Reason}. {advice}");
         }
-        else if (current is not null)
+        else if (newGroup is not null)
         {
-            item.Change(version, "apiVersion", $"{current}/v1", Reason);
+            item.Change(version, "apiVersion", $"{newGroup}/v1", Reason);
         }
 
-        if (current == "apps" && item.MapAt("spec", "template") is { } template)
+        if (newGroup == "apps" && item.MapAt("spec", "template") is { } template)
         {
             WorkloadRules.ConvertSelector(item, item.MapAt("spec")!, template);
         }

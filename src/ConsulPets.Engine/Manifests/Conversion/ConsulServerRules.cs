@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal static class ConsulServerRules
 {
-    private const int SecondsToLeave = 30;
+    private const int GracePeriodSeconds = 30;
     private const string SystemCertificates = "/etc/ssl/certs";
 
     // The 2016 article's example uses one of these.
@@ -35,11 +35,11 @@ internal static class ConsulServerRules
         CheckImage(item, container, path);
         RemovePublicResolvers(item, container, path);
         RemoveHostCertificates(item, podSpec, container, path);
-        string? folder = DataFolder.Of(
+        string? dataFolder = DataFolder.Of(
             item.Json.PodSpec().Items("containers").ElementAt(index),
             configMaps.SelectMany(static map => map.Map("data").Values)
         );
-        CorrectDataVolume(item, podSpec, container, path, folder);
+        CorrectDataVolume(item, podSpec, container, path, dataFolder);
         CheckBootstrapExpect(item, container, path, index);
     }
 
@@ -50,7 +50,7 @@ internal static class ConsulServerRules
             item.Change(
                 scalar,
                 "spec.template.spec.terminationGracePeriodSeconds",
-                SecondsToLeave,
+                GracePeriodSeconds,
                 "with 0, the server cannot leave the cluster, and the next Pod of the same name can start "
                     + "while the old one still runs"
             );
@@ -110,7 +110,7 @@ internal static class ConsulServerRules
             + "If you need a recursor, add your own to the configuration";
         for (int index = 0; index < arguments.Items.Count; index++)
         {
-            string text = Text(arguments.Items[index]);
+            string text = GetText(arguments.Items[index]);
             if (PublicResolvers.Any(address => text == $"-recursor={address}" || text == $"--recursor={address}"))
             {
                 item.Remove(arguments, index, $"{path}.args", Reason);
@@ -118,11 +118,12 @@ internal static class ConsulServerRules
             else if (
                 text is "-recursor" or "--recursor"
                 && index + 1 < arguments.Items.Count
-                && PublicResolvers.Contains(Text(arguments.Items[index + 1]))
+                && PublicResolvers.Contains(GetText(arguments.Items[index + 1]))
             )
             {
                 item.Remove(arguments, index, $"{path}.args", Reason);
-                item.Remove(arguments, ++index, $"{path}.args", "the value of -recursor");
+                index++;
+                item.Remove(arguments, index, $"{path}.args", "the value of -recursor");
             }
         }
     }
@@ -139,12 +140,9 @@ internal static class ConsulServerRules
         for (int index = 0; index < mounts.Length; index++)
         {
             string? name = item.Text(mounts[index], "name");
-            int volume = Array.FindIndex(volumes, volume => item.Text(volume, "name") == name);
-            if (
-                item.Text(mounts[index], "mountPath")?.TrimEnd('/') != SystemCertificates
-                || volume < 0
-                || item.Map(volumes[volume], "hostPath") is null
-            )
+            int volumeIndex = Array.FindIndex(volumes, volume => item.Text(volume, "name") == name);
+            bool mountsCertificates = item.Text(mounts[index], "mountPath")?.TrimEnd('/') is SystemCertificates;
+            if (!mountsCertificates || volumeIndex < 0 || item.Map(volumes[volumeIndex], "hostPath") is null)
             {
                 continue;
             }
@@ -155,11 +153,11 @@ internal static class ConsulServerRules
                 $"{path}.volumeMounts",
                 "the hostPath folder hides the CA certificates of the image, and its file names do not work with TLS"
             );
-            if (MountedVolumes(item).Count(mounted => mounted == name) == 1)
+            if (GetMountedVolumes(item).Count(volumeName => volumeName == name) == 1)
             {
                 item.Remove(
                     item.List(podSpec, "volumes")!,
-                    volume,
+                    volumeIndex,
                     "spec.template.spec.volumes",
                     "no container mounts the volume now, and clusters with Pod security standards "
                         + "reject hostPath volumes"
@@ -168,9 +166,9 @@ internal static class ConsulServerRules
         }
     }
 
-    private static IEnumerable<string> MountedVolumes(EditableObject item) =>
+    private static IEnumerable<string> GetMountedVolumes(EditableObject item) =>
         ((string[])["initContainers", "containers"])
-            .SelectMany(list => item.Json.PodSpec().Items(list))
+            .SelectMany(field => item.Json.PodSpec().Items(field))
             .SelectMany(static container => container.Items("volumeMounts"))
             .Select(static mount => mount.Text("name"));
 
@@ -179,11 +177,11 @@ internal static class ConsulServerRules
         ManifestMap podSpec,
         ManifestMap container,
         string path,
-        string? folder
+        string? dataFolder
     )
     {
         ManifestMap[] mounts = item.Maps(container, "volumeMounts");
-        if (folder is null)
+        if (dataFolder is null)
         {
             item.Warn(
                 container.Entries[0].Key,
@@ -194,12 +192,12 @@ internal static class ConsulServerRules
             return;
         }
 
-        if (
-            Array.Find(mounts, mount => DataFolder.IsIn(folder, item.Text(mount, "mountPath") ?? string.Empty)) is
-            { } current
-        )
+        ManifestMap? dataMount = Array.Find(mounts, mount =>
+            DataFolder.IsIn(dataFolder, item.Text(mount, "mountPath") ?? string.Empty)
+        );
+        if (dataMount is not null)
         {
-            CheckDataVolume(item, podSpec, current);
+            CheckDataVolume(item, podSpec, dataMount);
             return;
         }
 
@@ -209,22 +207,22 @@ internal static class ConsulServerRules
                 .Range(0, mounts.Length)
                 .Where(index => UsualDataFolders.Contains(item.Text(mounts[index], "mountPath")?.TrimEnd('/'))),
         ];
-        if (candidates is [int data] && item.Scalar(mounts[data], "mountPath") is { } mountPath)
+        if (candidates is [int mountIndex] && item.Scalar(mounts[mountIndex], "mountPath") is { } mountPath)
         {
             item.Change(
                 mountPath,
-                FormattableString.Invariant($"{path}.volumeMounts[{data}].mountPath"),
-                folder,
+                FormattableString.Invariant($"{path}.volumeMounts[{mountIndex}].mountPath"),
+                dataFolder,
                 "Consul stores its data in this folder"
             );
-            CheckDataVolume(item, podSpec, mounts[data]);
+            CheckDataVolume(item, podSpec, mounts[mountIndex]);
         }
         else
         {
             item.Warn(
                 container.Entries[0].Key,
                 $"{path}.volumeMounts",
-                $"no volume is mounted at {folder}, where Consul stores its data, "
+                $"no volume is mounted at {dataFolder}, where Consul stores its data, "
                     + "so a restart of the container deletes the data"
             );
         }
@@ -234,10 +232,10 @@ internal static class ConsulServerRules
     {
         ManifestMap[] volumes = item.Maps(podSpec, "volumes");
         int index = Array.FindIndex(volumes, volume => item.Text(volume, "name") == item.Text(mount, "name"));
-        if (index >= 0 && volumes[index].Entry("emptyDir") is { } empty && item.NewKind == "StatefulSet")
+        if (index >= 0 && volumes[index].Entry("emptyDir") is { } emptyDir && item.NewKind == "StatefulSet")
         {
             item.Warn(
-                empty.Key,
+                emptyDir.Key,
                 FormattableString.Invariant($"spec.template.spec.volumes[{index}].emptyDir"),
                 "deleting the Pod deletes the data of the server. To keep the data, use a volume claim template"
             );
@@ -247,21 +245,23 @@ internal static class ConsulServerRules
     private static void CheckBootstrapExpect(EditableObject item, ManifestMap container, string path, int index)
     {
         JsonElement json = item.Json.PodSpec().Items("containers").ElementAt(index);
-        if (
-            item.NewKind == "StatefulSet"
-            && item.Json.Number("spec", "replicas") is { } replicas
-            && BootstrapSettings.ReadArgument(json) is { } expected
-            && expected != replicas
-        )
+        if (item.NewKind != "StatefulSet" || item.Json.Number("spec", "replicas") is not { } replicas)
+        {
+            return;
+        }
+
+        if (BootstrapSettings.ReadArgument(json) is { } bootstrapExpect && bootstrapExpect != replicas)
         {
             item.Warn(
                 container.Entries[0].Key,
                 $"{path}.args",
-                FormattableString.Invariant($"-bootstrap-expect is {expected}, but the set has {replicas} replicas. ")
-                    + "With fewer replicas, the servers never elect a leader. With more, they can form two clusters"
+                FormattableString.Invariant(
+                    $"-bootstrap-expect is {bootstrapExpect}, but the set has {replicas} replicas. "
+                ) + "With fewer replicas, the servers never elect a leader. With more, they can form two clusters"
             );
         }
     }
 
-    private static string Text(ManifestNode node) => node.Value is ManifestScalar scalar ? scalar.Text : string.Empty;
+    private static string GetText(ManifestNode node) =>
+        node.Value is ManifestScalar scalar ? scalar.Text : string.Empty;
 }

@@ -5,9 +5,9 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>Collects the changes to a manifest's objects.</summary>
 internal sealed class ManifestChanges
 {
-    private readonly List<ConsulPetManifestChange> all = [];
+    private readonly List<ConsulPetManifestChange> changes = [];
 
-    public IReadOnlyList<ConsulPetManifestChange> All => all;
+    public IReadOnlyList<ConsulPetManifestChange> All => changes;
 
     public void Add(JsonObject item, string path, string? from, string to, string reason) =>
         Add(item, from is null ? ManifestAction.Added : ManifestAction.Changed, path, from, to, reason);
@@ -17,7 +17,7 @@ internal sealed class ManifestChanges
         Add(item, ManifestAction.Noted, path, null, null, reason);
 
     private void Add(JsonObject item, string action, string path, string? from, string? to, string reason) =>
-        all.Add(
+        changes.Add(
             new ConsulPetManifestChange
             {
                 Action = action,

@@ -23,7 +23,7 @@ internal static class ManifestConverter
     private const char ByteOrderMark = '\uFEFF';
 
     // The API server sets these fields, so a saved object can contain them.
-    private static readonly string[] ServerFields =
+    private static readonly string[] ApiServerFields =
     [
         "uid",
         "resourceVersion",
@@ -55,33 +55,34 @@ internal static class ManifestConverter
     public static IReadOnlyList<JsonObject> Read(string text, string? path)
     {
         var errors = new ManifestErrors(path ?? ManifestErrors.Input);
-        return
-        [
-            .. Elements(ManifestLists.Normalize(text.TrimStart(ByteOrderMark), errors), errors)
-                .Select(static item => JsonObject.Create(item)!),
-        ];
+        string content = ManifestLists.Normalize(text.TrimStart(ByteOrderMark), errors);
+        return [.. ParseObjects(content, errors).Select(static item => JsonObject.Create(item)!)];
     }
 
     private static ConvertedManifest Convert(string text, string? path, ManifestErrors errors)
     {
-        string mark = text.StartsWith(ByteOrderMark) ? text[..1] : string.Empty;
-        string content = ManifestLists.Normalize(text[mark.Length..], errors);
+        string byteOrderMark = text.StartsWith(ByteOrderMark) ? text[..1] : string.Empty;
+        string content = ManifestLists.Normalize(text[byteOrderMark.Length..], errors);
 
         // The parsed text is 30 times as large as the text. Each step has its own method, so that only one such tree is
         // in memory.
-        (string edited, EditedObject[]? objects) = Edit(content, errors);
+        (string editedText, EditedObject[]? objects) = Edit(content, errors);
         if (objects is null)
         {
-            return Convert(mark + edited, path);
+            return Convert(byteOrderMark + editedText, path);
         }
 
-        JsonElement[] converted =
-            edited == content ? [.. objects.Select(static item => item.Json)] : Elements(edited, errors);
-        return new ConvertedManifest(
-            mark + edited,
-            [.. objects.Zip(converted, (item, json) => Manifest(json, item, path))],
-            [.. objects.Select(static item => item.Changes.Count == 0 ? (JsonElement?)null : item.Json)]
-        );
+        JsonElement[] convertedObjects =
+            editedText == content ? [.. objects.Select(static item => item.Json)] : ParseObjects(editedText, errors);
+        ConsulPetManifest[] manifests =
+        [
+            .. objects.Zip(convertedObjects, (item, json) => CreateManifest(json, item, path)),
+        ];
+        JsonElement?[] originals =
+        [
+            .. objects.Select(static item => item.Changes.Count == 0 ? (JsonElement?)null : item.Json),
+        ];
+        return new ConvertedManifest(byteOrderMark + editedText, manifests, originals);
     }
 
     // Returns no objects if it has only expanded the aliases that need a change.
@@ -89,7 +90,7 @@ internal static class ManifestConverter
     {
         var editor = new ManifestEditor(content, errors);
         IReadOnlyList<ManifestNode> documents = ManifestReader.Read(content, errors);
-        EditableObject[] objects = [.. Objects(documents, editor, errors)];
+        EditableObject[] objects = [.. ReadValidObjects(documents, editor, errors)];
         if (objects.Length == 0)
         {
             throw errors.Invalid(1, 1, "the manifest contains no object");
@@ -97,15 +98,19 @@ internal static class ManifestConverter
 
         Convert(objects);
         ManifestLists.ConvertOldLists(documents, editor);
-        return editor.ExpandEditedAliases(documents) is { } expanded
-            ? (expanded, null)
-            : (
-                editor.Build(),
-                [.. objects.Select(static item => new EditedObject(item.Json, item.Root.Line, item.Changes))]
-            );
+        if (editor.ExpandEditedAliases(documents) is { } expandedText)
+        {
+            return (expandedText, null);
+        }
+
+        EditedObject[] editedObjects =
+        [
+            .. objects.Select(static item => new EditedObject(item.Json, item.Root.Line, item.Changes)),
+        ];
+        return (editor.Build(), editedObjects);
     }
 
-    private static JsonElement[] Elements(string text, ManifestErrors errors) =>
+    private static JsonElement[] ParseObjects(string text, ManifestErrors errors) =>
         [
             .. ManifestLists
                 .Objects(ManifestReader.Read(text, errors), errors)
@@ -114,16 +119,16 @@ internal static class ManifestConverter
 
     private static void Convert(EditableObject[] objects)
     {
-        ILookup<string, JsonElement> named = objects
+        ILookup<string, JsonElement> configMapsByName = objects
             .Where(static item => item.Kind == "ConfigMap")
             .ToLookup(static item => item.Name, static item => item.Json);
         foreach (EditableObject item in objects)
         {
             JsonElement[] configMaps = item.IsWorkload
-                ? [.. new TemplateReferences(item.Json).ConfigMaps.SelectMany(name => named[name])]
+                ? [.. new TemplateReferences(item.Json).ConfigMaps.SelectMany(name => configMapsByName[name])]
                 : [];
             item.FindConsul(configMaps);
-            RemoveServerFields(item);
+            RemoveApiServerFields(item);
             ApiVersionRules.Convert(item);
             if (item.IsWorkload)
             {
@@ -135,8 +140,13 @@ internal static class ManifestConverter
             }
         }
 
+        ConvertServices(objects);
+    }
+
+    private static void ConvertServices(EditableObject[] objects)
+    {
         // Indexed by label, so that the time stays linear for thousands of objects.
-        ILookup<(string, string), EditableObject> workloads = objects
+        ILookup<(string, string), EditableObject> workloadsByLabel = objects
             .Where(static item => item.IsWorkload)
             .SelectMany(static workload =>
                 workload.TemplateLabels.Select(label => (Label: (label.Key, label.Value), Workload: workload))
@@ -144,19 +154,23 @@ internal static class ManifestConverter
             .ToLookup(static pair => pair.Label, static pair => pair.Workload);
         foreach (EditableObject service in objects)
         {
-            if (
-                ServiceRules.Selector(service) is { Count: > 0 } selector
-                && workloads[(selector.First().Key, selector.First().Value)]
-                    .FirstOrDefault(workload => ServiceRules.Selects(selector, workload))
-                    is { } workload
-            )
+            Dictionary<string, string>? selector = ServiceRules.Selector(service);
+            if (selector is null || selector.Count == 0)
+            {
+                continue;
+            }
+
+            (string key, string value) = selector.First();
+            EditableObject? workload = workloadsByLabel[(key, value)]
+                .FirstOrDefault(candidate => ServiceRules.Selects(selector, candidate));
+            if (workload is not null)
             {
                 ServiceRules.Convert(service, workload);
             }
         }
     }
 
-    private static void RemoveServerFields(EditableObject item)
+    private static void RemoveApiServerFields(EditableObject item)
     {
         const string Reason = "the API server sets this field";
         if (item.Root.Entry("status") is { } status)
@@ -166,7 +180,7 @@ internal static class ManifestConverter
 
         if (item.MapAt("metadata") is { } metadata)
         {
-            foreach (string field in ServerFields)
+            foreach (string field in ApiServerFields)
             {
                 if (metadata.Entry(field) is { } entry)
                 {
@@ -176,7 +190,7 @@ internal static class ManifestConverter
         }
     }
 
-    private static IEnumerable<EditableObject> Objects(
+    private static IEnumerable<EditableObject> ReadValidObjects(
         IReadOnlyList<ManifestNode> documents,
         ManifestEditor editor,
         ManifestErrors errors
@@ -185,13 +199,13 @@ internal static class ManifestConverter
         foreach (ManifestMap map in ManifestLists.Objects(documents, errors))
         {
             var item = new EditableObject(map, editor, errors);
-            Check(item);
+            CheckRequiredFields(item);
             NearMisses.Check(item);
             yield return item;
         }
     }
 
-    private static void Check(EditableObject item)
+    private static void CheckRequiredFields(EditableObject item)
     {
         ManifestMap map = item.Root;
         foreach (string key in (string[])["apiVersion", "kind"])
@@ -203,7 +217,7 @@ internal static class ManifestConverter
         }
 
         // In quotation marks, a template expression is valid YAML.
-        if ($"{item.Name}{Image(item)}".Contains("{{", StringComparison.Ordinal))
+        if ($"{item.Name}{FindFirstImage(item)}".Contains("{{", StringComparison.Ordinal))
         {
             throw item.Errors.NotRendered(map.Line, map.Column);
         }
@@ -230,10 +244,10 @@ internal static class ManifestConverter
         }
     }
 
-    private static string? Image(EditableObject item) =>
+    private static string? FindFirstImage(EditableObject item) =>
         item.Json.PodSpec().Items("containers").Select(static container => container.Text("image")).FirstOrDefault();
 
-    private static ConsulPetManifest Manifest(JsonElement json, EditedObject item, string? path) =>
+    private static ConsulPetManifest CreateManifest(JsonElement json, EditedObject item, string? path) =>
         new()
         {
             Kind = json.Text("kind"),
@@ -260,7 +274,7 @@ internal static class ManifestConverter
             case JsonValueKind.Array:
                 return value.EnumerateArray().Select(ToDictionary).ToArray();
             case JsonValueKind.Number:
-                return value.TryGetInt64(out long whole) ? whole : (object)value.GetDouble();
+                return value.TryGetInt64(out long integer) ? integer : (object)value.GetDouble();
             case JsonValueKind.String:
                 return value.GetString();
             case JsonValueKind.True or JsonValueKind.False:

@@ -22,16 +22,7 @@ internal static class ManifestLists
         var editor = new ManifestEditor(text, errors);
         foreach (ManifestMap item in Objects(ManifestReader.Read(text, errors), errors))
         {
-            if (
-                item is { Entries: [.., var last], Parent.Parent: ManifestMap list }
-                && (Text(item, "kind") ?? Text(item, "apiVersion")) is null
-                && Text(list, "kind") is [_, .., 'L', 'i', 's', 't'] kind
-                && Text(list, "apiVersion") is { } version
-            )
-            {
-                editor.Insert(item, last, "apiVersion", version);
-                editor.Insert(item, last, "kind", kind[..^"List".Length]);
-            }
+            InheritKind(item, editor);
         }
 
         return editor.Build();
@@ -45,51 +36,88 @@ internal static class ManifestLists
     {
         foreach (ManifestMap map in nodes.OfType<ManifestMap>())
         {
+            ManifestScalar? kind = FindScalar(map, "kind");
+            if (kind is null || !IsListKind(kind.Text) || map.Entry("items")?.Content.Value is not ManifestList items)
+            {
+                continue;
+            }
+
+            ConvertOldLists(items.Items, editor);
+            ManifestScalar? version = FindScalar(map, "apiVersion");
             if (
-                Scalar(map, "kind") is { Text: [.., 'L', 'i', 's', 't'] } kind
-                && map.Entry("items")?.Content.Value is ManifestList items
+                version is not null
+                && version.Text.Split('/')[^1] is "v1alpha1" or "v1beta1" or "v1beta2" or "v2alpha1"
             )
             {
-                ConvertOldLists(items.Items, editor);
-                if (
-                    Scalar(map, "apiVersion") is { } version
-                    && version.Text.Split('/')[^1] is "v1alpha1" or "v1beta1" or "v1beta2" or "v2alpha1"
-                )
-                {
-                    editor.Replace(version, "v1");
-                    editor.Replace(kind, "List");
-                }
+                editor.Replace(version, "v1");
+                editor.Replace(kind, "List");
             }
         }
     }
 
     public static IEnumerable<ManifestMap> Objects(IEnumerable<ManifestNode> nodes, ManifestErrors errors) =>
-        nodes.Where(static node => !node.IsNull).SelectMany(node => Objects(node, errors));
+        nodes.Where(static node => !node.IsNull).SelectMany(node => GetObjects(node, errors));
 
-    private static IEnumerable<ManifestMap> Objects(ManifestNode node, ManifestErrors errors)
+    private static IEnumerable<ManifestMap> GetObjects(ManifestNode node, ManifestErrors errors)
     {
         ManifestMap map =
             node.Value as ManifestMap ?? throw errors.Invalid(node, "expected a Kubernetes object, which is a mapping");
-        if (Text(map, "apiVersion")?.StartsWith("kustomize.config.k8s.io/", StringComparison.Ordinal) == true)
+        string apiVersion = FindText(map, "apiVersion") ?? string.Empty;
+        if (apiVersion.StartsWith("kustomize.config.k8s.io/", StringComparison.Ordinal))
         {
             // The configuration of Kustomize is not an object in the cluster.
             Kustomization.Check(map, errors);
             return [];
         }
 
-        // Aliases of nested lists could repeat objects almost without end.
-        return (Text(map, "kind"), map.Entry("items")?.Content) switch
+        string kind = FindText(map, "kind") ?? string.Empty;
+        ManifestNode? content = map.Entry("items")?.Content;
+        if (IsListKind(kind) && content?.Value is ManifestList items)
         {
-            ([.., 'L', 'i', 's', 't'], { Value: ManifestList items } content)
-                when node.Parent is null || (node == map && content == items) => Objects(items.Items, errors),
-            ("List", _) => throw errors.Invalid(map, "the List has no items"),
-            _ => [map],
-        };
+            // Aliases of nested lists could repeat objects almost without end.
+            bool usesAlias = node is ManifestAlias || content is ManifestAlias;
+            if (node.Parent is null || !usesAlias)
+            {
+                return Objects(items.Items, errors);
+            }
+        }
+
+        if (kind == "List")
+        {
+            throw errors.Invalid(map, "the List has no items");
+        }
+
+        return [map];
     }
 
-    private static string? Text(ManifestMap map, string key) => Scalar(map, key)?.Text;
+    // For example, an item of a ServiceList gets the kind Service and the API version of the list.
+    private static void InheritKind(ManifestMap item, ManifestEditor editor)
+    {
+        if (item.Entries.Count == 0 || item.Parent?.Parent is not ManifestMap list)
+        {
+            return;
+        }
 
-    private static ManifestScalar? Scalar(ManifestMap map, string key) =>
+        if (FindText(item, "kind") is not null || FindText(item, "apiVersion") is not null)
+        {
+            return;
+        }
+
+        string listKind = FindText(list, "kind") ?? string.Empty;
+        string? apiVersion = FindText(list, "apiVersion");
+        bool isTypedList = IsListKind(listKind) && listKind != "List";
+        if (isTypedList && apiVersion is not null)
+        {
+            editor.Insert(item, item.Entries[^1], "apiVersion", apiVersion);
+            editor.Insert(item, item.Entries[^1], "kind", listKind[..^"List".Length]);
+        }
+    }
+
+    private static bool IsListKind(string kind) => kind.EndsWith("List", StringComparison.Ordinal);
+
+    private static string? FindText(ManifestMap map, string key) => FindScalar(map, key)?.Text;
+
+    private static ManifestScalar? FindScalar(ManifestMap map, string key) =>
         map.Entry(key)?.Content.Value as ManifestScalar;
 
     // Consecutive objects become a List, and stay on their lines.
@@ -103,17 +131,14 @@ internal static class ManifestLists
         var objects = new List<string>();
         try
         {
-            for (
-                ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text.TrimEnd());
-                !rest.IsEmpty && objects.Count <= LimitedParser.MaxValues;
-
-            )
+            ReadOnlySpan<byte> remainingBytes = Encoding.UTF8.GetBytes(text.TrimEnd());
+            while (!remainingBytes.IsEmpty && objects.Count <= LimitedParser.MaxValues)
             {
-                var reader = new Utf8JsonReader(rest);
+                var reader = new Utf8JsonReader(remainingBytes);
                 reader.Read();
                 reader.Skip();
-                objects.Add(Encoding.UTF8.GetString(rest[..(int)reader.BytesConsumed]));
-                rest = rest[(int)reader.BytesConsumed..];
+                objects.Add(Encoding.UTF8.GetString(remainingBytes[..(int)reader.BytesConsumed]));
+                remainingBytes = remainingBytes[(int)reader.BytesConsumed..];
             }
         }
         catch (JsonException)

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Names mistakes that are valid YAML and hard to see.</summary>
+/// <summary>Reports mistakes that are valid YAML and hard to see.</summary>
 internal static partial class NearMisses
 {
     private static readonly string[] Kinds =
@@ -22,49 +22,60 @@ internal static partial class NearMisses
     /// <exception cref="ConsulPetsException">ManifestInvalid.</exception>
     public static void Check(EditableObject item)
     {
-        // The group of a custom resource contains a period.
-        if (
-            !item.ApiVersion.Contains('.', StringComparison.Ordinal)
-            && !Kinds.Contains(item.Kind)
-            && Array.Find(Kinds, kind => Spelling.Distance(kind.ToLowerInvariant(), item.Kind.ToLowerInvariant()) <= 1)
-                is { } meant
-        )
-        {
-            throw item.Errors.Invalid(
-                item.Scalar(item.Root, "kind")!,
-                $"the kind '{item.Kind}' must be written '{meant}'"
-            );
-        }
-
-        if (!item.IsWorkload || item.MapAt("spec", "template", "spec") is not { } pod)
+        CheckKind(item);
+        if (!item.IsWorkload || item.MapAt("spec", "template", "spec") is not { } podSpec)
         {
             return;
         }
 
-        foreach (
-            (ManifestMap container, JsonElement json) in item.Maps(pod, "containers")
-                .Zip(item.Json.PodSpec().Items("containers"))
-        )
+        ManifestMap[] containers = item.Maps(podSpec, "containers");
+        foreach ((ManifestMap container, JsonElement json) in containers.Zip(item.Json.PodSpec().Items("containers")))
         {
-            foreach (
-                ManifestNode word in ((string[])["command", "args"]).SelectMany(key =>
-                    item.List(container, key)?.Items ?? []
-                )
+            CheckArguments(item.List(container, "command"), json, item.Errors);
+            CheckArguments(item.List(container, "args"), json, item.Errors);
+        }
+    }
+
+    private static void CheckKind(EditableObject item)
+    {
+        // The group of a custom resource contains a period.
+        if (item.ApiVersion.Contains('.', StringComparison.Ordinal) || Kinds.Contains(item.Kind))
+        {
+            return;
+        }
+
+        string? similarKind = Array.Find(Kinds, kind =>
+            Spelling.Distance(kind.ToLowerInvariant(), item.Kind.ToLowerInvariant()) <= 1
+        );
+        if (similarKind is not null)
+        {
+            throw item.Errors.Invalid(
+                item.Scalar(item.Root, "kind")!,
+                $"the kind '{item.Kind}' must be written '{similarKind}'"
+            );
+        }
+    }
+
+    private static void CheckArguments(ManifestList? arguments, JsonElement container, ManifestErrors errors)
+    {
+        foreach (ManifestNode argument in arguments?.Items ?? [])
+        {
+            if (
+                argument.Value is not ManifestScalar scalar
+                || !scalar.Text.AsSpan().ContainsAnyInRange('\u2010', '\u2212')
             )
             {
-                if (
-                    word.Value is ManifestScalar scalar
-                    && scalar.Text.AsSpan().ContainsAnyInRange('\u2010', '\u2212')
-                    && Typographic().Match(scalar.Text) is { Success: true } found
-                    && ConsulSigns.Points(json) >= ConsulSigns.Proof
-                )
-                {
-                    throw item.Errors.Invalid(
-                        word,
-                        $"the option '{found.Groups[1]}' has a typographic dash or quotation mark, "
-                            + "so type it again with '-'"
-                    );
-                }
+                continue;
+            }
+
+            Match match = TypographicOptionPattern().Match(scalar.Text);
+            if (match.Success && ConsulSigns.Points(container) >= ConsulSigns.Proof)
+            {
+                throw errors.Invalid(
+                    argument,
+                    $"the option '{match.Groups[1]}' has a typographic dash or quotation mark, "
+                        + "so type it again with '-'"
+                );
             }
         }
     }
@@ -72,8 +83,9 @@ internal static partial class NearMisses
     // At the start of a line, or after "agent" or another option. Comments do not count. With backtracking, a long line
     // takes quadratic time.
     [GeneratedRegex(
-        @"^[ \t]*(?:(?:[^#\n]*\bagent|-\w)[^#\n]*?[ \t])??((?:-?[\u2010-\u2015\u2212]-?|[\u2018-\u201F]--?)[a-z][a-z-]+)",
+        @"^[ \t]*(?:(?:[^#\n]*\bagent|-\w)[^#\n]*?[ \t])??"
+            + @"((?:-?[\u2010-\u2015\u2212]-?|[\u2018-\u201F]--?)[a-z][a-z-]+)",
         RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.NonBacktracking
     )]
-    private static partial Regex Typographic();
+    private static partial Regex TypographicOptionPattern();
 }

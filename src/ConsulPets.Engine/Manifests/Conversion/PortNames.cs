@@ -23,19 +23,20 @@ internal static partial class PortNames
                 .Select(static port => port.Text("name"))
                 .Where(static name => name.Length > 0),
         ];
-        HashSet<string> used = [.. names.Where(IsValid)];
+        HashSet<string> usedNames = [.. names.Where(IsValid)];
         var newNames = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (string name in names.Where(static name => !IsValid(name)).Distinct(StringComparer.Ordinal))
         {
-            string valid = Correct(name);
-            string unique = valid;
-            for (int number = 2; !used.Add(unique); number++)
+            string validName = ToValidName(name);
+            string uniqueName = validName;
+            for (int number = 2; usedNames.Contains(uniqueName); number++)
             {
                 string suffix = FormattableString.Invariant($"-{number}");
-                unique = valid[..Math.Min(valid.Length, MaxLength - suffix.Length)].TrimEnd('-') + suffix;
+                uniqueName = validName[..Math.Min(validName.Length, MaxLength - suffix.Length)].TrimEnd('-') + suffix;
             }
 
-            newNames[name] = unique;
+            usedNames.Add(uniqueName);
+            newNames[name] = uniqueName;
         }
 
         return newNames;
@@ -45,17 +46,20 @@ internal static partial class PortNames
     public static void Convert(EditableObject item, ManifestMap podSpec)
     {
         IReadOnlyDictionary<string, string> newNames = NewNames(item.Json.PodSpec());
-        foreach (string list in newNames.Count == 0 ? [] : (string[])["initContainers", "containers"])
+        if (newNames.Count == 0)
         {
-            foreach (
-                (int index, ManifestMap container) in item.Maps(podSpec, list)
-                    .Select(static (map, index) => (index, map))
-            )
+            return;
+        }
+
+        foreach (string field in (string[])["initContainers", "containers"])
+        {
+            ManifestMap[] containers = item.Maps(podSpec, field);
+            for (int index = 0; index < containers.Length; index++)
             {
                 ConvertContainer(
                     item,
-                    container,
-                    FormattableString.Invariant($"spec.template.spec.{list}[{index}]"),
+                    containers[index],
+                    FormattableString.Invariant($"spec.template.spec.{field}[{index}]"),
                     newNames
                 );
             }
@@ -65,14 +69,12 @@ internal static partial class PortNames
     /// <summary>Renames the target ports of a Service.</summary>
     public static void ConvertService(EditableObject item, IReadOnlyDictionary<string, string> newNames)
     {
-        foreach (
-            (int index, ManifestMap port) in item.Maps(item.MapAt("spec")!, "ports")
-                .Select(static (map, index) => (index, map))
-        )
+        ManifestMap[] ports = item.Maps(item.MapAt("spec")!, "ports");
+        for (int index = 0; index < ports.Length; index++)
         {
             Rename(
                 item,
-                port,
+                ports[index],
                 "targetPort",
                 FormattableString.Invariant($"spec.ports[{index}].targetPort"),
                 newNames,
@@ -88,12 +90,18 @@ internal static partial class PortNames
         IReadOnlyDictionary<string, string> newNames
     )
     {
-        foreach (
-            (int index, ManifestMap port) in item.Maps(container, "ports").Select(static (map, index) => (index, map))
-        )
+        ManifestMap[] ports = item.Maps(container, "ports");
+        for (int index = 0; index < ports.Length; index++)
         {
             string reason = "a port name has at most 15 characters, of a-z, 0-9, and '-', with at least one letter";
-            Rename(item, port, "name", FormattableString.Invariant($"{path}.ports[{index}].name"), newNames, reason);
+            Rename(
+                item,
+                ports[index],
+                "name",
+                FormattableString.Invariant($"{path}.ports[{index}].name"),
+                newNames,
+                reason
+            );
         }
 
         foreach (string probe in (string[])["livenessProbe", "readinessProbe", "startupProbe"])
@@ -125,21 +133,21 @@ internal static partial class PortNames
 
     private static bool IsValid(string name) =>
         name.Length <= MaxLength
-        && ValidName().IsMatch(name)
+        && ValidNamePattern().IsMatch(name)
         && name.Any(char.IsAsciiLetterLower)
         && !name.Contains("--", StringComparison.Ordinal);
 
-    private static string Correct(string name)
+    private static string ToValidName(string name)
     {
-        string valid = Shorten(InvalidCharacters().Replace(name.ToLowerInvariant(), "-").Trim('-'));
-        return valid.Any(char.IsAsciiLetterLower) ? valid : Shorten($"port-{valid}");
+        string validName = Shorten(InvalidCharactersPattern().Replace(name.ToLowerInvariant(), "-").Trim('-'));
+        return validName.Any(char.IsAsciiLetterLower) ? validName : Shorten($"port-{validName}");
     }
 
     private static string Shorten(string name) => name[..Math.Min(name.Length, MaxLength)].TrimEnd('-');
 
     [GeneratedRegex("^[a-z0-9]([a-z0-9-]*[a-z0-9])?$", RegexOptions.CultureInvariant)]
-    private static partial Regex ValidName();
+    private static partial Regex ValidNamePattern();
 
     [GeneratedRegex("[^a-z0-9]+", RegexOptions.CultureInvariant)]
-    private static partial Regex InvalidCharacters();
+    private static partial Regex InvalidCharactersPattern();
 }

@@ -27,13 +27,13 @@ internal static class ServiceRules
         bool toleratesUnready = false;
         if (
             service.MapAt("metadata", "annotations") is { } annotations
-            && EditableObject.Find(annotations, TolerateUnready) is { } found
+            && EditableObject.Find(annotations, TolerateUnready) is { } annotation
         )
         {
-            toleratesUnready = found.Entry.Content.Value is ManifestScalar { Text: "true" };
+            toleratesUnready = annotation.Entry.Content.Value is ManifestScalar { Text: "true" };
             service.Remove(
-                found.Map,
-                found.Entry,
+                annotation.Map,
+                annotation.Entry,
                 $"metadata.annotations['{TolerateUnready}']",
                 "the field publishNotReadyAddresses replaced the annotation, "
                     + "and Kubernetes ignores it since version 1.24"

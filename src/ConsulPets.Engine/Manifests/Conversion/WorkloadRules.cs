@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal static class WorkloadRules
 {
-    private const string Initialized = "pod.alpha.kubernetes.io/initialized";
+    private const string InitializedAnnotation = "pod.alpha.kubernetes.io/initialized";
     private const string AlphaStorageClass = "volume.alpha.kubernetes.io/storage-class";
 
     // From kubernetes.io/docs/reference/using-api/deprecation-guide, and from the migration of PetSets in version 1.5.
@@ -107,10 +107,10 @@ internal static class WorkloadRules
         ManifestMap? selector = item.Map(spec, "selector");
         if (selector is null || selector.Entries.Count == 0)
         {
-            if (spec.Entry("selector") is { } empty)
+            if (spec.Entry("selector") is { } emptySelector)
             {
                 throw item.Errors.NotConvertible(
-                    empty.Key,
+                    emptySelector.Key,
                     "the selector is empty",
                     "Add the labels of the Pods to the selector, or remove the selector."
                 );
@@ -172,13 +172,13 @@ internal static class WorkloadRules
         }
 
         const string Path = "spec.template.metadata.annotations";
-        if (EditableObject.Find(annotations, Initialized) is { } gate)
+        if (EditableObject.Find(annotations, InitializedAnnotation) is { } pauseAnnotation)
         {
-            bool isPaused = gate.Entry.Content.Value is ManifestScalar { Text: "false" };
+            bool isPaused = pauseAnnotation.Entry.Content.Value is ManifestScalar { Text: "false" };
             item.Remove(
-                gate.Map,
-                gate.Entry,
-                $"{Path}['{Initialized}']",
+                pauseAnnotation.Map,
+                pauseAnnotation.Entry,
+                $"{Path}['{InitializedAnnotation}']",
                 isPaused
                     ? "only PetSets used the annotation, which paused the start of Pods. "
                         + "Without it, the Pods start when you apply the manifest"
@@ -188,15 +188,15 @@ internal static class WorkloadRules
 
         foreach ((string annotation, string field, JsonValueKind kind) in AnnotatedFields)
         {
-            if (EditableObject.Find(annotations, annotation) is not { } found)
+            if (EditableObject.Find(annotations, annotation) is not { } location)
             {
                 continue;
             }
 
-            JsonNode value = Parse(item, found.Entry, kind);
+            JsonNode value = ParseAnnotation(item, location.Entry, kind);
             item.Remove(
-                found.Map,
-                found.Entry,
+                location.Map,
+                location.Entry,
                 $"{Path}['{annotation}']",
                 $"the field {field} replaced the annotation"
             );
@@ -217,7 +217,7 @@ internal static class WorkloadRules
         }
     }
 
-    private static JsonNode Parse(EditableObject item, ManifestEntry entry, JsonValueKind kind)
+    private static JsonNode ParseAnnotation(EditableObject item, ManifestEntry entry, JsonValueKind kind)
     {
         try
         {
@@ -237,30 +237,28 @@ internal static class WorkloadRules
             // The same error as for JSON of another kind.
         }
 
+        string expectedType = kind == JsonValueKind.Array ? "array" : "object";
         throw item.Errors.NotConvertible(
             entry.Content,
-            $"the annotation '{entry.Key.Text}' must contain a JSON "
-                + $"{(kind == JsonValueKind.Array ? "array" : "object")}",
+            $"the annotation '{entry.Key.Text}' must contain a JSON {expectedType}",
             "Correct the value of the annotation."
         );
     }
 
     private static void ConvertClaims(EditableObject item, ManifestMap spec)
     {
-        foreach (
-            (int index, ManifestMap claim) in item.Maps(spec, "volumeClaimTemplates")
-                .Select(static (map, index) => (index, map))
-        )
+        ManifestMap[] claims = item.Maps(spec, "volumeClaimTemplates");
+        for (int index = 0; index < claims.Length; index++)
         {
             if (
-                item.Map(claim, "metadata") is { } metadata
+                item.Map(claims[index], "metadata") is { } metadata
                 && item.Map(metadata, "annotations") is { } annotations
-                && EditableObject.Find(annotations, AlphaStorageClass) is { } found
+                && EditableObject.Find(annotations, AlphaStorageClass) is { } location
             )
             {
                 item.Remove(
-                    found.Map,
-                    found.Entry,
+                    location.Map,
+                    location.Entry,
                     FormattableString.Invariant(
                         $"spec.volumeClaimTemplates[{index}].metadata.annotations['{AlphaStorageClass}']"
                     ),

@@ -7,7 +7,7 @@ internal static class ManifestCompleter
 {
     public static void Complete(IReadOnlyList<JsonObject> objects, JsonObject workload, ManifestChanges changes)
     {
-        string set = PreparedManifest.NameOf(workload);
+        string setName = PreparedManifest.NameOf(workload);
         var references = new TemplateReferences(PreparedManifest.Element(workload));
         foreach (JsonObject item in objects)
         {
@@ -15,7 +15,7 @@ internal static class ManifestCompleter
             // application.
             if (item == workload || references.Include(PreparedManifest.Element(item)))
             {
-                AddLabels(item, set, changes);
+                AddLabels(item, setName, changes);
             }
 
             AddProtocols(item, changes);
@@ -31,27 +31,27 @@ internal static class ManifestCompleter
     /// Adds the set's labels to an object, but not to its Pod template, because selectors cannot change. Existing
     /// labels stay.
     /// </summary>
-    public static void AddLabels(JsonObject item, string set, ManifestChanges changes)
+    public static void AddLabels(JsonObject item, string setName, ManifestChanges changes)
     {
         JsonObject metadata = item["metadata"]!.AsObject();
         JsonObject labels = metadata["labels"] as JsonObject ?? [];
         metadata["labels"] ??= labels;
-        KeyValuePair<string, string>[] missing =
+        KeyValuePair<string, string>[] missingLabels =
         [
-            .. PetSetLabels.All(set).Where(label => !labels.ContainsKey(label.Key)),
+            .. PetSetLabels.All(setName).Where(label => !labels.ContainsKey(label.Key)),
         ];
-        foreach ((string key, string value) in missing)
+        foreach ((string key, string value) in missingLabels)
         {
             labels[key] = value;
         }
 
-        if (missing.Length > 0)
+        if (missingLabels.Length > 0)
         {
             changes.Add(
                 item,
                 "metadata.labels",
                 null,
-                string.Join(", ", missing.Select(static label => label.Key)),
+                string.Join(", ", missingLabels.Select(static label => label.Key)),
                 "Remove-ConsulPetSet finds the object"
             );
         }
@@ -64,10 +64,8 @@ internal static class ManifestCompleter
     public static void AddPartition(JsonObject workload, ManifestChanges changes)
     {
         JsonObject strategy = workload["spec"]!["updateStrategy"] as JsonObject ?? [];
-        if (
-            (string?)strategy["type"] is not (null or "" or "RollingUpdate")
-            || strategy["rollingUpdate"]?["partition"] is not null
-        )
+        bool isRollingUpdate = (string?)strategy["type"] is null or "" or "RollingUpdate";
+        if (!isRollingUpdate || strategy["rollingUpdate"]?["partition"] is not null)
         {
             return;
         }
@@ -100,13 +98,16 @@ internal static class ManifestCompleter
             ],
             _ => [],
         };
-        JsonObject[] incomplete = [.. paths.SelectMany(item.ObjectsAt).Where(static port => port["protocol"] is null)];
-        foreach (JsonObject port in incomplete)
+        JsonObject[] portsWithoutProtocol =
+        [
+            .. paths.SelectMany(item.ObjectsAt).Where(static port => port["protocol"] is null),
+        ];
+        foreach (JsonObject port in portsWithoutProtocol)
         {
             port["protocol"] = "TCP";
         }
 
-        if (incomplete.Length > 0)
+        if (portsWithoutProtocol.Length > 0)
         {
             changes.Add(
                 item,

@@ -32,32 +32,40 @@ internal sealed record ManifestOverrides(
             SetStorage(workload, changes);
         }
 
-        if (Replicas is not { } servers)
+        if (Replicas is not { } serverCount)
         {
             return;
         }
 
-        string count = servers.ToString(CultureInfo.InvariantCulture);
+        string countText = serverCount.ToString(CultureInfo.InvariantCulture);
         if (PreparedManifest.KindOf(workload) == "StatefulSet")
         {
-            changes.Add(workload, "spec.replicas", workload["spec"]!["replicas"]?.ToJsonString(), count, "-Replicas");
-            workload["spec"]!["replicas"] = servers;
+            changes.Add(
+                workload,
+                "spec.replicas",
+                workload["spec"]!["replicas"]?.ToJsonString(),
+                countText,
+                "-Replicas"
+            );
+            workload["spec"]!["replicas"] = serverCount;
         }
 
         // With another bootstrap_expect than the number of servers, they may never elect a leader.
-        foreach (string list in (string[])["command", "args"])
+        foreach (string field in (string[])["command", "args"])
         {
-            SetBootstrapExpect(workload, container[list] as JsonArray ?? [], $"{path}.{list}", count, changes);
+            SetBootstrapExpect(workload, container[field] as JsonArray ?? [], $"{path}.{field}", countText, changes);
         }
 
-        IReadOnlyList<string> mounted = new TemplateReferences(json).ConfigMaps;
-        foreach (
-            JsonObject item in objects.Where(item =>
-                PreparedManifest.KindOf(item) == "ConfigMap" && mounted.Contains(PreparedManifest.NameOf(item))
-            )
-        )
+        IReadOnlyList<string> mountedConfigMaps = new TemplateReferences(json).ConfigMaps;
+        foreach (JsonObject item in objects)
         {
-            SetBootstrapExpect(item, servers, changes);
+            if (
+                PreparedManifest.KindOf(item) == "ConfigMap"
+                && mountedConfigMaps.Contains(PreparedManifest.NameOf(item))
+            )
+            {
+                SetBootstrapExpect(item, serverCount, changes);
+            }
         }
     }
 
@@ -111,33 +119,39 @@ internal sealed record ManifestOverrides(
         JsonObject workload,
         JsonArray arguments,
         string path,
-        string count,
+        string countText,
         ManifestChanges changes
     )
     {
-        bool isValue = false;
+        bool followsOption = false;
         for (int index = 0; index < arguments.Count; index++)
         {
             string text = $"{arguments[index]}";
-            string changed = isValue ? count : BootstrapSettings.Argument().Replace(text, count);
-            isValue = text is "-bootstrap-expect" or "--bootstrap-expect";
-            if (changed != text)
+            string newText = followsOption ? countText : BootstrapSettings.Argument().Replace(text, countText);
+            followsOption = text is "-bootstrap-expect" or "--bootstrap-expect";
+            if (newText != text)
             {
-                arguments[index] = changed;
-                changes.Add(workload, FormattableString.Invariant($"{path}[{index}]"), text, changed, "-Replicas");
+                arguments[index] = newText;
+                changes.Add(workload, FormattableString.Invariant($"{path}[{index}]"), text, newText, "-Replicas");
             }
         }
     }
 
-    private static void SetBootstrapExpect(JsonObject configMap, int servers, ManifestChanges changes)
+    private static void SetBootstrapExpect(JsonObject configMap, int serverCount, ManifestChanges changes)
     {
         foreach ((string file, JsonNode? content) in (configMap["data"] as JsonObject ?? []).ToArray())
         {
             string text = $"{content}";
-            if (BootstrapSettings.Read(text) is { } current && current != servers)
+            if (BootstrapSettings.Read(text) is { } currentCount && currentCount != serverCount)
             {
-                configMap["data"]![file] = BootstrapSettings.Change(text, servers);
-                changes.Add(configMap, $"data['{file}'].bootstrap_expect", $"{current}", $"{servers}", "-Replicas");
+                configMap["data"]![file] = BootstrapSettings.Change(text, serverCount);
+                changes.Add(
+                    configMap,
+                    $"data['{file}'].bootstrap_expect",
+                    $"{currentCount}",
+                    $"{serverCount}",
+                    "-Replicas"
+                );
             }
         }
     }

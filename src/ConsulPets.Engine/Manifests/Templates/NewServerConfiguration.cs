@@ -47,59 +47,56 @@ internal static class NewServerConfiguration
     /// Returns the settings of a new set without those in -ServerConfig that other parameters set. Scripts for version
     /// 0.1 specify them. Contradictions stay, and <see cref="ServerConfiguration.Check"/> refuses them.
     /// </summary>
-    public static GivenSettings WithoutParameters(GivenSettings given)
+    public static GivenSettings WithoutParameters(GivenSettings parameters)
     {
-        if (given.Template.ServerConfigJson is not { } text || ServerConfiguration.TryParse(text) is not { } settings)
+        if (
+            parameters.Template.ServerConfigJson is not { } text
+            || ServerConfiguration.TryParse(text) is not { } settings
+        )
         {
-            return given;
+            return parameters;
         }
 
-        string? datacenter =
-            settings["datacenter"]?.ToString() is { } name && name == (given.Datacenter ?? name) ? name : null;
-        if (datacenter is not null)
+        string? datacenter = parameters.Datacenter;
+        string? configuredDatacenter = settings["datacenter"]?.ToString();
+        if (configuredDatacenter is not null && (datacenter is null || datacenter == configuredDatacenter))
         {
+            datacenter = configuredDatacenter;
             settings.Remove("datacenter");
         }
 
-        if (
-            settings["bootstrap_expect"]?.ToString()
-            == FormattableString.Invariant($"{given.Replicas ?? PetSetSpecification.DefaultReplicas}")
-        )
+        int replicas = parameters.Replicas ?? PetSetSpecification.DefaultReplicas;
+        if (settings["bootstrap_expect"]?.ToString() == FormattableString.Invariant($"{replicas}"))
         {
             settings.Remove("bootstrap_expect");
         }
 
-        return given with
+        return parameters with
         {
-            Datacenter = datacenter ?? given.Datacenter,
-            Template = given.Template with { ServerConfigJson = settings.ToJsonString() },
+            Datacenter = datacenter,
+            Template = parameters.Template with { ServerConfigJson = settings.ToJsonString() },
         };
     }
 
     /// <summary>Checks the user's settings against those that a set controls.</summary>
     /// <inheritdoc cref="ControlledSettings.Check"/>
     public static IReadOnlyList<string> CheckControlled(
-        string current,
+        string currentSettings,
         string settings,
         int servers,
         bool hasOwnObjects
     )
     {
-        JsonObject after = ServerConfigText.Parse(current);
-        ServerConfiguration.Merge(after, ServerConfigText.Parse(settings));
-        return ControlledSettings.Check(
-            new SettingsChange(Values(ServerConfigText.Parse(current)), Values(after), servers, hasOwnObjects)
+        JsonObject newSettings = ServerConfigText.Parse(currentSettings);
+        ServerConfiguration.Merge(newSettings, ServerConfigText.Parse(settings));
+        JsonObject oldSettings = ServerConfigText.Parse(currentSettings);
+        var change = new SettingsChange(
+            path => FindValue(oldSettings, path),
+            path => FindValue(newSettings, path),
+            servers,
+            hasOwnObjects
         );
-
-        // Consul reads a list with one item as that item.
-        static Func<string, string?> Values(JsonObject configuration) =>
-            path =>
-            {
-                JsonNode? value = ServerConfiguration.Find(configuration, path);
-                return $"{(value is JsonArray and [var only] ? only : value)}" is { Length: > 0 } text
-                    ? text.ToLowerInvariant()
-                    : null;
-            };
+        return ControlledSettings.Check(change);
     }
 
     /// <summary>Returns whether the user's settings specify which servers to join.</summary>
@@ -117,10 +114,28 @@ internal static class NewServerConfiguration
             : null;
 
     /// <summary>Returns the primary datacenter. Null if it is the set's own.</summary>
-    public static string? OtherPrimary(PetSetSpecification specification) =>
-        ServerConfigText.Parse(specification.ServerConfigJson ?? "{}")["primary_datacenter"]?.ToString()
-            is { Length: > 0 } primary
-        && !primary.Equals(specification.Datacenter, StringComparison.OrdinalIgnoreCase)
-            ? primary
-            : null;
+    public static string? OtherPrimary(PetSetSpecification specification)
+    {
+        JsonObject settings = ServerConfigText.Parse(specification.ServerConfigJson ?? "{}");
+        string? primary = settings["primary_datacenter"]?.ToString();
+        if (string.IsNullOrEmpty(primary))
+        {
+            return null;
+        }
+
+        return primary.Equals(specification.Datacenter, StringComparison.OrdinalIgnoreCase) ? null : primary;
+    }
+
+    private static string? FindValue(JsonObject configuration, string path)
+    {
+        JsonNode? value = ServerConfiguration.Find(configuration, path);
+        // Consul reads a list with one item as that item.
+        if (value is JsonArray { Count: 1 } list)
+        {
+            value = list[0];
+        }
+
+        string text = $"{value}";
+        return text.Length == 0 ? null : text.ToLowerInvariant();
+    }
 }

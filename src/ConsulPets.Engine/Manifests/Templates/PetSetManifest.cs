@@ -36,13 +36,13 @@ internal static class PetSetManifest
     {
         var objects = new List<ManifestObject>
         {
-            Item(
+            BuildManifestObject(
                 KubernetesResource.ServiceAccounts,
                 specification,
                 specification.Name,
                 new JsonObject { ["automountServiceAccountToken"] = false }
             ),
-            Item(
+            BuildManifestObject(
                 KubernetesResource.ConfigMaps,
                 specification,
                 ServerConfigMaps.NameOf(specification.Name),
@@ -51,42 +51,46 @@ internal static class PetSetManifest
                     ["data"] = new JsonObject { ["server.json"] = NewServerConfiguration.Build(specification) },
                 }
             ),
-            Item(KubernetesResource.Services, specification, specification.Name, HeadlessService(specification)),
-            Item(
+            BuildManifestObject(
+                KubernetesResource.Services,
+                specification,
+                specification.Name,
+                BuildHeadlessService(specification)
+            ),
+            BuildManifestObject(
                 KubernetesResource.Services,
                 specification,
                 ClientServiceName(specification.Name),
-                ClientService(specification)
+                BuildClientService(specification)
             ),
         };
 
         // A PodDisruptionBudget does not support DaemonSets, and draining a node ignores their Pods.
         if (policyVersion is not null && specification.Kind == PetSetKind.StatefulSet)
         {
+            var budgetSpec = new JsonObject
+            {
+                ["maxUnavailable"] = 1,
+                ["selector"] = new JsonObject { ["matchLabels"] = BuildSelector(specification) },
+            };
+            KubernetesResource resource = KubernetesResource.DisruptionBudgets(policyVersion);
             objects.Add(
-                Item(
-                    KubernetesResource.DisruptionBudgets(policyVersion),
+                BuildManifestObject(
+                    resource,
                     specification,
                     specification.Name,
-                    new JsonObject
-                    {
-                        ["spec"] = new JsonObject
-                        {
-                            ["maxUnavailable"] = 1,
-                            ["selector"] = new JsonObject { ["matchLabels"] = Selector(specification) },
-                        },
-                    }
+                    new JsonObject { ["spec"] = budgetSpec }
                 )
             );
         }
 
-        objects.Add(Workload(specification));
+        objects.Add(BuildWorkload(specification));
         return objects;
     }
 
     /// <summary>Returns the ConfigMap with the CA certificate of a set, for clients.</summary>
     public static ManifestObject CAConfigMap(PetSetSpecification specification, string certificate) =>
-        Item(
+        BuildManifestObject(
             KubernetesResource.ConfigMaps,
             specification,
             SecretNames.CA(specification.Name),
@@ -110,14 +114,14 @@ internal static class PetSetManifest
         return annotations;
     }
 
-    public static string ClientServiceName(string set) => $"{set}-client";
+    public static string ClientServiceName(string setName) => $"{setName}-client";
 
-    private static ManifestObject Workload(PetSetSpecification specification)
+    private static ManifestObject BuildWorkload(PetSetSpecification specification)
     {
         bool isStatefulSet = specification.Kind == PetSetKind.StatefulSet;
         var spec = new JsonObject
         {
-            ["selector"] = new JsonObject { ["matchLabels"] = Selector(specification) },
+            ["selector"] = new JsonObject { ["matchLabels"] = BuildSelector(specification) },
             ["minReadySeconds"] = WorkloadReader.MinReadySeconds,
             ["template"] = PodTemplate.Build(specification),
             ["updateStrategy"] = new JsonObject { ["type"] = "RollingUpdate" },
@@ -136,7 +140,7 @@ internal static class PetSetManifest
             spec["updateStrategy"]!["rollingUpdate"] = new JsonObject { ["partition"] = 0 };
             if (!specification.Ephemeral)
             {
-                spec["volumeClaimTemplates"] = new JsonArray(ClaimTemplate(specification));
+                spec["volumeClaimTemplates"] = new JsonArray(BuildClaimTemplate(specification));
                 spec["persistentVolumeClaimRetentionPolicy"] = new JsonObject
                 {
                     ["whenDeleted"] = "Retain",
@@ -164,7 +168,7 @@ internal static class PetSetManifest
         );
     }
 
-    private static JsonObject ClaimTemplate(PetSetSpecification specification) =>
+    private static JsonObject BuildClaimTemplate(PetSetSpecification specification) =>
         new()
         {
             ["apiVersion"] = "v1",
@@ -174,14 +178,14 @@ internal static class PetSetManifest
         };
 
     // Servers must find each other before they are ready, because they become ready when they vote.
-    private static JsonObject HeadlessService(PetSetSpecification specification) =>
+    private static JsonObject BuildHeadlessService(PetSetSpecification specification) =>
         new()
         {
             ["spec"] = new JsonObject
             {
                 ["clusterIP"] = "None",
                 ["publishNotReadyAddresses"] = true,
-                ["selector"] = Selector(specification),
+                ["selector"] = BuildSelector(specification),
                 ["ports"] = new JsonArray([
                     .. PodTemplate
                         .Ports(specification.Security)
@@ -190,13 +194,13 @@ internal static class PetSetManifest
             },
         };
 
-    private static JsonObject ClientService(PetSetSpecification specification) =>
+    private static JsonObject BuildClientService(PetSetSpecification specification) =>
         new()
         {
             ["spec"] = new JsonObject
             {
                 ["type"] = "ClusterIP",
-                ["selector"] = Selector(specification),
+                ["selector"] = BuildSelector(specification),
                 ["ports"] = new JsonArray(
                     specification.Security.Tls
                         ? ServicePort("https", 8501, "TCP", "https")
@@ -216,7 +220,7 @@ internal static class PetSetManifest
             ["targetPort"] = target,
         };
 
-    private static ManifestObject Item(
+    private static ManifestObject BuildManifestObject(
         KubernetesResource resource,
         PetSetSpecification specification,
         string name,
@@ -250,6 +254,6 @@ internal static class PetSetManifest
         return json;
     }
 
-    private static JsonObject Selector(PetSetSpecification specification) =>
+    private static JsonObject BuildSelector(PetSetSpecification specification) =>
         PetSetLabels.Json(PetSetLabels.Selector(specification.Name));
 }

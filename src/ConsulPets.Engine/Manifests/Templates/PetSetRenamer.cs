@@ -52,10 +52,10 @@ internal sealed partial class PetSetRenamer(
         foreach (JsonObject item in objects)
         {
             string name = PreparedManifest.NameOf(item);
-            if (newNames.TryGetValue((PreparedManifest.KindOf(item), name), out string? renamed))
+            if (newNames.TryGetValue((PreparedManifest.KindOf(item), name), out string? replacement))
             {
-                item["metadata"]!["name"] = renamed;
-                changes.Add(item, "metadata.name", name, renamed, "-Name");
+                item["metadata"]!["name"] = replacement;
+                changes.Add(item, "metadata.name", name, replacement, "-Name");
             }
 
             foreach ((string key, JsonNode? value) in item.ToArray())
@@ -73,42 +73,17 @@ internal sealed partial class PetSetRenamer(
         }
     }
 
-    private void RenameReferences(JsonNode? node, string key, string parent)
+    private void RenameReferences(JsonNode? node, string key, string parentKey)
     {
         switch (node)
         {
             case JsonObject map:
-                // A reference with a kind, for example the subject of a RoleBinding.
-                if (
-                    map["kind"]?.ToString() is { } kind
-                    && map["name"]?.ToString() is { } name
-                    && newNames.TryGetValue((kind, name), out string? target)
-                )
-                {
-                    map["name"] = target;
-                }
-
-                foreach ((string child, JsonNode? value) in map.ToArray())
-                {
-                    if (
-                        value is JsonValue scalar
-                        && scalar.TryGetValue(out string? text)
-                        && NewText(map, child, key, text) is { } renamed
-                    )
-                    {
-                        map[child] = renamed;
-                    }
-                    else
-                    {
-                        RenameReferences(value, child, key);
-                    }
-                }
-
+                RenameReferencesInMap(map, key);
                 break;
             case JsonArray list when key is "args" or "command":
                 RenameJoinArguments(list);
                 break;
-            case JsonArray list when key == "values" && parent == "matchExpressions":
+            case JsonArray list when key == "values" && parentKey == "matchExpressions":
                 for (int index = 0; index < list.Count; index++)
                 {
                     if (list[index]?.ToString() == oldName)
@@ -121,16 +96,39 @@ internal sealed partial class PetSetRenamer(
             case JsonArray list:
                 foreach (JsonNode? item in list)
                 {
-                    RenameReferences(item, key, parent);
+                    RenameReferences(item, key, parentKey);
                 }
 
                 break;
         }
     }
 
-    private string? NewText(JsonObject map, string key, string parent, string text)
+    private void RenameReferencesInMap(JsonObject map, string key)
     {
-        if (parent is "labels" or "matchLabels" or "selector")
+        // A reference with a kind, for example the subject of a RoleBinding.
+        string? kind = map["kind"]?.ToString();
+        string? name = map["name"]?.ToString();
+        if (kind is not null && name is not null && newNames.TryGetValue((kind, name), out string? replacement))
+        {
+            map["name"] = replacement;
+        }
+
+        foreach ((string childKey, JsonNode? value) in map.ToArray())
+        {
+            if (value is not JsonValue scalar || !scalar.TryGetValue(out string? text))
+            {
+                RenameReferences(value, childKey, key);
+            }
+            else if (FindNewValue(map, childKey, key, text) is { } newValue)
+            {
+                map[childKey] = newValue;
+            }
+        }
+    }
+
+    private string? FindNewValue(JsonObject map, string key, string parentKey, string text)
+    {
+        if (parentKey is "labels" or "matchLabels" or "selector")
         {
             // On the objects themselves, this label is the application, and the instance is the set.
             bool isApplication =
@@ -140,8 +138,7 @@ internal sealed partial class PetSetRenamer(
             return text == oldName && !isApplication ? newName : null;
         }
 
-        string? kind = References.GetValueOrDefault(key)
-            ?? (key == "name" ? NamedReferences.GetValueOrDefault(parent) : null);
+        string? kind = key == "name" ? NamedReferences.GetValueOrDefault(parentKey) : References.GetValueOrDefault(key);
         return kind is null ? null : newNames.GetValueOrDefault((kind, text));
     }
 
@@ -152,14 +149,11 @@ internal sealed partial class PetSetRenamer(
         for (int index = 0; index < arguments.Count; index++)
         {
             string text = $"{arguments[index]}";
-            string renamed = isHost
-                ? RenameHost(text)
-                : JoinOption()
-                    .Replace(text, option => option.Groups["head"].Value + RenameHost(option.Groups["host"].Value));
+            string replacement = isHost ? RenameHost(text) : JoinOptionPattern().Replace(text, RenameHostInOption);
             isHost = text.TrimStart('-') is "retry-join" or "join" && text.StartsWith('-');
-            if (renamed != text)
+            if (replacement != text)
             {
-                arguments[index] = renamed;
+                arguments[index] = replacement;
             }
         }
     }
@@ -170,13 +164,10 @@ internal sealed partial class PetSetRenamer(
         foreach ((string file, JsonNode? content) in files.ToArray())
         {
             string text = $"{content}";
-            string renamed = JoinSetting()
-                .Replace(text, setting =>
-                    QuotedValue().Replace(setting.Value, host => $"\"{RenameHost(host.Groups["host"].Value)}\"")
-                );
-            if (renamed != text)
+            string replacement = JoinSettingPattern().Replace(text, RenameHostsInSetting);
+            if (replacement != text)
             {
-                files[file] = renamed;
+                files[file] = replacement;
                 changes.Add(
                     item,
                     $"data['{file}'].retry_join",
@@ -188,46 +179,52 @@ internal sealed partial class PetSetRenamer(
         }
     }
 
+    private string RenameHostInOption(Match option) =>
+        option.Groups["head"].Value + RenameHost(option.Groups["host"].Value);
+
+    private string RenameHostsInSetting(Match setting) =>
+        QuotedValuePattern().Replace(setting.Value, host => $"\"{RenameHost(host.Groups["host"].Value)}\"");
+
     // Renames a Service's host name, which can have a server's name before it, and a domain and a port after it.
     private string RenameHost(string host)
     {
-        int port = host.IndexOf(':', StringComparison.Ordinal);
-        string[] labels = (port < 0 ? host : host[..port]).Split('.');
-        bool hasServer =
+        int portStart = host.IndexOf(':', StringComparison.Ordinal);
+        string[] labels = (portStart < 0 ? host : host[..portStart]).Split('.');
+        bool startsWithPodName =
             labels.Length > 1
             && labels[0].StartsWith(oldName + "-", StringComparison.Ordinal)
             && labels[0][(oldName.Length + 1)..].All(char.IsAsciiDigit);
-        int service = hasServer ? 1 : 0;
-        if (!newNames.TryGetValue(("Service", labels[service]), out string? renamed))
+        int serviceIndex = startsWithPodName ? 1 : 0;
+        if (!newNames.TryGetValue(("Service", labels[serviceIndex]), out string? replacement))
         {
             return host;
         }
 
-        labels[service] = renamed;
-        if (hasServer)
+        labels[serviceIndex] = replacement;
+        if (startsWithPodName)
         {
             labels[0] = newName + labels[0][oldName.Length..];
         }
 
-        return string.Join('.', labels) + (port < 0 ? string.Empty : host[port..]);
+        return string.Join('.', labels) + (portStart < 0 ? string.Empty : host[portStart..]);
     }
 
     [GeneratedRegex(
         """(?<![\w-])(?<head>--?(retry-)?join(-wan)?(=|[ \t]+)["']?)(?<host>[^\s"'\\;|&]+)""",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex JoinOption();
+    private static partial Regex JoinOptionPattern();
 
     [GeneratedRegex(
         """(?<!\w)(retry|start)_join(_wan)?"?\s*[=:]\s*(\[[^\]]*\]|"[^"]*")""",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex JoinSetting();
+    private static partial Regex JoinSettingPattern();
 
     // A colon follows the quoted name of the setting itself.
     [GeneratedRegex(
         """(?<!\w)"(?<host>[^"]*)"(?!\s*:)""",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex QuotedValue();
+    private static partial Regex QuotedValuePattern();
 }

@@ -34,14 +34,13 @@ internal static class PodTemplate
         {
             ["labels"] = PetSetLabels.Json(specification.Labels, PetSetLabels.Selector(specification.Name)),
         };
-        var template = new JsonObject { ["metadata"] = metadata, ["spec"] = PodSpec(specification) };
-        foreach (
-            (PodSetting setting, JsonNode value) in specification.Template.Ordered.Where(static given =>
-                given.Setting != PodSetting.Label
-            )
-        )
+        var template = new JsonObject { ["metadata"] = metadata, ["spec"] = BuildPodSpec(specification) };
+        foreach ((PodSetting setting, JsonNode value) in specification.Template.Ordered)
         {
-            PodTemplateEditor.OwnerOf(template, setting)[setting.Field] = setting.ToField(value);
+            if (setting != PodSetting.Label)
+            {
+                PodTemplateEditor.OwnerOf(template, setting)[setting.Field] = setting.ToField(value);
+            }
         }
 
         SetServiceLabel(template, specification.HasServiceLabel);
@@ -72,7 +71,7 @@ internal static class PodTemplate
         return template;
     }
 
-    private static JsonObject PodSpec(PetSetSpecification specification)
+    private static JsonObject BuildPodSpec(PetSetSpecification specification)
     {
         var spec = new JsonObject
         {
@@ -91,13 +90,13 @@ internal static class PodTemplate
                 // The Pod Security Standard "restricted" requires a seccomp profile.
                 ["seccompProfile"] = new JsonObject { ["type"] = "RuntimeDefault" },
             },
-            ["containers"] = new JsonArray(Container(specification)),
-            ["volumes"] = Volumes(specification),
+            ["containers"] = new JsonArray(BuildContainer(specification)),
+            ["volumes"] = BuildVolumes(specification),
         };
         UserRange.Adapt(spec["securityContext"]!.AsObject(), specification.HasAssignedUser);
         if (specification.Kind == PetSetKind.StatefulSet)
         {
-            spec["affinity"] = Spread(
+            spec["affinity"] = BuildAntiAffinity(
                 specification.Name,
                 specification.PrefersZones ? [PlacementRules.Hostname, PlacementRules.Zone] : [PlacementRules.Hostname]
             );
@@ -106,27 +105,16 @@ internal static class PodTemplate
         return spec;
     }
 
-    private static JsonObject Container(PetSetSpecification specification) =>
+    private static JsonObject BuildContainer(PetSetSpecification specification) =>
         new()
         {
             ["name"] = "consul",
             ["image"] = specification.Image,
 
             // For "agent", the image's entry point adds -data-dir and -config-dir.
-            ["args"] = new JsonArray([.. Arguments(specification).Select(static argument => (JsonNode)argument)]),
-            ["env"] = new JsonArray([.. Environment(specification)]),
-            ["ports"] = new JsonArray([
-                .. Ports(specification.Security)
-                    .Select(static port =>
-                        (JsonNode)
-                            new JsonObject
-                            {
-                                ["name"] = port.Name,
-                                ["containerPort"] = port.Number,
-                                ["protocol"] = port.Protocol,
-                            }
-                    ),
-            ]),
+            ["args"] = new JsonArray([.. BuildArguments(specification).Select(static argument => (JsonNode)argument)]),
+            ["env"] = new JsonArray([.. BuildEnvironment(specification)]),
+            ["ports"] = BuildContainerPorts(specification.Security),
             ["resources"] = new JsonObject
             {
                 ["requests"] = new JsonObject { ["cpu"] = "100m", ["memory"] = "128Mi" },
@@ -138,32 +126,45 @@ internal static class PodTemplate
                 ["readOnlyRootFilesystem"] = true,
                 ["capabilities"] = new JsonObject { ["drop"] = new JsonArray("ALL") },
             },
-            ["volumeMounts"] = new JsonArray([
-                .. Mounts(specification.Security)
-                    .Select(static mount =>
-                        (JsonNode)new JsonObject { ["name"] = mount.Volume, ["mountPath"] = mount.Folder }
-                    ),
-            ]),
+            ["volumeMounts"] = BuildVolumeMounts(specification.Security),
         };
 
-    private static string[] Arguments(PetSetSpecification specification)
+    private static JsonArray BuildContainerPorts(PetSetSecurity security)
+    {
+        var ports = new JsonArray();
+        foreach ((string name, int number, string protocol) in Ports(security))
+        {
+            ports.Add(
+                new JsonObject
+                {
+                    ["name"] = name,
+                    ["containerPort"] = number,
+                    ["protocol"] = protocol,
+                }
+            );
+        }
+
+        return ports;
+    }
+
+    private static string[] BuildArguments(PetSetSpecification specification)
     {
         // The headless Service resolves to all servers. The variable lets a copy of the set in another namespace join
         // its own servers. Without a namespace, the node's search domains would apply while the Service has no Pods.
-        string[] join = NewServerConfiguration.HasJoinAddresses(specification.ServerConfigJson)
+        string[] joinArguments = NewServerConfiguration.HasJoinAddresses(specification.ServerConfigJson)
             ? []
             : [$"-retry-join={specification.Name}.$(POD_NAMESPACE).svc"];
-        string[] secrets = specification.Security.IsAny ? [SecretsArgument] : [];
-        return ["agent", "-server", "-advertise=$(POD_IP)", "-bind=$(POD_IP)", .. join, .. secrets];
+        string[] secretsArguments = specification.Security.IsAny ? [SecretsArgument] : [];
+        return ["agent", "-server", "-advertise=$(POD_IP)", "-bind=$(POD_IP)", .. joinArguments, .. secretsArguments];
     }
 
     /// <summary>Returns the name in the certificate that Consul servers verify.</summary>
     public static string ServerName(PetSetSpecification specification) => $"server.{specification.Datacenter}.consul";
 
-    private static IEnumerable<JsonNode> Environment(PetSetSpecification specification)
+    private static IEnumerable<JsonNode> BuildEnvironment(PetSetSpecification specification)
     {
-        yield return PodField("POD_IP", "status.podIP");
-        yield return PodField("POD_NAMESPACE", "metadata.namespace");
+        yield return BuildFieldRefVariable("POD_IP", "status.podIP");
+        yield return BuildFieldRefVariable("POD_NAMESPACE", "metadata.namespace");
 
         // Otherwise the entry point changes the owner of its folders, which requires root.
         yield return new JsonObject { ["name"] = "CONSUL_DISABLE_PERM_MGMT", ["value"] = "true" };
@@ -190,7 +191,7 @@ internal static class PodTemplate
         }
     }
 
-    private static JsonObject PodField(string name, string path) =>
+    private static JsonObject BuildFieldRefVariable(string name, string path) =>
         new()
         {
             ["name"] = name,
@@ -200,18 +201,25 @@ internal static class PodTemplate
             },
         };
 
-    private static (string Volume, string Folder)[] Mounts(PetSetSecurity security)
+    private static JsonArray BuildVolumeMounts(PetSetSecurity security)
     {
-        (string, string)[] required =
-        [
-            (PetSetVolumes.DataVolume, PetSetVolumes.DataFolder),
-            (PetSetVolumes.ConfigVolume, ConfigFolder),
-            ("tmp", "/tmp"),
-        ];
-        return security.IsAny ? [.. required, (PetSetVolumes.SecretsVolume, PetSetVolumes.SecretsFolder)] : required;
+        var mounts = new JsonArray(
+            BuildMount(PetSetVolumes.DataVolume, PetSetVolumes.DataFolder),
+            BuildMount(PetSetVolumes.ConfigVolume, ConfigFolder),
+            BuildMount("tmp", "/tmp")
+        );
+        if (security.IsAny)
+        {
+            mounts.Add(BuildMount(PetSetVolumes.SecretsVolume, PetSetVolumes.SecretsFolder));
+        }
+
+        return mounts;
     }
 
-    private static JsonArray Volumes(PetSetSpecification specification)
+    private static JsonObject BuildMount(string volume, string folder) =>
+        new() { ["name"] = volume, ["mountPath"] = folder };
+
+    private static JsonArray BuildVolumes(PetSetSpecification specification)
     {
         var volumes = new JsonArray(
             new JsonObject
@@ -246,7 +254,7 @@ internal static class PodTemplate
 
     // A preference, because a requirement would prevent servers from starting if the cluster has fewer nodes than
     // servers.
-    private static JsonObject Spread(string set, string[] topologyKeys)
+    private static JsonObject BuildAntiAffinity(string setName, string[] topologyKeys)
     {
         IEnumerable<JsonNode> terms = topologyKeys.Select(key => new JsonObject
         {
@@ -254,7 +262,10 @@ internal static class PodTemplate
             ["podAffinityTerm"] = new JsonObject
             {
                 ["topologyKey"] = key,
-                ["labelSelector"] = new JsonObject { ["matchLabels"] = PetSetLabels.Json(PetSetLabels.Selector(set)) },
+                ["labelSelector"] = new JsonObject
+                {
+                    ["matchLabels"] = PetSetLabels.Json(PetSetLabels.Selector(setName)),
+                },
             },
         });
         return new()

@@ -22,17 +22,24 @@ internal static class PodTemplateEditor
         ];
 
     /// <summary>Returns the values of the parameters that would create a template.</summary>
-    public static TemplateChange Read(JsonObject template) =>
-        new()
+    public static TemplateChange Read(JsonObject template)
+    {
+        var values = new Dictionary<PodSetting, JsonNode>();
+        foreach (PodSetting setting in PodSetting.All)
         {
-            Values = (
-                from setting in PodSetting.All
-                let field = OwnerOf(template, setting)[setting.Field]
-                    ?? (setting is { Owner: PodSetting.Container, Form: PodValue.Json } ? new JsonObject() : null)
-                where field is not null
-                select KeyValuePair.Create(setting, setting.ToValue(field))
-            ).ToImmutableDictionary(),
-        };
+            JsonNode? field = OwnerOf(template, setting)[setting.Field];
+            if (field is not null)
+            {
+                values[setting] = setting.ToValue(field);
+            }
+            else if (setting is { Owner: PodSetting.Container, Form: PodValue.Json })
+            {
+                values[setting] = setting.ToValue(new JsonObject());
+            }
+        }
+
+        return new TemplateChange { Values = values.ToImmutableDictionary() };
+    }
 
     /// <param name="configMap">
     /// The current and the new ConfigMap with the servers' configuration; null to keep it.
@@ -43,49 +50,52 @@ internal static class PodTemplateEditor
         (string Old, string New)? configMap = null
     )
     {
-        var edited = (JsonObject)template.DeepClone();
+        var newTemplate = (JsonObject)template.DeepClone();
         foreach ((PodSetting setting, JsonNode value) in change.Ordered)
         {
-            JsonObject owner = OwnerOf(edited, setting);
-            JsonNode? before = owner[setting.Field];
-            JsonNode after =
-                setting.Form == PodValue.Entries ? TemplateChange.Merged(before, value) : setting.ToField(value);
-            bool isRespelled =
+            JsonObject parent = OwnerOf(newTemplate, setting);
+            JsonNode? oldValue = parent[setting.Field];
+            JsonNode newValue =
+                setting.Form == PodValue.Entries ? TemplateChange.Merged(oldValue, value) : setting.ToField(value);
+            bool keepsEquivalentImage =
                 setting == PodSetting.Image
                 && !change.RespellsImage
-                && ImageReference.AreSame((string?)before, (string?)after);
-            if (isRespelled || JsonNode.DeepEquals(before, after) || (before is null && PodSetting.IsEmpty(after)))
+                && ImageReference.AreSame((string?)oldValue, (string?)newValue);
+            if (
+                keepsEquivalentImage
+                || JsonNode.DeepEquals(oldValue, newValue)
+                || (oldValue is null && PodSetting.IsEmpty(newValue))
+            )
             {
                 continue;
             }
 
-            owner[setting.Field] = after;
-            if (PodSetting.IsEmpty(after))
+            parent[setting.Field] = newValue;
+            if (PodSetting.IsEmpty(newValue))
             {
-                owner.Remove(setting.Field);
+                parent.Remove(setting.Field);
             }
 
             // Admission sets this number for the class, and rejects a number of another class (kubernetes,
             // plugin/pkg/admission/priority).
             if (setting.Field == "priorityClassName")
             {
-                owner.Remove("priority");
+                parent.Remove("priority");
             }
         }
 
-        if (configMap is { } maps)
+        if (configMap is { } names)
         {
-            foreach (
-                JsonObject volume in edited
-                    .ObjectsAt("spec.volumes[].configMap")
-                    .Where(volume => (string?)volume["name"] == maps.Old)
-            )
+            foreach (JsonObject volume in newTemplate.ObjectsAt("spec.volumes[].configMap"))
             {
-                volume["name"] = maps.New;
+                if ((string?)volume["name"] == names.Old)
+                {
+                    volume["name"] = names.New;
+                }
             }
         }
 
-        return edited;
+        return newTemplate;
     }
 
     /// <summary>Returns a strategic merge patch that adds a part of a template to a set.</summary>
@@ -99,11 +109,14 @@ internal static class PodTemplateEditor
         };
 
     /// <summary>Returns the object of a template that has the field of a setting.</summary>
-    public static JsonObject OwnerOf(JsonObject template, PodSetting setting) =>
-        setting.Owner == PodSetting.Container
-            ? template
-                .ObjectsAt("spec.containers[]")
-                .ElementAtOrDefault(ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(template["spec"])))
-                ?? []
-            : template[setting.Owner] as JsonObject ?? [];
+    public static JsonObject OwnerOf(JsonObject template, PodSetting setting)
+    {
+        if (setting.Owner != PodSetting.Container)
+        {
+            return template[setting.Owner] as JsonObject ?? [];
+        }
+
+        int index = ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(template["spec"]));
+        return template.ObjectsAt("spec.containers[]").ElementAtOrDefault(index) ?? [];
+    }
 }

@@ -46,7 +46,7 @@ internal sealed record PreparedManifest(
             [.. objects.Select(static item => item.DeepClone().AsObject())],
             changes
         );
-        JsonObject workload = FindWorkload(copies);
+        JsonObject workload = GetServerWorkload(copies);
         string oldName = NameOf(workload);
         string name = overrides.Name ?? oldName;
         string namespaceName = overrides.Namespace ?? (string?)workload["metadata"]!["namespace"] ?? defaultNamespace;
@@ -54,7 +54,7 @@ internal sealed record PreparedManifest(
         {
             CheckNamespace(item, namespaceName);
 
-            // The mark says that a controller has applied the object.
+            // This annotation says that a controller has applied the object.
             (item["metadata"]!["annotations"] as JsonObject)?.Remove(GitOpsController.Mark);
         }
 
@@ -65,7 +65,7 @@ internal sealed record PreparedManifest(
 
         overrides.Apply(copies, workload, changes);
         ManifestCompleter.Complete(copies, workload, changes);
-        PetSetSecurity security = TakeNewSecrets(workload);
+        PetSetSecurity security = ExtractNewSecretsAnnotation(workload);
         string? settings = copies
             .Select(static item => (string?)item["data"]?[ServerConfigMaps.File])
             .FirstOrDefault(static text => text is not null);
@@ -78,23 +78,20 @@ internal sealed record PreparedManifest(
             ? (int?)json.Number("spec", "replicas")
             : BootstrapSettings.ReadArgument(container);
         string[] claims = [.. json.Items("spec", "volumeClaimTemplates").Select(static claim => claim.Name())];
-        return new PreparedManifest(
-            new PetSetSpecification
-            {
-                Name = name,
-                Namespace = namespaceName,
-                Kind = isStatefulSet ? PetSetKind.StatefulSet : PetSetKind.DaemonSet,
-                Replicas = replicas ?? 1,
-                Image = container.Text("image"),
-                StorageClass = overrides.StorageClass,
-                Ephemeral = claims.Length == 0,
-                Security = security,
-                Datacenter = ServerConfiguration.Datacenter(security.IsAny && settings is not null ? settings : "{}"),
-            },
-            claims,
-            [.. copies.Where(item => item != workload), workload],
-            changes.All
-        );
+        var specification = new PetSetSpecification
+        {
+            Name = name,
+            Namespace = namespaceName,
+            Kind = isStatefulSet ? PetSetKind.StatefulSet : PetSetKind.DaemonSet,
+            Replicas = replicas ?? 1,
+            Image = container.Text("image"),
+            StorageClass = overrides.StorageClass,
+            Ephemeral = claims.Length == 0,
+            Security = security,
+            Datacenter = ServerConfiguration.Datacenter(security.IsAny && settings is not null ? settings : "{}"),
+        };
+        JsonObject[] orderedObjects = [.. copies.Where(item => item != workload), workload];
+        return new PreparedManifest(specification, claims, orderedObjects, changes.All);
     }
 
     /// <summary>
@@ -116,16 +113,16 @@ internal sealed record PreparedManifest(
         return budget;
     }
 
-    internal static JsonObject Budget(string set, string namespaceName, JsonNode selector) =>
+    internal static JsonObject Budget(string setName, string namespaceName, JsonNode selector) =>
         new()
         {
             ["apiVersion"] = null,
             ["kind"] = "PodDisruptionBudget",
             ["metadata"] = new JsonObject
             {
-                ["name"] = set,
+                ["name"] = setName,
                 ["namespace"] = namespaceName,
-                ["labels"] = PetSetLabels.Json(PetSetLabels.All(set)),
+                ["labels"] = PetSetLabels.Json(PetSetLabels.All(setName)),
             },
             ["spec"] = new JsonObject { ["maxUnavailable"] = 1, ["selector"] = selector.DeepClone() },
         };
@@ -141,48 +138,56 @@ internal sealed record PreparedManifest(
     /// </summary>
     internal static void CheckNamespace(JsonObject item, string namespaceName)
     {
-        if ((string?)item["metadata"]!["namespace"] is { } specified && specified != namespaceName)
+        if ((string?)item["metadata"]!["namespace"] is { } itemNamespace && itemNamespace != namespaceName)
         {
             throw new ConsulPetsException(
                 ErrorId.ManifestNamespaceMismatch,
-                $"The manifest's {KindOf(item)} '{NameOf(item)}' belongs to the namespace '{specified}', "
+                $"The manifest's {KindOf(item)} '{NameOf(item)}' belongs to the namespace '{itemNamespace}', "
                     + $"but the set belongs to '{namespaceName}'.",
-                $"Add -Namespace {specified} to the command, or remove the namespace from the manifest.",
+                $"Add -Namespace {itemNamespace} to the command, or remove the namespace from the manifest.",
                 NameOf(item)
             );
         }
     }
 
-    private static PetSetSecurity TakeNewSecrets(JsonObject workload)
+    private static PetSetSecurity ExtractNewSecretsAnnotation(JsonObject workload)
     {
         JsonObject annotations = workload["metadata"]!["annotations"] as JsonObject ?? [];
         string[] features = $"{annotations[NewSecretsAnnotation]}".Split(',');
         annotations.Remove(NewSecretsAnnotation);
-        return new(
+        return new PetSetSecurity(
             features.Contains(nameof(PetSetSecurity.GossipEncryption)),
             features.Contains(nameof(PetSetSecurity.Tls)),
             features.Contains(nameof(PetSetSecurity.Acl))
         );
     }
 
-    private static JsonObject FindWorkload(JsonObject[] objects)
+    private static JsonObject GetServerWorkload(JsonObject[] objects)
     {
         JsonElement[] configMaps = [.. objects.Where(static item => KindOf(item) == "ConfigMap").Select(Element)];
         ILookup<ConsulRole, JsonObject> workloads = objects
             .Where(static item => KindOf(item) is "StatefulSet" or "DaemonSet")
             .ToLookup(item => ConsulRoles.Of(Element(item), Enum.Parse<PetSetKind>(KindOf(item)), configMaps));
         JsonObject[] sets = [.. workloads[ConsulRole.Server]];
-        return sets switch
+        if (sets.Length == 1)
         {
-            [var only] => only,
-            [] when workloads[ConsulRole.Agent].FirstOrDefault() is { } agent => throw new ConsulPetsException(
+            return sets[0];
+        }
+
+        if (sets.Length == 0 && workloads[ConsulRole.Agent].FirstOrDefault() is { } agent)
+        {
+            throw new ConsulPetsException(
                 ErrorId.ManifestHasNoPetSet,
                 $"The {KindOf(agent)} '{NameOf(agent)}' runs Consul, but nothing in the manifest shows that it "
                     + "runs Consul servers.",
                 $"If it runs servers, add this label to its metadata: '{PetSetLabels.Component}: server'",
                 NameOf(agent)
-            ),
-            [] => throw new ConsulPetsException(
+            );
+        }
+
+        if (sets.Length == 0)
+        {
+            throw new ConsulPetsException(
                 ErrorId.ManifestHasNoPetSet,
                 "The manifest contains no StatefulSet or DaemonSet that runs Consul servers.",
                 Advice.Run(
@@ -190,14 +195,15 @@ internal sealed record PreparedManifest(
                     $"New-ConsulPetSet -Name consul"
                 ),
                 "Manifest"
-            ),
-            _ => throw new ConsulPetsException(
-                ErrorId.ManifestHasMultiplePetSets,
-                "The manifest contains several sets of Consul servers, and New-ConsulPetSet creates one at a "
-                    + $"time: {string.Join(", ", sets.Select(NameOf))}.",
-                "Specify a manifest with one set. To split a manifest into objects, use ConvertFrom-PetSetManifest.",
-                "Manifest"
-            ),
-        };
+            );
+        }
+
+        throw new ConsulPetsException(
+            ErrorId.ManifestHasMultiplePetSets,
+            "The manifest contains several sets of Consul servers, and New-ConsulPetSet creates one at a "
+                + $"time: {string.Join(", ", sets.Select(NameOf))}.",
+            "Specify a manifest with one set. To split a manifest into objects, use ConvertFrom-PetSetManifest.",
+            "Manifest"
+        );
     }
 }

@@ -19,31 +19,35 @@ internal static class ProtectedObjects
     {
         JsonNode spec = template["spec"]!;
         JsonNode container = spec["containers"]![ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(spec))]!;
-        JsonNode securedSpec = PodTemplate.Build(
-            specification with
-            {
-                Security = new PetSetSecurity(true, true, true),
-            }
-        )["spec"]!;
-        JsonNode secured = securedSpec["containers"]![0]!;
+        PetSetSpecification securedSet = specification with { Security = new PetSetSecurity(true, true, true) };
+        JsonNode securedSpec = PodTemplate.Build(securedSet)["spec"]!;
+        JsonNode securedContainer = securedSpec["containers"]![0]!;
         if (from == ProtectionStages.Of(default))
         {
             container["args"]!.AsArray().Add((JsonNode)PodTemplate.SecretsArgument);
-            Copy(securedSpec, spec, "volumes", PetSetVolumes.SecretsVolume);
-            Copy(secured, container, "volumeMounts", PetSetVolumes.SecretsVolume);
+            CopyItems(securedSpec, spec, "volumes", PetSetVolumes.SecretsVolume);
+            CopyItems(securedContainer, container, "volumeMounts", PetSetVolumes.SecretsVolume);
         }
 
         if (to.Tls != from.Tls)
         {
-            ChangePorts(container["ports"]!.AsArray(), Named(secured["ports"], "https")!, to.Tls);
+            ChangePorts(container["ports"]!.AsArray(), FindByName(securedContainer["ports"], "https")!, to.Tls);
             if (to.Tls == ProtectionStage.Required)
             {
-                container["readinessProbe"] = secured["readinessProbe"]!.DeepClone();
-                Copy(secured, container, "env", "CONSUL_HTTP_ADDR", "CONSUL_CACERT", "CONSUL_TLS_SERVER_NAME");
+                container["readinessProbe"] = securedContainer["readinessProbe"]!.DeepClone();
+                CopyItems(
+                    securedContainer,
+                    container,
+                    "env",
+                    "CONSUL_HTTP_ADDR",
+                    "CONSUL_CACERT",
+                    "CONSUL_TLS_SERVER_NAME"
+                );
             }
         }
 
-        JsonObject annotations = (template["metadata"]!["annotations"] ??= new JsonObject()).AsObject();
+        template["metadata"]!["annotations"] ??= new JsonObject();
+        JsonObject annotations = template["metadata"]!["annotations"]!.AsObject();
         annotations.Remove(ProtectionStages.AnnotationName);
         if (to.Annotation is { } stages)
         {
@@ -59,26 +63,25 @@ internal static class ProtectedObjects
     public static IEnumerable<(string Service, JsonObject Patch)> ServicePatches(PetSetObjects set, ProtectionStage tls)
     {
         string[] names = [set.Workload.Name, PetSetManifest.ClientServiceName(set.Workload.Name)];
-        foreach (
-            LiveObject service in names
-                .Select(name => set.Find(KubernetesResource.Services.Kind, name))
-                .OfType<LiveObject>()
-        )
+        foreach (string name in names)
         {
-            JsonObject spec = service.Json.GetProperty("spec").Copy("ports");
-            if (
-                spec["ports"] is JsonArray ports
-                && ChangePorts(ports, PetSetManifest.ServicePort("https", 8501, "TCP", "https"), tls)
-            )
+            LiveObject? service = set.Find(KubernetesResource.Services.Kind, name);
+            if (service is null)
             {
-                yield return (
-                    service.Name,
-                    new JsonObject
-                    {
-                        ["metadata"] = service.Json.GetProperty("metadata").Copy("resourceVersion"),
-                        ["spec"] = spec,
-                    }
-                );
+                continue;
+            }
+
+            JsonObject spec = service.Json.GetProperty("spec").Copy("ports");
+            if (spec["ports"] is not JsonArray ports)
+            {
+                continue;
+            }
+
+            bool hasChanged = ChangePorts(ports, PetSetManifest.ServicePort("https", 8501, "TCP", "https"), tls);
+            if (hasChanged)
+            {
+                JsonObject metadata = service.Json.GetProperty("metadata").Copy("resourceVersion");
+                yield return (service.Name, new JsonObject { ["metadata"] = metadata, ["spec"] = spec });
             }
         }
     }
@@ -89,7 +92,7 @@ internal static class ProtectedObjects
     /// </summary>
     public static IEnumerable<string> Conflicts(JsonElement container, bool changesTls)
     {
-        string[] options =
+        string[] conflictingOptions =
         [
             "-encrypt",
             "-hcl",
@@ -101,37 +104,43 @@ internal static class ProtectedObjects
             "CONSUL_LOCAL_CONFIG",
         ];
         string[] fields = changesTls ? ["command", "livenessProbe", "startupProbe"] : ["command"];
-        return container
+        IEnumerable<string> argumentNames = container
             .Texts("args")
             .Except([PodTemplate.SecretsArgument, SettingsOverlay.Argument])
-            .Select(static argument => argument.Split('=')[0])
-            .Concat(container.Items("env").Select(static variable => variable.Text("name")))
-            .Intersect(options)
-            .Concat(fields.Where(field => container.Find(field) is not null));
+            .Select(static argument => argument.Split('=')[0]);
+        IEnumerable<string> variableNames = container.Items("env").Select(static variable => variable.Text("name"));
+        IEnumerable<string> usedFields = fields.Where(field => container.Find(field) is not null);
+        return argumentNames.Concat(variableNames).Intersect(conflictingOptions).Concat(usedFields);
     }
 
     // Returns whether the ports changed.
     private static bool ChangePorts(JsonArray ports, JsonNode https, ProtectionStage tls)
     {
-        bool isMissing = tls != ProtectionStage.Off && Named(ports, "https") is null;
-        if (isMissing)
+        bool addsHttps = tls != ProtectionStage.Off && FindByName(ports, "https") is null;
+        if (addsHttps)
         {
             ports.Insert(0, https.DeepClone());
         }
 
-        return (tls == ProtectionStage.Required && ports.Remove(Named(ports, "http"))) || isMissing;
+        if (tls != ProtectionStage.Required)
+        {
+            return addsHttps;
+        }
+
+        bool removedHttp = ports.Remove(FindByName(ports, "http"));
+        return addsHttps || removedHttp;
     }
 
-    private static void Copy(JsonNode source, JsonNode target, string list, params string[] names)
+    private static void CopyItems(JsonNode source, JsonNode target, string field, params string[] names)
     {
-        JsonArray items = target[list]!.AsArray();
+        JsonArray items = target[field]!.AsArray();
         foreach (string name in names)
         {
-            items.Remove(Named(items, name));
-            items.Add(Named(source[list], name)!.DeepClone());
+            items.Remove(FindByName(items, name));
+            items.Add(FindByName(source[field], name)!.DeepClone());
         }
     }
 
-    private static JsonNode? Named(JsonNode? list, string name) =>
+    private static JsonNode? FindByName(JsonNode? list, string name) =>
         list!.AsArray().FirstOrDefault(item => (string?)item!["name"] == name);
 }

@@ -18,14 +18,14 @@ internal static class ProtectionSettings
             stage is Prepared or Accepted or Sent ? false : null
         ),
         new(Gossip, "encrypt_verify_outgoing", "true", static stage => stage is Prepared or Accepted ? false : null),
-        new(Tls, "ports.http", "8500", From(Required, -1)),
-        new(Tls, "ports.https", "-1", From(Accepted, 8501)),
-        new(Tls, "ca_file", "", From(Accepted, $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}")),
-        new(Tls, "cert_file", "", From(Accepted, $"{PetSetVolumes.SecretsFolder}/{SecretNames.CertificateEntry}")),
-        new(Tls, "key_file", "", From(Accepted, $"{PetSetVolumes.SecretsFolder}/{SecretNames.KeyEntry}")),
-        new(Tls, "verify_incoming_rpc", "false", From(Required, true)),
-        new(Tls, "verify_outgoing", "false", From(Sent, true)),
-        new(Tls, "verify_server_hostname", "false", From(Sent, true)),
+        new(Tls, "ports.http", "8500", FromStage(Required, -1)),
+        new(Tls, "ports.https", "-1", FromStage(Accepted, 8501)),
+        new(Tls, "ca_file", "", FromStage(Accepted, $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}")),
+        new(Tls, "cert_file", "", FromStage(Accepted, $"{PetSetVolumes.SecretsFolder}/{SecretNames.CertificateEntry}")),
+        new(Tls, "key_file", "", FromStage(Accepted, $"{PetSetVolumes.SecretsFolder}/{SecretNames.KeyEntry}")),
+        new(Tls, "verify_incoming_rpc", "false", FromStage(Required, true)),
+        new(Tls, "verify_outgoing", "false", FromStage(Sent, true)),
+        new(Tls, "verify_server_hostname", "false", FromStage(Sent, true)),
         new(Tls, "verify_incoming", "false"),
         new(Tls, "verify_incoming_https", "false"),
         new(Tls, "ca_path", ""),
@@ -33,22 +33,21 @@ internal static class ProtectionSettings
         new(Tls, "domain", "consul"),
         // Old versions switch this port to TLS together with HTTPS.
         new(Tls, "ports.grpc", "-1"),
-        new(Acl, "acl.enabled", "false", From(Accepted, true)),
+        new(Acl, "acl.enabled", "false", FromStage(Accepted, true)),
         new(Acl, "acl.default_policy", "allow", static stage => stage == Required ? "deny" : "allow"),
-        new(Acl, "acl.enable_token_persistence", null, From(Accepted, true)),
+        new(Acl, "acl.enable_token_persistence", null, FromStage(Accepted, true)),
         new(Acl, "acl_datacenter", ""),
     ];
 
     /// <summary>Changes the settings of the features whose stage changes.</summary>
     public static void Apply(JsonObject configuration, ProtectionStages from, ProtectionStages to)
     {
-        foreach (
-            Setting setting in Settings.Where(setting =>
-                setting.Value is not null && from[setting.Feature] != to[setting.Feature]
-            )
-        )
+        foreach (Setting setting in Settings)
         {
-            ServerConfiguration.Set(configuration, setting.Path, setting.Value!(to[setting.Feature]));
+            if (setting.Value is not null && from[setting.Feature] != to[setting.Feature])
+            {
+                ServerConfiguration.Set(configuration, setting.Path, setting.Value(to[setting.Feature]));
+            }
         }
     }
 
@@ -57,18 +56,32 @@ internal static class ProtectionSettings
         JsonObject configuration,
         ProtectionStages stages,
         IReadOnlyList<SecurityFeature> features
-    ) =>
-        from setting in Settings
-        where
-            features.Contains(setting.Feature)
-            && setting.Default is not null
-            && (setting.Value is not null || stages[setting.Feature] != Required)
-        let expected = setting.Value?.Invoke(stages[setting.Feature])?.ToString() ?? setting.Default
-        where expected != (ServerConfiguration.Find(configuration, setting.Path)?.ToString() ?? setting.Default)
-        select $"{setting.Path} is not '{expected}'";
+    )
+    {
+        foreach (Setting setting in Settings)
+        {
+            if (!features.Contains(setting.Feature) || setting.Default is null)
+            {
+                continue;
+            }
 
-    private static Func<ProtectionStage, JsonNode?> From(ProtectionStage first, JsonNode value) =>
-        stage => stage >= first ? value : null;
+            ProtectionStage stage = stages[setting.Feature];
+            if (setting.Value is null && stage == Required)
+            {
+                continue;
+            }
+
+            string expectedValue = setting.Value?.Invoke(stage)?.ToString() ?? setting.Default;
+            string actualValue = ServerConfiguration.Find(configuration, setting.Path)?.ToString() ?? setting.Default;
+            if (actualValue != expectedValue)
+            {
+                yield return $"{setting.Path} is not '{expectedValue}'";
+            }
+        }
+    }
+
+    private static Func<ProtectionStage, JsonNode?> FromStage(ProtectionStage firstStage, JsonNode value) =>
+        stage => stage >= firstStage ? value : null;
 
     /// <param name="Default">Consul's default. Null if any value is safe.</param>
     private sealed record Setting(

@@ -7,24 +7,27 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>The probe that decides when a server counts for its disruption budget.</summary>
 internal static class ReadinessProbe
 {
-    private const string Secrets = $"{PetSetVolumes.SecretsFolder}/{SecretNames.ConfigurationEntry}";
-    private const string TokenFiles = $"{Secrets} /consul/config/*.json /consul/userconfig/*/*.json";
+    private const string SecretsFile = $"{PetSetVolumes.SecretsFolder}/{SecretNames.ConfigurationEntry}";
+    private const string TokenFiles = $"{SecretsFile} /consul/config/*.json /consul/userconfig/*/*.json";
     private const string PlainAddress = "http://127.0.0.1:8500";
 
     // Some clusters, such as AKS, give each Pod these variables.
-    private const string WithoutProxy = "unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY\n";
+    private const string UnsetProxyLine = "unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY\n";
 
-    /// <summary>Makes a probe look like that of a set from before version 0.5, if the other one is from then.</summary>
-    public static void MatchAge(JsonNode probe, JsonElement other)
+    /// <summary>
+    /// Removes the line that unsets the proxy variables if the live probe lacks it, as in sets from before version 0.5.
+    /// </summary>
+    public static void MatchAge(JsonNode probe, JsonElement liveProbe)
     {
-        if (other.Texts("exec", "command").LastOrDefault()?.StartsWith(WithoutProxy, StringComparison.Ordinal) == false)
+        string? liveScript = liveProbe.Texts("exec", "command").LastOrDefault();
+        if (liveScript is null || liveScript.StartsWith(UnsetProxyLine, StringComparison.Ordinal))
         {
-            probe["exec"]!["command"]![2] = ((string)probe["exec"]!["command"]![2]!).Replace(
-                WithoutProxy,
-                null,
-                StringComparison.Ordinal
-            );
+            return;
         }
+
+        JsonNode command = probe["exec"]!["command"]!;
+        string script = (string)command[2]!;
+        command[2] = script.Replace(UnsetProxyLine, null, StringComparison.Ordinal);
     }
 
     /// <summary>Returns the probe of a set from parameters.</summary>
@@ -33,39 +36,51 @@ internal static class ReadinessProbe
         // The Alpine image has wget and curl, and the UBI image has curl. The wget of Alpine does not verify
         // certificates.
         string name = PodTemplate.ServerName(specification);
-        string tls =
+        string tlsOptions =
             $"--cacert {PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry} --resolve {name}:8501:127.0.0.1 ";
         string address = specification.Security.Tls ? $"https://{name}:8501" : PlainAddress;
         if (specification.ReadyWhenVoting)
         {
-            return Probe("-c", Voting(Request(address, specification.Security.Tls ? tls : string.Empty), Secrets));
+            string request = BuildRequest(address, specification.Security.Tls ? tlsOptions : string.Empty);
+            return BuildExecProbe("-c", BuildVoterScript(request, SecretsFile));
         }
 
         // The probe of versions 0.1 to 0.3. Without a leader, the response is an empty string.
         string url = $"{address}/v1/status/leader";
-        return Probe(
-            "-ec",
-            (specification.Security.Tls ? $"curl -s {tls}{url}" : $"(wget -q -O - {url} 2>/dev/null || curl -s {url})")
-                + " | grep -E '\".+\"'"
-        );
+        string leaderRequest = specification.Security.Tls
+            ? $"curl -s {tlsOptions}{url}"
+            : $"(wget -q -O - {url} 2>/dev/null || curl -s {url})";
+        return BuildExecProbe("-ec", leaderRequest + " | grep -E '\".+\"'");
     }
 
-    /// <summary>Returns a probe that waits for the vote, for the Consul container of any manifest.</summary>
-    public static JsonObject For(ConsulPort port) => Probe("-c", Voting(Request(port), TokenFiles));
+    /// <summary>
+    /// Returns a probe that waits until the server is a voter, for the Consul container of any manifest.
+    /// </summary>
+    public static JsonObject For(ConsulPort port) =>
+        BuildExecProbe("-c", BuildVoterScript(BuildRequest(port), TokenFiles));
 
     /// <summary>Returns whether the probe reads JSON files in a folder or below it.</summary>
     public static bool SearchesForToken(string folder) =>
         folder.TrimEnd('/') is PetSetVolumes.SecretsFolder or "/consul/config"
         || folder.StartsWith("/consul/userconfig/", StringComparison.Ordinal);
 
-    /// <summary>Returns whether a patch of version 0.4 asks only a port that has been turned off since.</summary>
-    public static bool IsCutOff(JsonElement container, ApiPorts ports) =>
-        container.Texts("startupProbe", "exec", "command").LastOrDefault() is { } script
-        && script.Contains(ConsulContainer.Vote, StringComparison.Ordinal)
-        && !script.Contains(AddressOf(ports.Port), StringComparison.Ordinal)
-        && !(
-            ports.Tls is { } tls && script.Contains(AddressOf(new(Uri.UriSchemeHttps, tls)), StringComparison.Ordinal)
-        );
+    /// <summary>
+    /// Returns whether the startup probe from a patch of version 0.4 uses only a port that is now disabled.
+    /// </summary>
+    public static bool IsCutOff(JsonElement container, ApiPorts ports)
+    {
+        string? script = container.Texts("startupProbe", "exec", "command").LastOrDefault();
+        if (script is null || !script.Contains(ConsulContainer.Vote, StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        bool usesApiPort = script.Contains(GetAddress(ports.Port), StringComparison.Ordinal);
+        bool usesTlsPort =
+            ports.Tls is { } tlsPort
+            && script.Contains(GetAddress(new ConsulPort(Uri.UriSchemeHttps, tlsPort)), StringComparison.Ordinal);
+        return !usesApiPort && !usesTlsPort;
+    }
 
     /// <summary>
     /// Returns a strategic merge patch for a set of another tool. Such a tool restores its readiness probe, but keeps a
@@ -75,9 +90,12 @@ internal static class ReadinessProbe
     {
         // The patch outlives the tool's changes, which can turn TLS on or off. So the probe also tries the default port
         // of the other protocol.
-        ConsulPort other =
+        ConsulPort fallbackPort =
             port.Scheme == Uri.UriSchemeHttps ? new(Uri.UriSchemeHttp, 8500) : new(Uri.UriSchemeHttps, 8501);
-        JsonObject probe = Probe("-c", Voting($"{Request(port)} || {Request(other)}", TokenFiles));
+        JsonObject probe = BuildExecProbe(
+            "-c",
+            BuildVoterScript($"{BuildRequest(port)} || {BuildRequest(fallbackPort)}", TokenFiles)
+        );
 
         // A server can wait for a leader for any time, and a restart would not help it.
         probe["failureThreshold"] = int.MaxValue;
@@ -88,28 +106,28 @@ internal static class ReadinessProbe
         return PodTemplateEditor.Patch(workload, new JsonObject { ["spec"] = pod });
     }
 
-    private static string Voting(string request, string tokenFiles) =>
-        WithoutProxy
+    private static string BuildVoterScript(string request, string tokenFiles) =>
+        UnsetProxyLine
         + ShellScript
             .Command("ready-when-voting.sh")
             .Replace("@TOKEN_FILES@", tokenFiles, StringComparison.Ordinal)
             .Replace("@VOTE@", ConsulContainer.Vote, StringComparison.Ordinal)
             .Replace("@REQUEST@", request, StringComparison.Ordinal);
 
-    private static string Request(ConsulPort port) =>
-        Request(AddressOf(port), port.Scheme == Uri.UriSchemeHttps ? "-k " : string.Empty);
+    private static string BuildRequest(ConsulPort port) =>
+        BuildRequest(GetAddress(port), port.Scheme == Uri.UriSchemeHttps ? "-k " : string.Empty);
 
-    private static string Request(string address, string options)
+    private static string BuildRequest(string address, string options)
     {
         string urls = $"{address}/v1/status/leader {address}/v1/agent/self";
         string? fallback = options.Length == 0 ? $" 2>/dev/null || wget -q -O - {urls} 2>/dev/null" : null;
         return $"echo \"X-Consul-Token: $RECOVERY\" | curl -s -H @- {options}{urls}{fallback}";
     }
 
-    private static string AddressOf(ConsulPort port) =>
+    private static string GetAddress(ConsulPort port) =>
         FormattableString.Invariant($"{port.Scheme}://127.0.0.1:{port.Number}");
 
-    private static JsonObject Probe(string option, string script) =>
+    private static JsonObject BuildExecProbe(string option, string script) =>
         new()
         {
             ["exec"] = new JsonObject { ["command"] = new JsonArray("/bin/sh", option, script) },

@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal static class ServerPorts
 {
-    private static readonly (string Setting, string Prefix, int Default)[] Movable =
+    private static readonly (string Setting, string Prefix, int Default)[] ConfigurablePorts =
     [
         ("ports.dns", "dns-", 8600),
         ("ports.serf_wan", "serf-wan-", 8302),
@@ -21,23 +21,18 @@ internal static class ServerPorts
             .Any(static entry => entry.Key.Equals("ports", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>
-    /// Changes the ports of a template that a configuration moves. A port that is turned off has its default number.
+    /// Sets the ports of a template to the configured numbers. A port that is turned off has its default number.
     /// </summary>
     public static void Follow(JsonObject template, string configuration)
     {
         JsonObject settings = ServerConfigText.Parse(configuration);
-        foreach ((string setting, string prefix, int standard) in Movable)
+        foreach ((string setting, string prefix, int defaultNumber) in ConfigurablePorts)
         {
-            bool isMoved =
-                int.TryParse(
-                    $"{ServerConfiguration.Find(settings, setting)}",
-                    CultureInfo.InvariantCulture,
-                    out int number
-                )
-                && number > 0;
-            foreach (JsonObject port in Ports(template, prefix))
+            string text = $"{ServerConfiguration.Find(settings, setting)}";
+            bool isConfigured = int.TryParse(text, CultureInfo.InvariantCulture, out int number) && number > 0;
+            foreach (JsonObject port in GetPorts(template, prefix))
             {
-                port["containerPort"] = isMoved ? number : standard;
+                port["containerPort"] = isConfigured ? number : defaultNumber;
             }
         }
     }
@@ -45,20 +40,21 @@ internal static class ServerPorts
     /// <summary>Sets the ports back to their defaults where another template has these.</summary>
     public static void CopyDefaults(JsonObject from, JsonObject to)
     {
-        foreach (
-            (_, string prefix, int standard) in Movable.Where(kind =>
-                Ports(from, kind.Prefix).All(port => (int?)port["containerPort"] == kind.Default)
-            )
-        )
+        foreach ((_, string prefix, int defaultNumber) in ConfigurablePorts)
         {
-            foreach (JsonObject port in Ports(to, prefix))
+            bool hasDefault = GetPorts(from, prefix).All(port => (int?)port["containerPort"] == defaultNumber);
+            if (!hasDefault)
             {
-                port["containerPort"] = standard;
+                continue;
+            }
+            foreach (JsonObject port in GetPorts(to, prefix))
+            {
+                port["containerPort"] = defaultNumber;
             }
         }
     }
 
-    private static IEnumerable<JsonObject> Ports(JsonObject template, string prefix) =>
+    private static IEnumerable<JsonObject> GetPorts(JsonObject template, string prefix) =>
         PodTemplateEditor
             .OwnerOf(template, PodSetting.Image)
             .ObjectsAt("ports[]")

@@ -30,20 +30,24 @@ internal static class SettingsOverlay
     {
         JsonObject container = PodTemplateEditor.OwnerOf(template, PodSetting.Image);
         if (
-            (container["args"], container["volumeMounts"], template["spec"]?["volumes"])
-                is not
-                (JsonArray arguments, JsonArray mounts, JsonArray volumes)
-            || IsIn(JsonSerializer.SerializeToElement(template["spec"]))
+            container["args"] is not JsonArray arguments
+            || container["volumeMounts"] is not JsonArray mounts
+            || template["spec"]?["volumes"] is not JsonArray volumes
         )
         {
             return;
         }
 
-        int secrets = arguments
+        if (IsIn(JsonSerializer.SerializeToElement(template["spec"])))
+        {
+            return;
+        }
+
+        int secretsIndex = arguments
             .Select(static argument => (string?)argument)
             .ToList()
             .IndexOf(PodTemplate.SecretsArgument);
-        arguments.Insert(secrets < 0 ? arguments.Count : secrets, (JsonNode)Argument);
+        arguments.Insert(secretsIndex < 0 ? arguments.Count : secretsIndex, (JsonNode)Argument);
         InsertAfterConfig(mounts, new JsonObject { ["name"] = Volume, ["mountPath"] = Folder });
         var field = new JsonObject
         {
@@ -58,43 +62,43 @@ internal static class SettingsOverlay
     }
 
     /// <summary>Returns the settings that a server reads from both files.</summary>
-    public static JsonObject Apply(JsonObject mounted, string overlay)
+    public static JsonObject Apply(JsonObject mountedSettings, string overlay)
     {
-        JsonObject settings = mounted.DeepClone().AsObject();
+        JsonObject settings = mountedSettings.DeepClone().AsObject();
         ServerConfiguration.Merge(settings, ServerConfiguration.TryParse(overlay) ?? []);
         return settings;
     }
 
     /// <summary>
-    /// Returns the text that turns the mounted settings into the wanted ones, or the name of a setting for which there
-    /// is none. A later file of Consul cannot remove a value, and adds to lists. It replaces some blocks and merges
-    /// others (hashicorp/consul, agent/config/merge.go), so blocks are repeated in full.
+    /// Returns the text that turns the mounted settings into the desired ones, or the name of a setting that an overlay
+    /// cannot change. A later file of Consul cannot remove a value, and adds to lists. It replaces some blocks and
+    /// merges others (hashicorp/consul, agent/config/merge.go), so blocks are repeated in full.
     /// </summary>
-    public static (string Text, string? Impossible) Between(JsonObject mounted, JsonObject wanted)
+    public static (string Text, string? Impossible) Between(JsonObject mountedSettings, JsonObject desiredSettings)
     {
         var overlay = new JsonObject();
 
         // Only a server without data reads bootstrap_expect.
-        foreach (
-            string name in mounted.Concat(wanted).Select(static setting => setting.Key).Except(["bootstrap_expect"])
-        )
+        IEnumerable<string> names = mountedSettings
+            .Concat(desiredSettings)
+            .Select(static setting => setting.Key)
+            .Except(["bootstrap_expect"]);
+        foreach (string name in names)
         {
-            if (JsonNode.DeepEquals(mounted[name], wanted[name]))
+            if (JsonNode.DeepEquals(mountedSettings[name], desiredSettings[name]))
             {
                 continue;
             }
 
             // Each file adds its own service and its own check.
-            if (
-                !CanOverride(mounted[name], wanted[name])
-                || (name.ToLowerInvariant() is "service" or "check" && mounted[name] is not null)
-            )
+            bool wouldDuplicate = name.ToLowerInvariant() is "service" or "check" && mountedSettings[name] is not null;
+            if (!CanOverride(mountedSettings[name], desiredSettings[name]) || wouldDuplicate)
             {
                 return (string.Empty, name);
             }
 
             // Everyone who can list Pods reads their annotations.
-            overlay[name] = wanted[name]?.DeepClone();
+            overlay[name] = desiredSettings[name]?.DeepClone();
             if (
                 HasSecret(name, overlay[name])
                 || SecretPatterns.Find(overlay.ToJsonString(JsonObjects.Readable)).Count > 0
@@ -107,25 +111,27 @@ internal static class SettingsOverlay
         return (overlay.Count == 0 ? string.Empty : overlay.ToJsonString(JsonObjects.Readable), null);
     }
 
-    private static bool CanOverride(JsonNode? mounted, JsonNode? wanted) =>
-        mounted switch
+    private static bool CanOverride(JsonNode? mountedValue, JsonNode? desiredValue) =>
+        mountedValue switch
         {
             null => true,
             JsonArray list => list.Count == 0,
-            JsonObject block => block.All(setting => CanOverride(setting.Value, (wanted as JsonObject)?[setting.Key])),
-            _ => wanted is not null,
+            JsonObject block => block.All(setting =>
+                CanOverride(setting.Value, (desiredValue as JsonObject)?[setting.Key])
+            ),
+            _ => desiredValue is not null,
         };
 
-    private static void InsertAfterConfig(JsonArray list, JsonObject item) =>
-        list.Insert(
-            list.Select(static one => (string?)one!["name"]).ToList().IndexOf(PetSetVolumes.ConfigVolume) + 1,
-            item
-        );
+    private static void InsertAfterConfig(JsonArray list, JsonObject item)
+    {
+        List<string?> names = [.. list.Select(static entry => (string?)entry!["name"])];
+        list.Insert(names.IndexOf(PetSetVolumes.ConfigVolume) + 1, item);
+    }
 
     private static bool HasSecret(string path, JsonNode? setting) =>
         setting switch
         {
-            JsonObject block => block.Any(one => HasSecret($"{path}.{one.Key}", one.Value)),
+            JsonObject block => block.Any(entry => HasSecret($"{path}.{entry.Key}", entry.Value)),
             JsonArray list => list.Any(item => HasSecret(path, item)),
             _ => setting?.GetValueKind() == JsonValueKind.String && SecretPatterns.CanBeSecret(path, (string)setting!),
         };

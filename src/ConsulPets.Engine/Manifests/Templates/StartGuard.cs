@@ -17,7 +17,7 @@ internal static class StartGuard
     private const int ReadAndExecute = 365; // 0555
 
     // The SHA-256 of the script in each earlier release. Add a line when you change start-guard.sh.
-    private static readonly string[] EarlierScripts =
+    private static readonly string[] EarlierScriptHashes =
     [
         "D89BB5CBBFBA1EB3EFA8C61FD86465BED98AAA710014E1B5E1A4B4C977B20385", // 0.7.0
     ];
@@ -28,7 +28,9 @@ internal static class StartGuard
     /// </summary>
     public static void AddTo(JsonObject template)
     {
-        JsonNode annotations = (template["metadata"] ??= new JsonObject())["annotations"] ??= new JsonObject();
+        template["metadata"] ??= new JsonObject();
+        template["metadata"]!["annotations"] ??= new JsonObject();
+        JsonNode annotations = template["metadata"]!["annotations"]!;
         if (string.IsNullOrWhiteSpace((string?)annotations[ServerStart.Annotation]))
         {
             annotations[ServerStart.Annotation] = ShellScript.Read("start-guard.sh");
@@ -50,8 +52,8 @@ internal static class StartGuard
             ["mountPath"] = $"/usr/local/sbin/{File}",
             ["subPath"] = File,
         };
-        Insert(template["spec"]!, "volumes", new() { ["name"] = Volume, ["downwardAPI"] = files });
-        Insert(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts", mount);
+        InsertGuardItem(template["spec"]!, "volumes", new() { ["name"] = Volume, ["downwardAPI"] = files });
+        InsertGuardItem(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts", mount);
     }
 
     /// <summary>
@@ -61,7 +63,7 @@ internal static class StartGuard
     public static void Enforce(JsonObject template)
     {
         var annotations = template["metadata"]?["annotations"] as JsonObject;
-        if (!IsReleased((string?)annotations?[ServerStart.Annotation]))
+        if (!IsReleasedScript((string?)annotations?[ServerStart.Annotation]))
         {
             annotations?.Remove(ServerStart.Annotation);
         }
@@ -81,34 +83,44 @@ internal static class StartGuard
     }
 
     /// <summary>Returns why the Pods of a template cannot start if it has the mount without the script.</summary>
-    public static PlanRefusal? Refusal(ObservedWorkload workload, JsonElement template) =>
-        IsMounted(JsonObject.Create(template)!)
-        && string.IsNullOrWhiteSpace(template.Annotations().GetValueOrDefault(ServerStart.Annotation))
-            ? new(
-                ErrorId.PodRejected,
-                $"The Pod template mounts the start guard, but lacks the annotation '{ServerStart.Annotation}'. "
-                    + "New Pods run an empty file instead of Consul.",
-                Advice
-                    .Run("To restore the annotation", new Suggestion.Update(UnhealthyFirst: true).For(workload.Name))
-                    .In(workload.Scope)
-            )
-            : null;
+    public static PlanRefusal? Refusal(ObservedWorkload workload, JsonElement template)
+    {
+        if (!IsMounted(JsonObject.Create(template)!))
+        {
+            return null;
+        }
+
+        string? script = template.Annotations().GetValueOrDefault(ServerStart.Annotation);
+        if (!string.IsNullOrWhiteSpace(script))
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.PodRejected,
+            $"The Pod template mounts the start guard, but lacks the annotation '{ServerStart.Annotation}'. "
+                + "New Pods run an empty file instead of Consul.",
+            Advice
+                .Run("To restore the annotation", new Suggestion.Update(UnhealthyFirst: true).For(workload.Name))
+                .In(workload.Scope)
+        );
+    }
 
     /// <returns>The script. Null if the template had no guard.</returns>
     public static string? RemoveFrom(JsonObject template)
     {
         JsonNode? script = null;
-        if (
-            template["metadata"]?["annotations"] is JsonObject annotations
-            && annotations.Remove(ServerStart.Annotation, out script)
-            && annotations.Count == 0
-        )
+        if (template["metadata"]?["annotations"] is JsonObject annotations)
         {
-            template["metadata"]!.AsObject().Remove("annotations");
+            bool wasRemoved = annotations.Remove(ServerStart.Annotation, out script);
+            if (wasRemoved && annotations.Count == 0)
+            {
+                template["metadata"]!.AsObject().Remove("annotations");
+            }
         }
 
-        Remove(template["spec"] as JsonObject ?? [], "volumes");
-        Remove(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts");
+        RemoveGuardItem(template["spec"] as JsonObject ?? [], "volumes");
+        RemoveGuardItem(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts");
         return (string?)script;
     }
 
@@ -116,23 +128,29 @@ internal static class StartGuard
     /// Returns a live object without its guard if its manifest has none, because an update adds the guard outside of
     /// the manifest. If the two have the scripts of different releases, the object gets the script of the manifest.
     /// </summary>
-    public static JsonElement AsIn(JsonObject manifest, JsonElement live)
+    public static JsonElement AsIn(JsonObject manifest, JsonElement liveObject)
     {
-        if (live.TextOrNull("spec", "template", "metadata", "annotations", ServerStart.Annotation) is not { } script)
+        if (
+            liveObject.TextOrNull("spec", "template", "metadata", "annotations", ServerStart.Annotation)
+            is not { } script
+        )
         {
-            return live;
+            return liveObject;
         }
 
         JsonObject? annotations = manifest.ObjectsAt("spec.template.metadata.annotations").FirstOrDefault();
-        JsonObject copy = JsonObject.Create(live)!;
+        JsonObject copy = JsonObject.Create(liveObject)!;
         JsonObject template = copy["spec"]!["template"]!.AsObject();
-        if (annotations is null || !annotations.TryGetPropertyValue(ServerStart.Annotation, out JsonNode? desired))
+        if (
+            annotations is null
+            || !annotations.TryGetPropertyValue(ServerStart.Annotation, out JsonNode? desiredScript)
+        )
         {
             RemoveFrom(template);
         }
-        else if (IsReleased(script) && IsReleased($"{desired}"))
+        else if (IsReleasedScript(script) && IsReleasedScript($"{desiredScript}"))
         {
-            template["metadata"]!["annotations"]![ServerStart.Annotation] = $"{desired}";
+            template["metadata"]!["annotations"]![ServerStart.Annotation] = $"{desiredScript}";
         }
 
         return JsonSerializer.SerializeToElement(copy);
@@ -149,35 +167,39 @@ internal static class StartGuard
         return PodTemplateEditor.Patch(workload, template);
     }
 
-    private static bool IsReleased(string? script)
+    private static bool IsReleasedScript(string? script)
     {
         string hash = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(script ?? string.Empty)));
-        return EarlierScripts.Contains(hash) || script == ShellScript.Read("start-guard.sh");
+        return EarlierScriptHashes.Contains(hash) || script == ShellScript.Read("start-guard.sh");
     }
 
     private static bool IsMounted(JsonObject template) =>
         template.ObjectsAt("spec.containers[].volumeMounts[]").Any(static mount => (string?)mount["name"] == Volume);
 
-    // The place is the same in a new set, and in one that gets its guard and its Secrets later.
-    private static void Insert(JsonNode owner, string field, JsonObject item)
+    // The item gets the same index in a new set as in a set that gets its guard and its Secrets later.
+    private static void InsertGuardItem(JsonNode parent, string field, JsonObject item)
     {
-        JsonArray list = (owner[field] ??= new JsonArray()).AsArray();
-        List<string?> names = [.. list.Select(static one => (string?)one!["name"])];
+        parent[field] ??= new JsonArray();
+        JsonArray list = parent[field]!.AsArray();
+        List<string?> names = [.. list.Select(static entry => (string?)entry!["name"])];
         if (!names.Contains(Volume))
         {
             list.Insert(names.Contains("tmp") ? names.IndexOf("tmp") + 1 : list.Count, item);
         }
     }
 
-    private static void Remove(JsonObject owner, string field)
+    private static void RemoveGuardItem(JsonObject parent, string field)
     {
-        if (
-            owner[field] is JsonArray list
-            && list.Remove(list.FirstOrDefault(static one => (string?)one!["name"] == Volume))
-            && list.Count == 0
-        )
+        if (parent[field] is not JsonArray list)
         {
-            owner.Remove(field);
+            return;
+        }
+
+        JsonNode? guardItem = list.FirstOrDefault(static item => (string?)item!["name"] == Volume);
+        bool wasRemoved = list.Remove(guardItem);
+        if (wasRemoved && list.Count == 0)
+        {
+            parent.Remove(field);
         }
     }
 }

@@ -34,20 +34,19 @@ internal static class TemplateSetup
             values[SetupKey.Guard] = script;
         }
 
-        foreach (
-            (PodSetting setting, JsonObject owner) in PodSetting
-                .All.Select(setting => (setting, PodTemplateEditor.OwnerOf(template, setting)))
-                .ToArray()
-        )
+        // Find all parents before any field is removed, because the image identifies the Consul container.
+        JsonObject[] parents = [.. PodSetting.All.Select(setting => PodTemplateEditor.OwnerOf(template, setting))];
+        foreach ((PodSetting setting, JsonObject parent) in PodSetting.All.Zip(parents))
         {
-            if (owner.Remove(setting.Field, out JsonNode? field) && field is not null)
+            parent.Remove(setting.Field, out JsonNode? field);
+            if (field is not null)
             {
                 Add(setting.Noun, setting.ToValue(field));
             }
         }
 
         Add(SetupKey.OtherField, template);
-        foreach ((SetupKey key, string value) in Settings(configuration?.Settings ?? []))
+        foreach ((SetupKey key, string value) in FlattenSettings(configuration?.Settings ?? []))
         {
             values[key] = value;
         }
@@ -56,7 +55,7 @@ internal static class TemplateSetup
 
         void Add(string group, JsonNode node)
         {
-            foreach ((string path, string value) in Leaves(node, string.Empty))
+            foreach ((string path, string value) in GetLeaves(node, string.Empty))
             {
                 values[new SetupKey(group, path)] = value;
             }
@@ -64,44 +63,53 @@ internal static class TemplateSetup
     }
 
     /// <summary>Returns the names of the values that a change specifies.</summary>
-    public static IEnumerable<SetupKey> Named(TemplateChange change) =>
-        change
-            .Ordered.SelectMany(static given =>
-                given.Setting.Form == PodValue.Entries
-                    ? given.Value.AsObject().Select(entry => new SetupKey(given.Setting.Noun, entry.Key))
-                    : [new SetupKey(given.Setting.Noun)]
-            )
-            .Concat(
-                Settings(ServerConfigText.Parse(change.ServerConfigJson ?? "{}"), withNull: true)
-                    .Select(static setting => setting.Key)
-            )
-            .Concat(change.ReadyWhenVoting ? [new SetupKey(SetupKey.OtherField, "readinessProbe")] : [])
-            .Concat(change.HasGuard is null ? [] : [SetupKey.Guard]);
+    public static IEnumerable<SetupKey> Named(TemplateChange change)
+    {
+        JsonObject configuration = ServerConfigText.Parse(change.ServerConfigJson ?? "{}");
+        IEnumerable<SetupKey> podKeys = change.Ordered.SelectMany(static entry => GetKeys(entry.Setting, entry.Value));
+        IEnumerable<SetupKey> configurationKeys = FlattenSettings(configuration, withNull: true)
+            .Select(static setting => setting.Key);
+        IEnumerable<SetupKey> keys = podKeys.Concat(configurationKeys);
+        if (change.ReadyWhenVoting)
+        {
+            keys = keys.Append(new SetupKey(SetupKey.OtherField, "readinessProbe"));
+        }
+
+        if (change.HasGuard is not null)
+        {
+            keys = keys.Append(SetupKey.Guard);
+        }
+
+        return keys;
+    }
 
     /// <summary>Returns the single values of configuration files. Later files take precedence.</summary>
     public static ServerSetup Of(IEnumerable<JsonObject> files) =>
         new(
             files
-                .SelectMany(static file => Settings(file))
-                .GroupBy(static one => one.Key)
-                .ToDictionary(static same => same.Key, static same => same.Last().Value)
+                .SelectMany(static file => FlattenSettings(file))
+                .GroupBy(static setting => setting.Key)
+                .ToDictionary(static group => group.Key, static group => group.Last().Value)
         );
 
     /// <summary>Returns the single values of an object, such as the values of a Helm release.</summary>
     public static ServerSetup Of(string group, JsonObject? values) =>
         new(
-            Leaves(values, string.Empty)
+            GetLeaves(values, string.Empty)
                 .DistinctBy(static leaf => leaf.Path)
                 .ToDictionary(leaf => new SetupKey(group, leaf.Path), static leaf => leaf.Value)
         );
 
     // Consul ignores the case of a key. A resize changes bootstrap_expect in place.
-    private static IEnumerable<(SetupKey Key, string Value)> Settings(JsonObject settings, bool withNull = false) =>
-        from leaf in Leaves(settings, string.Empty, withNull)
+    private static IEnumerable<(SetupKey Key, string Value)> FlattenSettings(
+        JsonObject settings,
+        bool withNull = false
+    ) =>
+        from leaf in GetLeaves(settings, string.Empty, withNull)
         where leaf.Path != "bootstrap_expect"
         select (new SetupKey(SetupKey.Configuration, leaf.Path.ToLowerInvariant()), leaf.Value);
 
-    private static IEnumerable<(string Path, string Value)> Leaves(
+    private static IEnumerable<(string Path, string Value)> GetLeaves(
         JsonNode? node,
         string path,
         bool withNull = false
@@ -110,39 +118,41 @@ internal static class TemplateSetup
         {
             null => withNull ? [(path, string.Empty)] : [],
             JsonObject map => map.SelectMany(entry =>
-                Leaves(entry.Value, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}", withNull)
+                GetLeaves(entry.Value, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}", withNull)
             ),
-            JsonArray list when HasNames(list) => list.SelectMany(item =>
-                Leaves(item, $"{path}[{item!["name"]}]", withNull)
+            JsonArray list when HasUniqueNames(list) => list.SelectMany(item =>
+                GetLeaves(item, $"{path}[{item!["name"]}]", withNull)
             ),
 
             // Programs that convert HCL write a block as a list with one item.
-            JsonArray and [JsonObject block] when path.Length > 0 => Leaves(block, path, withNull),
-            _ =>
-            [
-                (
-                    path,
-                    node.GetValueKind() == JsonValueKind.String
-                        ? node.GetValue<string>()
-                        : Sorted(node)!.ToJsonString(JsonObjects.Readable)
-                ),
-            ],
+            JsonArray and [JsonObject block] when path.Length > 0 => GetLeaves(block, path, withNull),
+            _ => [(path, FormatValue(node))],
         };
 
-    private static bool HasNames(JsonArray list) =>
+    private static string FormatValue(JsonNode node) =>
+        node.GetValueKind() == JsonValueKind.String
+            ? node.GetValue<string>()
+            : SortKeys(node)!.ToJsonString(JsonObjects.Readable);
+
+    private static IEnumerable<SetupKey> GetKeys(PodSetting setting, JsonNode value) =>
+        setting.Form == PodValue.Entries
+            ? value.AsObject().Select(entry => new SetupKey(setting.Noun, entry.Key))
+            : [new SetupKey(setting.Noun)];
+
+    private static bool HasUniqueNames(JsonArray list) =>
         list.Count > 0
-        && list.All(static item => item is JsonObject named && named["name"] is JsonValue)
+        && list.All(static item => item is JsonObject map && map["name"] is JsonValue)
         && list.DistinctBy(static item => $"{item!["name"]}").Count() == list.Count;
 
     // A workload and its revisions have different orders of fields.
-    private static JsonNode? Sorted(JsonNode? node) =>
+    private static JsonNode? SortKeys(JsonNode? node) =>
         node switch
         {
             JsonObject map => new JsonObject(
                 map.OrderBy(static entry => entry.Key, StringComparer.Ordinal)
-                    .Select(static entry => KeyValuePair.Create(entry.Key, Sorted(entry.Value)))
+                    .Select(static entry => KeyValuePair.Create(entry.Key, SortKeys(entry.Value)))
             ),
-            JsonArray list => new JsonArray([.. list.Select(Sorted)]),
+            JsonArray list => new JsonArray([.. list.Select(SortKeys)]),
             _ => node?.DeepClone(),
         };
 }

@@ -54,7 +54,9 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
             return entry.Content.IsNull ? null : (map, entry);
         }
 
-        return map.Merged().Select(merged => Find(merged, key)).FirstOrDefault(static found => found is not null);
+        return map.Merged()
+            .Select(mergedMap => Find(mergedMap, key))
+            .FirstOrDefault(static mergedEntry => mergedEntry is not null);
     }
 
     public ManifestMap? MapAt(params ReadOnlySpan<string> path)
@@ -80,14 +82,18 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
         Cast<ManifestList>(Find(map, key)?.Entry.Content, "a list");
 
     /// <summary>Returns the mappings in a list.</summary>
-    public ManifestMap[] Maps(ManifestMap map, string key) =>
-        [
-            .. List(map, key)
-                ?.Items.Select(item =>
-                    Cast<ManifestMap>(item, "a mapping") ?? throw errors.Invalid(item, "expected a mapping")
-                )
-                ?? [],
-        ];
+    public ManifestMap[] Maps(ManifestMap map, string key)
+    {
+        var maps = new List<ManifestMap>();
+        foreach (ManifestNode item in List(map, key)?.Items ?? [])
+        {
+            ManifestMap itemMap = Cast<ManifestMap>(item, "a mapping")
+                ?? throw errors.Invalid(item, "expected a mapping");
+            maps.Add(itemMap);
+        }
+
+        return [.. maps];
+    }
 
     public void Change(ManifestScalar scalar, string path, string value, string reason)
     {
@@ -104,7 +110,7 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
     public void Remove(ManifestMap map, ManifestEntry entry, string path, string reason)
     {
         editor.Remove(map, entry);
-        AddChange(ManifestAction.Removed, path, entry.Key, Text(entry.Content), null, reason);
+        AddChange(ManifestAction.Removed, path, entry.Key, Describe(entry.Content), null, reason);
     }
 
     public void Remove(ManifestList list, int index, string path, string reason)
@@ -114,19 +120,19 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
             ManifestAction.Removed,
             FormattableString.Invariant($"{path}[{index}]"),
             list.Items[index],
-            Text(list.Items[index]),
+            Describe(list.Items[index]),
             null,
             reason
         );
     }
 
-    /// <param name="next">The entry before which to add the new one, if it exists.</param>
-    public void Add(ManifestMap map, string? next, string key, JsonNode value, string path, string reason)
+    /// <param name="nextKey">The entry before which to add the new one, if it exists.</param>
+    public void Add(ManifestMap map, string? nextKey, string key, JsonNode value, string path, string reason)
     {
-        int index = next is null ? -1 : map.Entries.FindIndex(entry => entry.Key.Text == next);
-        ManifestEntry previous = index > 0 ? map.Entries[index - 1] : map.Entries[^1];
-        editor.Insert(map, previous, key, value);
-        AddChange(ManifestAction.Added, path, previous.Key, null, value.ToJsonString(), reason);
+        int index = nextKey is null ? -1 : map.Entries.FindIndex(entry => entry.Key.Text == nextKey);
+        ManifestEntry previousEntry = index > 0 ? map.Entries[index - 1] : map.Entries[^1];
+        editor.Insert(map, previousEntry, key, value);
+        AddChange(ManifestAction.Added, path, previousEntry.Key, null, value.ToJsonString(), reason);
     }
 
     /// <summary>Records a warning about a value that stays as it is.</summary>
@@ -148,11 +154,18 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
             }
         );
 
-    private T? Cast<T>(ManifestNode? node, string expected)
-        where T : ManifestNode =>
-        node is null || node.IsNull ? null : node.Value as T ?? throw errors.Invalid(node, $"expected {expected}");
+    private T? Cast<T>(ManifestNode? node, string expectedType)
+        where T : ManifestNode
+    {
+        if (node is null || node.IsNull)
+        {
+            return null;
+        }
 
-    private string Text(ManifestNode node) =>
+        return node.Value as T ?? throw errors.Invalid(node, $"expected {expectedType}");
+    }
+
+    private string Describe(ManifestNode node) =>
         node.Value switch
         {
             ManifestScalar scalar => scalar.Text,

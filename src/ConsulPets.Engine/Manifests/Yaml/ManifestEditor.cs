@@ -10,30 +10,29 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 {
-    private readonly string newLine =
-        text.IndexOf('\n') is > 0 and int index && text[index - 1] == '\r' ? "\r\n" : "\n";
+    private readonly string newLine = DetectNewLine(text);
 
     // In JSON, all strings need quotation marks.
     private readonly bool isJson = text.AsSpan().TrimStart() is ['{' or '[', ..];
     private readonly List<(int Start, int End, string Text)> edits = [];
 
     // The indexes of removed children, by mapping or list.
-    private readonly Dictionary<ManifestNode, SortedSet<int>> removed = [];
+    private readonly Dictionary<ManifestNode, SortedSet<int>> removedChildren = [];
 
     // The changed values, and the mappings and lists around them.
-    private readonly HashSet<ManifestNode> edited = [];
-    private long added;
+    private readonly HashSet<ManifestNode> editedNodes = [];
+    private long insertedLength;
 
     public void Replace(ManifestScalar scalar, string value)
     {
-        edited.UnionWith(scalar.WithParents());
-        edits.Add((ValueStart(scalar), scalar.End, scalar.IsPlain && !isJson ? Yaml(value) : Json(value)));
+        editedNodes.UnionWith(scalar.WithParents());
+        edits.Add((GetValueStart(scalar), scalar.End, scalar.IsPlain && !isJson ? ToYaml(value) : ToJson(value)));
     }
 
     public void Replace(ManifestScalar scalar, int value)
     {
-        edited.UnionWith(scalar.WithParents());
-        edits.Add((ValueStart(scalar), scalar.End, value.ToString(CultureInfo.InvariantCulture)));
+        editedNodes.UnionWith(scalar.WithParents());
+        edits.Add((GetValueStart(scalar), scalar.End, value.ToString(CultureInfo.InvariantCulture)));
     }
 
     /// <summary>Removes an entry, and the mapping if it becomes empty.</summary>
@@ -45,159 +44,192 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 
     public void Insert(ManifestMap map, ManifestEntry after, string key, JsonNode value)
     {
-        edited.UnionWith(map.WithParents());
+        editedNodes.UnionWith(map.WithParents());
         if (map.IsFlow)
         {
-            edits.Add((after.End, after.End, Counted($", {(isJson ? Json(key) : Yaml(key))}: {Json(value)}")));
+            string keyText = isJson ? ToJson(key) : ToYaml(key);
+            string entryText = $", {keyText}: {ToJson(value)}";
+            CountInsertion(entryText.Length);
+            edits.Add((after.End, after.End, entryText));
             return;
         }
 
-        int offset = NextLine(Trimmed(after.End));
-        string lines = string.Concat(
-            Lines(key, value, map.Entries[0].Key.Column - 1).Select(line => Counted(line + newLine))
-        );
-        edits.Add(
-            offset > 0 && text[offset - 1] == '\n'
-                ? (offset, offset, lines)
-                : (offset, offset, newLine + lines[..^newLine.Length])
-        );
+        int offset = GetNextLineStart(SkipWhitespaceBackward(after.End));
+        bool isAtLineStart = offset > 0 && text[offset - 1] == '\n';
+        int indentation = map.Entries[0].Key.Column - 1;
+        var insertion = new StringBuilder();
+        foreach (string line in FormatEntry(key, value, indentation))
+        {
+            CountInsertion(line.Length + newLine.Length);
+            insertion.Append(isAtLineStart ? line + newLine : newLine + line);
+        }
+
+        edits.Add((offset, offset, insertion.ToString()));
     }
 
     /// <summary>
-    /// Returns the original text with copies for the aliases of edited values, so that each edit has one effect. Null
-    /// without any.
+    /// Returns the original text in which each alias of an edited value is replaced by a copy of that value, so that an
+    /// edit affects only one place. Null if there is no such alias.
     /// </summary>
     public string? ExpandEditedAliases(IEnumerable<ManifestNode> documents)
     {
-        ManifestAlias[] aliases =
-        [
-            .. documents
-                .SelectMany(static document => document.Aliases())
-                .Where(alias => edited.Contains(alias.Target) || alias.Target.WithParents().Any(IsRemoved)),
-        ];
-        var copy = new ManifestEditor(text, errors);
-        copy.edits.AddRange(
-            aliases.Select(alias => (alias.Start, alias.End, ManifestJson.Element(alias, errors).GetRawText()))
-        );
-        return aliases.Length == 0 ? null : copy.Build();
+        var aliasEditor = new ManifestEditor(text, errors);
+        foreach (ManifestAlias alias in documents.SelectMany(static document => document.Aliases()))
+        {
+            if (editedNodes.Contains(alias.Target) || alias.Target.WithParents().Any(IsRemoved))
+            {
+                string json = ManifestJson.Element(alias, errors).GetRawText();
+                aliasEditor.edits.Add((alias.Start, alias.End, json));
+            }
+        }
 
-        bool IsRemoved(ManifestNode node) =>
-            node.Parent is { } parent && removed.GetValueOrDefault(parent)?.Contains(node.Index) == true;
+        return aliasEditor.edits.Count == 0 ? null : aliasEditor.Build();
     }
 
     /// <summary>Returns the edited text.</summary>
     public string Build()
     {
-        foreach ((ManifestNode container, SortedSet<int> gone) in removed)
+        foreach ((ManifestNode container, SortedSet<int> removedIndexes) in removedChildren)
         {
             // If the whole container is removed, its parent removes it.
-            if (gone.Count < Count(container) || container.Parent is null)
+            if (removedIndexes.Count < CountChildren(container) || container.Parent is null)
             {
-                RemoveFrom(container, gone);
+                AddRemovalEdits(container, removedIndexes);
             }
         }
 
         var result = new StringBuilder(text.Length + 256);
-        int done = 0;
+        int position = 0;
         foreach (
             (int start, int end, string replacement) in edits
                 .OrderBy(static edit => edit.Start)
                 .ThenBy(static edit => edit.End)
         )
         {
-            if (start < done)
+            if (start < position)
             {
                 // The edit is inside a removed part.
                 continue;
             }
 
-            result.Append(text, done, start - done).Append(replacement);
-            done = end;
+            result.Append(text, position, start - position).Append(replacement);
+            position = end;
         }
 
-        return result.Append(text, done, text.Length - done).ToString();
+        return result.Append(text, position, text.Length - position).ToString();
     }
 
-    // Insertions can repeat a long value or a long indentation many times.
-    private string Counted(string insertion) =>
-        (added += insertion.Length) <= UserFile.MaxLength
-            ? insertion
-            : throw errors.TooLarge($"The conversion adds more than {UserFile.MaxLength} characters");
+    // Insertions can repeat a long value or a long indentation many times, so their total length is limited.
+    private void CountInsertion(int length)
+    {
+        insertedLength += length;
+        if (insertedLength > UserFile.MaxLength)
+        {
+            throw errors.TooLarge($"The conversion adds more than {UserFile.MaxLength} characters");
+        }
+    }
 
-    private int ValueStart(ManifestScalar scalar) =>
-        scalar.Start + Properties().Match(text[scalar.Start..scalar.End]).Length;
+    private static string DetectNewLine(string text)
+    {
+        int lineFeed = text.IndexOf('\n');
+        return lineFeed > 0 && text[lineFeed - 1] == '\r' ? "\r\n" : "\n";
+    }
+
+    private bool IsRemoved(ManifestNode node) =>
+        node.Parent is not null
+        && removedChildren.TryGetValue(node.Parent, out SortedSet<int>? indexes)
+        && indexes.Contains(node.Index);
+
+    private int GetValueStart(ManifestScalar scalar) =>
+        scalar.Start + AnchorsAndTagsPattern().Match(text[scalar.Start..scalar.End]).Length;
 
     private void Remove(ManifestNode container, int index, int count)
     {
-        if (!removed.TryGetValue(container, out SortedSet<int>? gone))
+        if (!removedChildren.TryGetValue(container, out SortedSet<int>? removedIndexes))
         {
-            removed[container] = gone = [];
+            removedIndexes = [];
+            removedChildren[container] = removedIndexes;
         }
 
-        edited.UnionWith(container.WithParents());
-        gone.Add(index);
-        if (gone.Count == count && container.Parent is { } parent)
+        editedNodes.UnionWith(container.WithParents());
+        removedIndexes.Add(index);
+        if (removedIndexes.Count == count && container.Parent is { } parent)
         {
-            Remove(parent, container.Index, Count(parent));
+            Remove(parent, container.Index, CountChildren(parent));
         }
     }
 
-    private static int Count(ManifestNode container) =>
-        (container as ManifestMap)?.Entries.Count ?? ((ManifestList)container).Items.Count;
+    private static int CountChildren(ManifestNode container) =>
+        container is ManifestMap map ? map.Entries.Count : ((ManifestList)container).Items.Count;
 
-    private void RemoveFrom(ManifestNode container, SortedSet<int> gone)
+    private (int Start, int End)[] GetChildRanges(ManifestNode container)
+    {
+        if (container is ManifestMap map)
+        {
+            return [.. map.Entries.Select(static entry => (entry.Key.Start, entry.End))];
+        }
+
+        var list = (ManifestList)container;
+        if (list.IsFlow)
+        {
+            return [.. list.Items.Select(static item => (item.Start, item.End))];
+        }
+
+        return [.. list.Items.Select((item, index) => (GetDashOffset(list, index), item.End))];
+    }
+
+    private void AddRemovalEdits(ManifestNode container, SortedSet<int> removedIndexes)
     {
         bool isFlow = container is ManifestMap { IsFlow: true } or ManifestList { IsFlow: true };
-        (int Start, int End)[] children = container is ManifestMap map
-            ? [.. map.Entries.Select(static entry => (entry.Key.Start, entry.End))]
-            :
-            [
-                .. ((ManifestList)container).Items.Select(
-                    (item, index) => (isFlow ? item.Start : Dash((ManifestList)container, index), item.End)
-                ),
-            ];
-        int lastKept = Enumerable.Range(0, children.Length).LastOrDefault(index => !gone.Contains(index), -1);
-        int next = -1;
-        foreach (int index in gone.Reverse().Where(index => !isFlow || index < lastKept))
+        (int Start, int End)[] children = GetChildRanges(container);
+        int lastKeptIndex = Enumerable
+            .Range(0, children.Length)
+            .LastOrDefault(index => !removedIndexes.Contains(index), -1);
+        int nextKeptIndex = -1;
+        foreach (int index in removedIndexes.Reverse().Where(index => !isFlow || index < lastKeptIndex))
         {
             (int start, int end) = children[index];
-            next = index + 1 < children.Length && !gone.Contains(index + 1) ? index + 1 : next;
+            if (index + 1 < children.Length && !removedIndexes.Contains(index + 1))
+            {
+                nextKeptIndex = index + 1;
+            }
             int lineStart = isFlow ? start : text.LastIndexOf('\n', Math.Max(start - 1, 0)) + 1;
             if (!isFlow && string.IsNullOrWhiteSpace(text[lineStart..start]))
             {
-                edits.Add((lineStart, NextLine(Trimmed(end)), string.Empty));
+                edits.Add((lineStart, GetNextLineStart(SkipWhitespaceBackward(end)), string.Empty));
                 continue;
             }
 
             // After a dash or an opening bracket, the next child that stays takes this position.
-            edits.Add((start, next < 0 ? end : children[next].Start, string.Empty));
+            edits.Add((start, nextKeptIndex < 0 ? end : children[nextKeptIndex].Start, string.Empty));
         }
 
-        if (isFlow && lastKept < children.Length - 1)
+        if (isFlow && lastKeptIndex < children.Length - 1)
         {
-            edits.Add((lastKept < 0 ? children[0].Start : children[lastKept].End, children[^1].End, string.Empty));
+            int tailStart = lastKeptIndex < 0 ? children[0].Start : children[lastKeptIndex].End;
+            edits.Add((tailStart, children[^1].End, string.Empty));
         }
     }
 
     // Finds the dash of an item. Comments, anchors, and tags before it can contain dashes too.
-    private int Dash(ManifestList list, int index)
+    private int GetDashOffset(ManifestList list, int index)
     {
-        int place = index == 0 ? list.Start : list.Items[index - 1].End;
-        while (text[place] != '-')
+        int offset = index == 0 ? list.Start : list.Items[index - 1].End;
+        while (text[offset] != '-')
         {
-            place = text[place] switch
+            offset = text[offset] switch
             {
-                '#' => NextLine(place),
-                '&' or '!' => place + text.AsSpan(place).IndexOfAny(' ', '\n', '\r'),
-                _ => place + 1,
+                '#' => GetNextLineStart(offset),
+                '&' or '!' => offset + text.AsSpan(offset).IndexOfAny(' ', '\n', '\r'),
+                _ => offset + 1,
             };
         }
 
-        return place;
+        return offset;
     }
 
     // The end of a block scalar includes the blank lines after it.
-    private int Trimmed(int end)
+    private int SkipWhitespaceBackward(int end)
     {
         while (end > 0 && char.IsWhiteSpace(text[end - 1]))
         {
@@ -207,40 +239,44 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
         return end;
     }
 
-    private int NextLine(int offset)
+    private int GetNextLineStart(int offset)
     {
         int end = text.IndexOf('\n', offset);
         return end < 0 ? text.Length : end + 1;
     }
 
-    private static IEnumerable<string> Lines(string key, JsonNode? value, int indentation)
+    private static IEnumerable<string> FormatEntry(string key, JsonNode? value, int indentation)
     {
         string blanks = new(' ', indentation);
-        return value is JsonObject { Count: > 0 } map
-            ? map.SelectMany(entry => Lines(entry.Key, entry.Value, indentation + 2)).Prepend($"{blanks}{Yaml(key)}:")
-            : [$"{blanks}{Yaml(key)}: {Yaml(value)}"];
+        if (value is not JsonObject { Count: > 0 } map)
+        {
+            return [$"{blanks}{ToYaml(key)}: {ToYaml(value)}"];
+        }
+
+        IEnumerable<string> childLines = map.SelectMany(entry => FormatEntry(entry.Key, entry.Value, indentation + 2));
+        return childLines.Prepend($"{blanks}{ToYaml(key)}:");
     }
 
     // JSON is valid YAML. Strings that YAML cannot misread need no quotation marks.
-    private static string Yaml(JsonNode? value)
+    private static string ToYaml(JsonNode? value)
     {
         bool isPlain =
             value is JsonValue scalar
             && scalar.TryGetValue(out string? text)
-            && Plain().IsMatch(text)
-            && !Ambiguous().IsMatch(text);
-        return isPlain ? value!.ToString() : Json(value);
+            && PlainScalarPattern().IsMatch(text)
+            && !KeywordPattern().IsMatch(text);
+        return isPlain ? value!.ToString() : ToJson(value);
     }
 
-    private static string Json(JsonNode? value) => value?.ToJsonString(JsonObjects.Readable) ?? "null";
+    private static string ToJson(JsonNode? value) => value?.ToJsonString(JsonObjects.Readable) ?? "null";
 
     // Anchors and tags before the value.
     [GeneratedRegex(@"^([&!]\S*\s+)*", RegexOptions.CultureInvariant)]
-    private static partial Regex Properties();
+    private static partial Regex AnchorsAndTagsPattern();
 
     [GeneratedRegex("^[A-Za-z/][A-Za-z0-9/._:-]*(?<!:)$", RegexOptions.CultureInvariant)]
-    private static partial Regex Plain();
+    private static partial Regex PlainScalarPattern();
 
     [GeneratedRegex("^(y|n|yes|no|on|off|true|false|null)$", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
-    private static partial Regex Ambiguous();
+    private static partial Regex KeywordPattern();
 }

@@ -8,10 +8,15 @@ internal sealed class ManifestErrors(string source, string text = "")
     /// <summary>The name of the text if it is not from a file.</summary>
     public const string Input = "the input";
 
-    public ConsulPetsException Invalid(long line, long column, string problem) =>
-        FileKind.Of(text) is { } kind && kind != FileKind.Manifest
-            ? Create(ErrorId.ManifestInvalid, 1, 1, $"this is not a manifest, but {kind.Name}", kind.Action)
-            : Create(ErrorId.ManifestInvalid, line, column, problem, "Correct the manifest at this position.");
+    public ConsulPetsException Invalid(long line, long column, string problem)
+    {
+        if (FileKind.Of(text) is { } kind && kind != FileKind.Manifest)
+        {
+            return Create(ErrorId.ManifestInvalid, 1, 1, $"this is not a manifest, but {kind.Name}", kind.Action);
+        }
+
+        return Create(ErrorId.ManifestInvalid, line, column, problem, "Correct the manifest at this position.");
+    }
 
     public ConsulPetsException Invalid(ManifestNode node, string problem) => Invalid(node.Line, node.Column, problem);
 

@@ -15,14 +15,16 @@ internal static class ManifestFile
     {
         try
         {
-            if (new FileInfo(path) is { Exists: true, Length: > MaxFileSize and long length })
+            var file = new FileInfo(path);
+            if (file.Exists && file.Length > MaxFileSize)
             {
                 throw new ManifestErrors(path).TooLarge(
-                    FormattableString.Invariant($"The file has {length} bytes, and the limit is {MaxFileSize}")
+                    FormattableString.Invariant($"The file has {file.Length} bytes, and the limit is {MaxFileSize}")
                 );
             }
 
-            return Decode(await Task.Run(() => UserFile.Read(path, MaxFileSize), cancellationToken), path);
+            byte[] bytes = await Task.Run(() => UserFile.Read(path, MaxFileSize), cancellationToken);
+            return Decode(bytes, path);
         }
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
@@ -53,14 +55,14 @@ internal static class ManifestFile
             "Specify a file in an existing folder to which you can write."
         );
 
-        async Task<bool> WriteAsync(string temporary)
+        async Task<bool> WriteAsync(string temporaryPath)
         {
             if (createsFolder)
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             }
 
-            using FileStream file = isSecret ? UserFile.CreateSecret(temporary) : File.Create(temporary);
+            using FileStream file = isSecret ? UserFile.CreateSecret(temporaryPath) : File.Create(temporaryPath);
             await file.WriteAsync(Encoding.UTF8.GetBytes(text), cancellationToken);
             return true;
         }
@@ -80,13 +82,12 @@ internal static class ManifestFile
         }
         catch (DecoderFallbackException exception)
         {
-            ReadOnlySpan<byte> valid = bytes.AsSpan(0, Math.Clamp(exception.Index, 0, bytes.Length));
-            int column = Encoding.UTF8.GetCharCount(valid[(valid.LastIndexOf((byte)'\n') + 1)..]) + 1;
-            throw new ManifestErrors(path, Encoding.Latin1.GetString(bytes)).Invalid(
-                valid.Count((byte)'\n') + 1,
-                column,
-                "the text is not valid UTF-8"
-            );
+            ReadOnlySpan<byte> validBytes = bytes.AsSpan(0, Math.Clamp(exception.Index, 0, bytes.Length));
+            int line = validBytes.Count((byte)'\n') + 1;
+            int lineStart = validBytes.LastIndexOf((byte)'\n') + 1;
+            int column = Encoding.UTF8.GetCharCount(validBytes[lineStart..]) + 1;
+            var errors = new ManifestErrors(path, Encoding.Latin1.GetString(bytes));
+            throw errors.Invalid(line, column, "the text is not valid UTF-8");
         }
     }
 }

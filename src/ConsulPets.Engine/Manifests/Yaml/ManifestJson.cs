@@ -20,11 +20,13 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
         {
             case ManifestMap map:
                 writer.WriteStartObject();
-                foreach (
-                    ManifestEntry entry in map.Merged().Any()
-                        ? Entries(map).DistinctBy(static entry => entry.Key.Text)
-                        : Entries(map)
-                )
+                IEnumerable<ManifestEntry> entries = GetEntries(map);
+                if (map.Merged().Any())
+                {
+                    entries = entries.DistinctBy(static entry => entry.Key.Text);
+                }
+
+                foreach (ManifestEntry entry in entries)
                 {
                     writer.WritePropertyName(entry.Key.Text);
                     Write(entry.Content, writer);
@@ -37,7 +39,7 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
                 list.Items.ForEach(item => Write(item, writer));
                 writer.WriteEndArray();
                 break;
-            case ManifestScalar scalar when Scalar(scalar) is { } value:
+            case ManifestScalar scalar when ConvertScalar(scalar) is { } value:
                 Write(value, writer);
                 break;
             default:
@@ -59,29 +61,31 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
     }
 
     // The mapping's own keys take precedence over merged ones, and earlier mappings over later ones.
-    private IEnumerable<ManifestEntry> Entries(ManifestMap map)
+    private IEnumerable<ManifestEntry> GetEntries(ManifestMap map)
     {
-        ManifestEntry? merge = map.Entry(ManifestMap.MergeKey) is { Key.IsPlain: true } found ? found : null;
-        if (merge is { Content.Value: not (ManifestMap or ManifestList) })
+        ManifestEntry? mergeEntry = map.Entry(ManifestMap.MergeKey) is { Key.IsPlain: true } candidate
+            ? candidate
+            : null;
+        if (mergeEntry is { Content.Value: not (ManifestMap or ManifestList) })
         {
-            throw errors.Invalid(merge.Content, "'<<' can only merge a mapping or a list of mappings");
+            throw errors.Invalid(mergeEntry.Content, "'<<' can only merge a mapping or a list of mappings");
         }
 
-        return map.Entries.Where(entry => entry != merge).Concat(map.Merged().SelectMany(Entries));
+        return map.Entries.Where(entry => entry != mergeEntry).Concat(map.Merged().SelectMany(GetEntries));
     }
 
-    private JsonNode? Scalar(ManifestScalar scalar)
+    private JsonNode? ConvertScalar(ManifestScalar scalar)
     {
         if (scalar.Tag == "str" || (!scalar.IsPlain && scalar.Tag is null))
         {
             return JsonValue.Create(scalar.Text);
         }
 
-        JsonNode? value = Resolve(scalar);
+        JsonNode? value = InferValue(scalar);
         bool matchesTag = scalar.Tag switch
         {
             "bool" => value is JsonValue flag && flag.TryGetValue<bool>(out _),
-            "int" => value is JsonValue whole && whole.TryGetValue<long>(out _),
+            "int" => value is JsonValue integer && integer.TryGetValue<long>(out _),
             "float" => value is JsonValue number
                 && (number.TryGetValue<double>(out _) || number.TryGetValue<long>(out _)),
             "null" => value is null,
@@ -90,7 +94,7 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
         return matchesTag ? value : throw errors.Invalid(scalar, $"the value does not match its tag '!!{scalar.Tag}'");
     }
 
-    private JsonValue? Resolve(ManifestScalar scalar)
+    private JsonValue? InferValue(ManifestScalar scalar)
     {
         string text = scalar.Text;
         switch (text)
@@ -106,21 +110,21 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
         }
 
         string digits = text.Replace("_", string.Empty, StringComparison.Ordinal);
-        if (Integer(digits) is { } integer)
+        if (ParseInteger(digits) is { } integer)
         {
             return JsonValue.Create(integer);
         }
 
-        bool isNumber = FloatingPoint().IsMatch(digits);
-        return
-            isNumber
-            && double.TryParse(digits, NumberStyles.Float, CultureInfo.InvariantCulture, out double number)
-            && double.IsFinite(number)
-            ? JsonValue.Create(number)
-            : JsonValue.Create(text);
+        if (!FloatPattern().IsMatch(digits))
+        {
+            return JsonValue.Create(text);
+        }
+
+        bool isNumber = double.TryParse(digits, NumberStyles.Float, CultureInfo.InvariantCulture, out double number);
+        return isNumber && double.IsFinite(number) ? JsonValue.Create(number) : JsonValue.Create(text);
     }
 
-    private static long? Integer(string digits)
+    private static long? ParseInteger(string digits)
     {
         Match match = IntegerPattern().Match(digits);
         if (!match.Success)
@@ -147,11 +151,12 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
     }
 
     [GeneratedRegex(
-        "^(?<sign>[-+]?)((?<base>0x)(?<digits>[0-9a-fA-F]+)|(?<base>0b)(?<digits>[01]+)|(?<base>0o?)(?<digits>[0-7]+)|(?<digits>0|[1-9][0-9]*))$",
+        "^(?<sign>[-+]?)((?<base>0x)(?<digits>[0-9a-fA-F]+)|(?<base>0b)(?<digits>[01]+)"
+            + "|(?<base>0o?)(?<digits>[0-7]+)|(?<digits>0|[1-9][0-9]*))$",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
     private static partial Regex IntegerPattern();
 
     [GeneratedRegex(@"^[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$", RegexOptions.CultureInvariant)]
-    private static partial Regex FloatingPoint();
+    private static partial Regex FloatPattern();
 }

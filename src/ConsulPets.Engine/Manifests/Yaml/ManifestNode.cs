@@ -89,9 +89,9 @@ internal sealed class ManifestMap : ManifestNode
     public const string MergeKey = "<<";
 
     // Up to this number of keys, comparing all is faster than a dictionary.
-    private const int FewKeys = 16;
+    private const int DictionaryThreshold = 16;
 
-    private Dictionary<string, ManifestEntry>? byKey;
+    private Dictionary<string, ManifestEntry>? entriesByKey;
     private int flowEnd;
 
     public List<ManifestEntry> Entries { get; } = [];
@@ -105,22 +105,32 @@ internal sealed class ManifestMap : ManifestNode
 
     /// <summary>Returns an entry, but not of merged mappings.</summary>
     public ManifestEntry? Entry(string key) =>
-        byKey is null ? Entries.Find(entry => entry.Key.Text == key) : byKey.GetValueOrDefault(key);
+        entriesByKey is null ? Entries.Find(entry => entry.Key.Text == key) : entriesByKey.GetValueOrDefault(key);
 
     /// <summary>Adds an entry. Returns false if its key is already used.</summary>
     public bool TryAdd(ManifestEntry entry)
     {
-        byKey ??= Entries.Count < FewKeys ? null : Entries.ToDictionary(static other => other.Key.Text);
-        bool isNew = byKey?.TryAdd(entry.Key.Text, entry) ?? Entry(entry.Key.Text) is null;
+        if (entriesByKey is null && Entries.Count >= DictionaryThreshold)
+        {
+            entriesByKey = Entries.ToDictionary(static existingEntry => existingEntry.Key.Text);
+        }
+
+        bool isNew = Entry(entry.Key.Text) is null;
+        entriesByKey?.TryAdd(entry.Key.Text, entry);
         Entries.Add(entry);
         return isNew;
     }
 
     /// <summary>Returns the merged mappings by precedence.</summary>
-    public IEnumerable<ManifestMap> Merged() =>
-        Entry(MergeKey) is { Key.IsPlain: true, Content: var merged }
-            ? ((merged.Value as ManifestList)?.Items ?? [merged])
-                .Select(static node => node.Value)
-                .OfType<ManifestMap>()
-            : [];
+    public IEnumerable<ManifestMap> Merged()
+    {
+        ManifestEntry? mergeEntry = Entry(MergeKey);
+        if (mergeEntry is null || !mergeEntry.Key.IsPlain)
+        {
+            return [];
+        }
+
+        List<ManifestNode> nodes = mergeEntry.Content.Value is ManifestList list ? list.Items : [mergeEntry.Content];
+        return nodes.Select(static node => node.Value).OfType<ManifestMap>();
+    }
 }

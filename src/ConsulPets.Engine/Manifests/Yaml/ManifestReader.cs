@@ -12,7 +12,7 @@ internal sealed class ManifestReader
     private readonly string text;
     private readonly ManifestErrors errors;
     private readonly List<ManifestNode> documents = [];
-    private readonly Stack<(ManifestNode Node, ManifestScalar? Key)> open = new();
+    private readonly Stack<(ManifestNode Node, ManifestScalar? Key)> openContainers = new();
     private readonly Dictionary<string, ManifestNode> anchors = new(StringComparer.Ordinal);
     private long line = 1;
     private long column = 1;
@@ -36,11 +36,11 @@ internal sealed class ManifestReader
         }
 
         var reader = new ManifestReader(YamlPreprocessor.Prepare(text, errors), errors);
-        reader.Run();
+        reader.Parse();
         return reader.documents;
     }
 
-    private void Run()
+    private void Parse()
     {
         var parser = new LimitedParser(
             text,
@@ -51,9 +51,9 @@ internal sealed class ManifestReader
         {
             while (parser.MoveNext())
             {
-                ParsingEvent found = parser.Current!;
-                (line, column) = (found.Start.Line, found.Start.Column);
-                Handle(found);
+                ParsingEvent parsingEvent = parser.Current!;
+                (line, column) = (parsingEvent.Start.Line, parsingEvent.Start.Column);
+                Handle(parsingEvent);
             }
         }
         catch (YamlException exception)
@@ -74,12 +74,12 @@ internal sealed class ManifestReader
         }
     }
 
-    private void Handle(ParsingEvent found)
+    private void Handle(ParsingEvent parsingEvent)
     {
-        switch (found)
+        switch (parsingEvent)
         {
             case MappingStart start:
-                Open(
+                OpenContainer(
                     start,
                     new ManifestMap
                     {
@@ -91,7 +91,7 @@ internal sealed class ManifestReader
                 );
                 break;
             case SequenceStart start:
-                Open(
+                OpenContainer(
                     start,
                     new ManifestList
                     {
@@ -103,30 +103,30 @@ internal sealed class ManifestReader
                 );
                 break;
             case MappingEnd end:
-                ((ManifestMap)open.Peek().Node).Close((int)end.Start.Index + 1);
-                open.Pop();
+                ((ManifestMap)openContainers.Peek().Node).Close((int)end.Start.Index + 1);
+                openContainers.Pop();
                 break;
             case SequenceEnd end:
-                ((ManifestList)open.Peek().Node).Close((int)end.Start.Index + 1);
-                open.Pop();
+                ((ManifestList)openContainers.Peek().Node).Close((int)end.Start.Index + 1);
+                openContainers.Pop();
                 break;
             case Scalar scalar:
-                Put(ScalarOf(scalar), scalar);
+                AddNode(CreateScalar(scalar), scalar);
                 break;
             case AnchorAlias alias:
-                Put(AliasOf(alias), null);
+                AddNode(CreateAlias(alias), null);
                 break;
         }
     }
 
-    private void Open(NodeEvent start, ManifestNode node)
+    private void OpenContainer(NodeEvent start, ManifestNode node)
     {
         CheckTag(start, "map", "seq");
-        Put(node, start);
-        open.Push((node, null));
+        AddNode(node, start);
+        openContainers.Push((node, null));
     }
 
-    private ManifestScalar ScalarOf(Scalar scalar)
+    private ManifestScalar CreateScalar(Scalar scalar)
     {
         bool isPlain = scalar.Style == ScalarStyle.Plain;
         CheckTag(scalar, "str", "int", "float", "bool", "null");
@@ -148,14 +148,14 @@ internal sealed class ManifestReader
         {
             Text = scalar.Value,
             IsPlain = isPlain,
-            Tag = Short(scalar.Tag),
+            Tag = FindTagName(scalar.Tag),
             Start = (int)scalar.Start.Index,
             Line = (int)line,
             Column = (int)column,
         };
     }
 
-    private ManifestAlias AliasOf(AnchorAlias alias) =>
+    private ManifestAlias CreateAlias(AnchorAlias alias) =>
         new((int)alias.End.Index)
         {
             Target = anchors[alias.Value.Value],
@@ -164,52 +164,59 @@ internal sealed class ManifestReader
             Column = (int)column,
         };
 
-    private void Put(ManifestNode node, NodeEvent? found)
+    private void AddNode(ManifestNode node, NodeEvent? parsingEvent)
     {
-        if (open.Count == 0)
+        if (openContainers.Count == 0)
         {
             documents.Add(node);
         }
-        else if (open.Peek() is { Node: ManifestList list })
+        else if (openContainers.Peek() is { Node: ManifestList list })
         {
             (node.Parent, node.Index) = (list, list.Items.Count);
             list.Items.Add(node);
         }
-        else if (open.Pop() is { Node: ManifestMap map } frame)
+        else
         {
-            (node.Parent, node.Index) = (map, map.Entries.Count);
-            if (frame.Key is null)
-            {
-                open.Push((map, node as ManifestScalar ?? throw InvalidKey(map, node)));
-            }
-            else
-            {
-                open.Push(
-                    (
-                        map.TryAdd(new(frame.Key, node))
-                            ? map
-                            : throw errors.Invalid(frame.Key, $"the key '{Shorten(frame.Key.Text)}' is used twice"),
-                        null
-                    )
-                );
-            }
+            AddKeyOrValue(node);
         }
 
-        if (found is { Anchor.IsEmpty: false })
+        if (parsingEvent is { Anchor.IsEmpty: false })
         {
-            anchors[found.Anchor.Value] = node;
+            anchors[parsingEvent.Anchor.Value] = node;
         }
     }
 
+    // The keys and values of a mapping alternate. A key waits on the stack for its value.
+    private void AddKeyOrValue(ManifestNode node)
+    {
+        (ManifestNode parent, ManifestScalar? pendingKey) = openContainers.Pop();
+        var map = (ManifestMap)parent;
+        node.Parent = map;
+        node.Index = map.Entries.Count;
+        if (pendingKey is null)
+        {
+            ManifestScalar key = node as ManifestScalar ?? throw CreateInvalidKeyError(map, node);
+            openContainers.Push((map, key));
+            return;
+        }
+
+        if (!map.TryAdd(new ManifestEntry(pendingKey, node)))
+        {
+            throw errors.Invalid(pendingKey, $"the key '{Shorten(pendingKey.Text)}' is used twice");
+        }
+
+        openContainers.Push((map, null));
+    }
+
     // YAML reads {{ .Values.name }} as a mapping that is the key of another mapping.
-    private ConsulPetsException InvalidKey(ManifestMap map, ManifestNode node) =>
+    private ConsulPetsException CreateInvalidKeyError(ManifestMap map, ManifestNode node) =>
         map.IsFlow && text.AsSpan(map.Start).StartsWith("{{", StringComparison.Ordinal)
             ? errors.NotRendered(map.Line, map.Column)
             : errors.Invalid(node, "a key must be a string, not a mapping or a list");
 
-    private void CheckTag(NodeEvent node, params string[] known)
+    private void CheckTag(NodeEvent node, params string[] allowedTags)
     {
-        if (Short(node.Tag) is { } tag && !known.Contains(tag))
+        if (FindTagName(node.Tag) is { } tag && !allowedTags.Contains(tag))
         {
             throw errors.Invalid(
                 line,
@@ -219,7 +226,7 @@ internal sealed class ManifestReader
         }
     }
 
-    private static string? Short(TagName tag) =>
+    private static string? FindTagName(TagName tag) =>
         tag.IsEmpty || tag.IsNonSpecific
             ? null
             : tag.Value.Replace("tag:yaml.org,2002:", string.Empty, StringComparison.Ordinal);

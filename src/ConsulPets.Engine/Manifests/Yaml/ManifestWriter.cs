@@ -21,7 +21,7 @@ internal static partial class ManifestWriter
         .WithIndentedSequences()
         .WithNewLine("\n");
 
-    private static readonly System.Buffers.SearchValues<char> NotInBlocks = System.Buffers.SearchValues.Create([
+    private static readonly System.Buffers.SearchValues<char> SpecialWhitespace = System.Buffers.SearchValues.Create([
         '\r',
         '\t',
         '\u0085',
@@ -105,7 +105,7 @@ internal static partial class ManifestWriter
                 AnchorName.Empty,
                 TagName.Empty,
                 text,
-                Style(text),
+                ChooseStyle(text),
                 isPlainImplicit: true,
                 isQuotedImplicit: true
             )
@@ -113,7 +113,7 @@ internal static partial class ManifestWriter
     }
 
     // If the emitter cannot use the style, it uses quotation marks.
-    private static ScalarStyle Style(string text)
+    private static ScalarStyle ChooseStyle(string text)
     {
         if (PlainText.CanAct(text))
         {
@@ -121,21 +121,19 @@ internal static partial class ManifestWriter
         }
 
         // A block loses special line endings and leading whitespace.
-        if (
-            text.Contains('\n', StringComparison.Ordinal)
-            && !char.IsWhiteSpace(text[0])
-            && !text.AsSpan().ContainsAny(NotInBlocks)
-        )
+        if (text.AsSpan().ContainsAny(SpecialWhitespace))
         {
-            return ScalarStyle.Literal;
+            return ScalarStyle.DoubleQuoted;
+        }
+
+        if (text.Contains('\n', StringComparison.Ordinal))
+        {
+            return char.IsWhiteSpace(text[0]) ? ScalarStyle.DoubleQuoted : ScalarStyle.Literal;
         }
 
         // Without quotation marks, "{{" looks like an unrendered template.
-        bool isQuoted =
-            text.Contains('\n', StringComparison.Ordinal)
-            || text.AsSpan().ContainsAny(NotInBlocks)
-            || Ambiguous().IsMatch(text);
-        return isQuoted || text.Contains("{{", StringComparison.Ordinal) ? ScalarStyle.DoubleQuoted : ScalarStyle.Any;
+        bool needsQuotes = AmbiguousPattern().IsMatch(text) || text.Contains("{{", StringComparison.Ordinal);
+        return needsQuotes ? ScalarStyle.DoubleQuoted : ScalarStyle.Any;
     }
 
     // Strings that parsers of YAML 1.1 or 1.2 can read as a Boolean, null, a number, a time, or a merge. YamlDotNet
@@ -144,5 +142,5 @@ internal static partial class ManifestWriter
         @"^(|.* [*&].*|~|=|<<|null|y|n|yes|no|on|off|true|false|[-+]?\.(inf|nan)|[-+.]*[0-9][0-9a-fx_:.+\-tz ]*)$",
         RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
     )]
-    private static partial Regex Ambiguous();
+    private static partial Regex AmbiguousPattern();
 }

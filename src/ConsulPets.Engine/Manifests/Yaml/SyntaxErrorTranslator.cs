@@ -43,61 +43,62 @@ internal static partial class SyntaxErrorTranslator
         long lastLine
     )
     {
-        string[] lines = Lines(text, lastLine, Math.Max(line, lastLine) + 1);
+        string[] lines = ReadLines(text, lastLine, Math.Max(line, lastLine) + 1);
         for (int index = 0; index < lines.Length; index++)
         {
-            int template = lines[index].IndexOf("{{", StringComparison.Ordinal);
-            if (template >= 0)
+            int templateIndex = lines[index].IndexOf("{{", StringComparison.Ordinal);
+            if (templateIndex >= 0)
             {
-                return errors.NotRendered(lastLine + index, template + 1);
+                return errors.NotRendered(lastLine + index, templateIndex + 1);
             }
 
-            int tab = lines[index][..^lines[index].TrimStart().Length].IndexOf('\t', StringComparison.Ordinal);
-            if (tab >= 0 && message.Contains(" tab ", StringComparison.Ordinal))
+            string indentation = lines[index][..^lines[index].TrimStart().Length];
+            int tabIndex = indentation.IndexOf('\t', StringComparison.Ordinal);
+            if (tabIndex >= 0 && message.Contains(" tab ", StringComparison.Ordinal))
             {
                 return errors.Invalid(
                     lastLine + index,
-                    tab + 1,
+                    tabIndex + 1,
                     "YAML does not allow a tab for indentation, so use spaces"
                 );
             }
         }
 
         // The next quotation mark closes an unclosed one and opens another string. So the library reports a later line.
-        if (FindUnclosedQuotation(text, Math.Max(line, lastLine)) is { } open)
+        if (FindUnclosedQuotation(text, Math.Max(line, lastLine)) is { } quotation)
         {
-            return errors.Invalid(open.Line, open.Column, UnclosedQuotation);
+            return errors.Invalid(quotation.Line, quotation.Column, UnclosedQuotation);
         }
 
         string? problem = Problems
-            .FirstOrDefault(known => message.Contains(known.Phrase, StringComparison.Ordinal))
+            .FirstOrDefault(entry => message.Contains(entry.Phrase, StringComparison.Ordinal))
             .Problem;
         return errors.Invalid(Math.Max(line, 1), Math.Max(column, 1), problem ?? "the text is not valid YAML");
     }
 
     private static (long Line, long Column)? FindUnclosedQuotation(string text, long lastLine)
     {
-        (long, long)? found = null;
-        string[] lines = Lines(text, 1, lastLine);
+        (long, long)? position = null;
+        string[] lines = ReadLines(text, 1, lastLine);
         for (int index = 0; index < lines.Length; index++)
         {
-            Match match = QuotedValue().Match(lines[index]);
+            Match match = QuotedValuePattern().Match(lines[index]);
             if (match.Success && !match.Groups["closed"].Success)
             {
-                found = (index + 1, match.Groups["mark"].Index + 1);
+                position = (index + 1, match.Groups["mark"].Index + 1);
             }
         }
 
-        return found;
+        return position;
     }
 
-    private static string[] Lines(string text, long first, long last)
+    private static string[] ReadLines(string text, long firstLine, long lastLine)
     {
         var lines = new List<string>();
         using var reader = new StringReader(text);
-        for (long number = 1; number <= last && reader.ReadLine() is { } line; number++)
+        for (long number = 1; number <= lastLine && reader.ReadLine() is { } line; number++)
         {
-            if (number >= first)
+            if (number >= firstLine)
             {
                 lines.Add(line);
             }
@@ -110,5 +111,5 @@ internal static partial class SyntaxErrorTranslator
         """^\s*(- +)*([A-Za-z0-9_./-]+: +)?(?<mark>["'])(?<closed>.*?\k<mark>)?""",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex QuotedValue();
+    private static partial Regex QuotedValuePattern();
 }

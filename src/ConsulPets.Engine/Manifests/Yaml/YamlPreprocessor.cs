@@ -11,7 +11,7 @@ internal static class YamlPreprocessor
     public static string Prepare(string text, ManifestErrors errors)
     {
         // YamlDotNet ignores the text after a NUL character.
-        int index = text.AsSpan().IndexOfAny(Forbidden);
+        int index = text.AsSpan().IndexOfAny(ForbiddenCharacters);
         if (index >= 0)
         {
             int line = text.AsSpan(0, index).Count('\n') + 1;
@@ -23,13 +23,11 @@ internal static class YamlPreprocessor
             );
         }
 
-        ReadOnlySpan<char> content = text.AsSpan().TrimStart();
-        return content.Length > 0 && content[0] is '{' or '[' && text.Contains('\t', StringComparison.Ordinal)
-            ? ReplaceTabs(text)
-            : text;
+        bool isJson = text.AsSpan().TrimStart() is ['{' or '[', ..];
+        return isJson && text.Contains('\t', StringComparison.Ordinal) ? ReplaceTabs(text) : text;
     }
 
-    private static readonly System.Buffers.SearchValues<char> Forbidden = System.Buffers.SearchValues.Create([
+    private static readonly System.Buffers.SearchValues<char> ForbiddenCharacters = System.Buffers.SearchValues.Create([
         .. Enumerable
             .Range(0, 0x20)
             .Select(static code => (char)code)
