@@ -12,8 +12,8 @@ internal static class AccessNotes
     {
         PetSetSecurity security = specification.Security;
         string host = $"{PetSetManifest.ClientServiceName(set.Name)}.{set.Namespace}.svc";
-        yield return $"Created {set.FullName}. "
-            + $"Applications reach it at {(security.Tls ? $"https://{host}:8501" : $"http://{host}:8500")}.";
+        string url = security.Tls ? $"https://{host}:8501" : $"http://{host}:8500";
+        yield return $"Created {set.FullName}. Applications reach it at {url}.";
         if (set.CAConfigMap is { } configMap)
         {
             yield return $"The CA certificate is the entry '{SecretNames.CACertificateEntry}' of the "
@@ -31,14 +31,15 @@ internal static class AccessNotes
                 + "read nodes and services.";
         }
 
-        if (Missing(specification) is [_, ..] missing)
+        SecurityFeature[] missingFeatures = GetMissingFeatures(specification);
+        if (missingFeatures.Length > 0)
         {
-            string command = new Suggestion.Protect(new ProtectionGoal(missing, Enforce: false)).Text(set);
-            string how =
+            string command = new Suggestion.Protect(new ProtectionGoal(missingFeatures, Enforce: false)).Text(set);
+            string advice =
                 specification.Replicas < ProtectionPlanner.FewestServers
                     ? "Protect-ConsulPetSet can secure it when it has three servers."
                     : $"To start securing it, run:\n  {command}";
-            yield return $"The set lacks {ProtectionStages.Describe(missing)}. {how}";
+            yield return $"The set lacks {ProtectionStages.Describe(missingFeatures)}. {advice}";
         }
 
         yield return "Applications that hold locks or register services need a client agent. "
@@ -46,10 +47,14 @@ internal static class AccessNotes
     }
 
     // If -ServerConfig has settings for security, the module cannot tell what is on.
-    private static SecurityFeature[] Missing(PetSetSpecification specification)
+    private static SecurityFeature[] GetMissingFeatures(PetSetSpecification specification)
     {
-        JsonObject own = ServerConfiguration.TryParse(specification.ServerConfigJson ?? "{}") ?? [];
-        if (own.Any(static setting => setting.Key.ToLowerInvariant() is "encrypt" or "tls" or "cert_file" or "acl"))
+        JsonObject userSettings = ServerConfiguration.TryParse(specification.ServerConfigJson ?? "{}") ?? [];
+        if (
+            userSettings.Any(static setting =>
+                setting.Key.ToLowerInvariant() is "encrypt" or "tls" or "cert_file" or "acl"
+            )
+        )
         {
             return [];
         }
@@ -61,6 +66,6 @@ internal static class AccessNotes
             (SecurityFeature.Tls, security.Tls),
             (SecurityFeature.Acl, security.Acl),
         ];
-        return [.. features.Where(static one => !one.IsOn).Select(static one => one.Feature)];
+        return [.. features.Where(static entry => !entry.IsOn).Select(static entry => entry.Feature)];
     }
 }

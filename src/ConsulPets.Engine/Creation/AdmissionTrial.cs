@@ -11,11 +11,11 @@ namespace ConsulPets.Engine.Creation;
 /// Asks the API server in dry runs whether it accepts the Pods of a set. It accepts a StatefulSet or DaemonSet whatever
 /// its Pods violate.
 /// </summary>
-/// <param name="existing">The set, if it exists. Its Pods free their part of a quota.</param>
+/// <param name="existingSet">The set, if it exists. Its Pods free their part of a quota.</param>
 internal sealed class AdmissionTrial(
     ClusterConnection cluster,
     PetSetSpecification specification,
-    ObservedWorkload? existing,
+    ObservedWorkload? existingSet,
     bool isFromManifest
 )
 {
@@ -23,25 +23,25 @@ internal sealed class AdmissionTrial(
     /// Returns the note about a rejection; null if the Pods are accepted, or if the API server does not say.
     /// </summary>
     /// <param name="workload">The StatefulSet or DaemonSet as it will be.</param>
-    /// <param name="planned">The objects that the command creates.</param>
+    /// <param name="plannedObjects">The objects that the command creates.</param>
     public Task<string?> NoteAsync(
         JsonObject workload,
-        IReadOnlyList<ManifestObject> planned,
+        IReadOnlyList<ManifestObject> plannedObjects,
         CancellationToken cancellationToken
     ) =>
         cluster.TryAsync("cannot check whether Kubernetes accepts the Pods", () =>
-            AskAsync(workload.DeepClone(), planned, cancellationToken)
+            CheckPodsAsync(workload.DeepClone(), plannedObjects, cancellationToken)
         );
 
-    private async Task<string?> AskAsync(
+    private async Task<string?> CheckPodsAsync(
         JsonNode workload,
-        IReadOnlyList<ManifestObject> planned,
+        IReadOnlyList<ManifestObject> plannedObjects,
         CancellationToken cancellationToken
     )
     {
-        workload["metadata"]!["uid"] = existing?.Uid ?? $"{Guid.NewGuid()}";
+        workload["metadata"]!["uid"] = existingSet?.Uid ?? $"{Guid.NewGuid()}";
         JsonElement json = JsonSerializer.SerializeToElement(workload);
-        ObservedWorkload set = WorkloadReader.Workload(json, existing?.Kind ?? specification.Kind);
+        ObservedWorkload set = WorkloadReader.Workload(json, existingSet?.Kind ?? specification.Kind);
         JsonObject pod = ReturnReader.Pod(set, json, json.GetProperty("spec").GetProperty("template"));
         JsonObject spec = pod["spec"]!.AsObject();
 
@@ -57,25 +57,41 @@ internal sealed class AdmissionTrial(
             spec.Remove("priorityClassName");
         }
 
-        if (await RejectionAsync(set, pod, cancellationToken) is { Reason: var reason })
+        AdmissionRejection? rejection = await FindRejectionAsync(set, pod, cancellationToken);
+        if (rejection is not null)
         {
+            string reason = rejection.Reason;
             // A new namespace gets its default account after a moment.
-            bool lacksDefault = reason.Contains("serviceaccount \"default\" not found", StringComparison.Ordinal);
-            return lacksDefault ? null : RejectedPods.Note(reason, isFromManifest);
+            bool lacksDefaultAccount = reason.Contains(
+                "serviceaccount \"default\" not found",
+                StringComparison.Ordinal
+            );
+            return lacksDefaultAccount ? null : RejectedPods.Note(reason, isFromManifest);
         }
 
         int servers = set.Kind == PetSetKind.StatefulSet ? set.Replicas : specification.Replicas;
-        return
-            servers > 1
-            && await RejectionAsync(set, ForAll(pod, servers), cancellationToken) is { Quota.Count: > 0 } total
-            ? RejectedPods.NoteForAll(total.Reason, servers, isFromManifest)
-            : null;
+        if (servers <= 1)
+        {
+            return null;
+        }
+
+        AdmissionRejection? combinedRejection = await FindRejectionAsync(
+            set,
+            MultiplyContainers(pod, servers),
+            cancellationToken
+        );
+        if (combinedRejection is null || combinedRejection.Quota.Count == 0)
+        {
+            return null;
+        }
+
+        return RejectedPods.NoteForAll(combinedRejection.Reason, servers, isFromManifest);
 
         bool IsPlanned(string kind, string? name) =>
-            planned.Any(item => item.Resource.Kind == kind && item.Json.Name() == name);
+            plannedObjects.Any(item => item.Resource.Kind == kind && item.Json.Name() == name);
     }
 
-    private async Task<AdmissionRejection?> RejectionAsync(
+    private async Task<AdmissionRejection?> FindRejectionAsync(
         ObservedWorkload set,
         JsonObject pod,
         CancellationToken cancellationToken
@@ -88,17 +104,25 @@ internal sealed class AdmissionTrial(
         }
         catch (ConsulPetsException exception) when (AdmissionRejection.Of(exception) is { } rejection)
         {
-            IReadOnlyList<QuotaUse> quota =
-                rejection.Quota.Count == 0
-                    ? []
-                    : await ReturnReader.QuotaAsync(cluster, set, rejection.Quota, cancellationToken);
-            return quota.Count > 0 && quota.All(static use => use.Allows(servers: 1)) ? null : rejection;
+            if (rejection.Quota.Count == 0)
+            {
+                return rejection;
+            }
+
+            IReadOnlyList<QuotaUse> quota = await ReturnReader.QuotaAsync(
+                cluster,
+                set,
+                rejection.Quota,
+                cancellationToken
+            );
+            bool fitsQuota = quota.Count > 0 && quota.All(static use => use.Allows(servers: 1));
+            return fitsQuota ? null : rejection;
         }
     }
 
     // Returns one Pod with the containers of all servers. This needs no permission to read quotas, and Kubernetes
     // applies their scopes and the defaults.
-    private static JsonObject ForAll(JsonObject pod, int servers)
+    private static JsonObject MultiplyContainers(JsonObject pod, int servers)
     {
         JsonArray containers = pod["spec"]!["containers"]!.AsArray();
         JsonNode[] copies =

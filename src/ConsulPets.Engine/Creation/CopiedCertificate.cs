@@ -13,38 +13,55 @@ namespace ConsulPets.Engine.Creation;
 /// </summary>
 internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManifest manifest)
 {
-    private readonly string set = manifest.Specification.Name;
-    private readonly string place = manifest.Specification.Namespace;
+    private readonly string setName = manifest.Specification.Name;
+    private readonly string namespaceName = manifest.Specification.Namespace;
 
-    private string Host => $"{set}-client.{place}.svc";
+    private string Host => $"{setName}-client.{namespaceName}.svc";
 
     /// <summary>Replaces the certificate in the manifest if the set gets another name or namespace.</summary>
     /// <param name="ca">The user's own CA. Null for the one in the manifest.</param>
     /// <param name="isRunning">Whether the set exists and has data.</param>
     public async Task AdjustAsync(SuppliedCA? ca, bool isRunning, CancellationToken cancellationToken)
     {
-        string name = SecretNames.ServerSecrets(set);
-        JsonObject? secret = Find(name);
-        using X509Certificate2? copied = secret is null ? null : CertificateOf(PreparedManifest.Element(secret));
-        if (copied?.Subject.Split('.') is not ["CN=server", var datacenter, "consul"] || copied.MatchesHostname(Host))
+        string name = SecretNames.ServerSecrets(setName);
+        JsonObject? secret = FindSecret(name);
+        using X509Certificate2? copiedCertificate = secret is null
+            ? null
+            : ReadCertificate(PreparedManifest.Element(secret));
+        if (
+            copiedCertificate?.Subject.Split('.') is not ["CN=server", var datacenter, "consul"]
+            || copiedCertificate.MatchesHostname(Host)
+        )
         {
             return;
         }
 
         // A second run must not differ from the first.
-        JsonElement live = await cluster.Api.FindAsync(KubernetesResource.Secrets, place, name, cancellationToken)
-            ?? default;
-        using X509Certificate2? stored = CertificateOf(live);
-        if (stored?.Issuer == copied.Issuer && (isRunning || stored.MatchesHostname(Host)))
+        JsonElement liveSecret = await cluster.Api.FindAsync(
+            KubernetesResource.Secrets,
+            namespaceName,
+            name,
+            cancellationToken
+        ) ?? default;
+        using X509Certificate2? liveCertificate = ReadCertificate(liveSecret);
+        if (
+            liveCertificate is not null
+            && liveCertificate.Issuer == copiedCertificate.Issuer
+            && (isRunning || liveCertificate.MatchesHostname(Host))
+        )
         {
-            Replace(
+            ReplaceCertificate(
                 secret!,
-                (SecretData.Entry(live, SecretNames.CertificateEntry), SecretData.Entry(live, SecretNames.KeyEntry))
+                (
+                    SecretData.Entry(liveSecret, SecretNames.CertificateEntry),
+                    SecretData.Entry(liveSecret, SecretNames.KeyEntry)
+                )
             );
             return;
         }
 
-        if ((ca ?? ExportedCA()) is not { } found)
+        ca ??= FindExportedCA();
+        if (ca is null)
         {
             cluster.OnWarning?.Invoke(
                 $"The certificate in the Secret '{name}' is not valid for '{Host}', so clients that use this "
@@ -53,9 +70,9 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
             return;
         }
 
-        using var issuer = CertificateAuthority.Load(found.Certificate, found.Key);
-        using var trusted = X509Certificate2.CreateFromPem(issuer.Certificate);
-        if (!CertificateAuthority.HasIssued(trusted, copied))
+        using var issuer = CertificateAuthority.Load(ca.Certificate, ca.Key);
+        using var caCertificate = X509Certificate2.CreateFromPem(issuer.Certificate);
+        if (!CertificateAuthority.HasIssued(caCertificate, copiedCertificate))
         {
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
@@ -67,23 +84,22 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
         }
 
         cluster.OnDetail?.Invoke($"the servers get a new certificate for {Host}");
-        Replace(secret!, issuer.Issue(set, place, datacenter, cluster.Clock.GetUtcNow()));
+        ReplaceCertificate(secret!, issuer.Issue(setName, namespaceName, datacenter, cluster.Clock.GetUtcNow()));
     }
 
-    private static void Replace(JsonObject secret, (string? Certificate, string? Key) pair)
+    private static void ReplaceCertificate(JsonObject secret, (string? Certificate, string? Key) pair)
     {
-        foreach (
-            (string entry, JsonNode? value) in SecretData.Encode([
-                new(SecretNames.CertificateEntry, pair.Certificate),
-                new(SecretNames.KeyEntry, pair.Key),
-            ])
-        )
+        JsonObject entries = SecretData.Encode([
+            new(SecretNames.CertificateEntry, pair.Certificate),
+            new(SecretNames.KeyEntry, pair.Key),
+        ]);
+        foreach ((string entry, JsonNode? value) in entries)
         {
             secret["data"]![entry] = value?.DeepClone();
         }
     }
 
-    private static X509Certificate2? CertificateOf(JsonElement secret)
+    private static X509Certificate2? ReadCertificate(JsonElement secret)
     {
         try
         {
@@ -98,19 +114,22 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
         }
     }
 
-    private SuppliedCA? ExportedCA()
+    private SuppliedCA? FindExportedCA()
     {
         JsonElement secret = PreparedManifest.Element(
-            Find(SecretNames.CA(set)) ?? Find(SecretNames.FirstCA(set)) ?? []
+            FindSecret(SecretNames.CA(setName)) ?? FindSecret(SecretNames.FirstCA(setName)) ?? []
         );
-        return
-            SecretData.Entry(secret, SecretNames.CACertificateEntry) is { } certificate
-            && SecretData.Entry(secret, SecretNames.CAKeyEntry) is { } key
-            ? new(certificate, key)
-            : null;
+        string? certificate = SecretData.Entry(secret, SecretNames.CACertificateEntry);
+        if (certificate is null)
+        {
+            return null;
+        }
+
+        string? key = SecretData.Entry(secret, SecretNames.CAKeyEntry);
+        return key is null ? null : new SuppliedCA(certificate, key);
     }
 
-    private JsonObject? Find(string name) =>
+    private JsonObject? FindSecret(string name) =>
         manifest.Objects.FirstOrDefault(item =>
             PreparedManifest.KindOf(item) == "Secret" && PreparedManifest.NameOf(item) == name
         );

@@ -8,33 +8,37 @@ internal static class CreationOutline
     public static IReadOnlyList<ConsulPetStep> Of(
         PetSetSpecification specification,
         IReadOnlyList<ManifestObject> objects,
-        IReadOnlyList<string> leftovers,
+        IReadOnlyList<string> leftoverClaims,
         bool arePurged,
-        IReadOnlyList<string> deleting,
-        IReadOnlyList<string> secrets
+        IReadOnlyList<string> deletingClaims,
+        IReadOnlyList<string> existingSecrets
     )
     {
         var steps = new List<ConsulPetStep>();
-        foreach (string claim in arePurged ? leftovers : [])
+        if (arePurged)
         {
-            steps.Add(new("delete the volume", claim, "with all its data"));
+            foreach (string claim in leftoverClaims)
+            {
+                steps.Add(new("delete the volume", claim, "with all its data"));
+            }
         }
 
-        foreach (string claim in deleting)
+        foreach (string claim in deletingClaims)
         {
             steps.Add(new("wait for the deletion of the volume", claim, "an earlier command deletes it"));
         }
 
         foreach (string secret in SecretNames.Needed(specification.Name, specification.Security))
         {
-            bool isKept = secrets.Contains(secret) && !(arePurged && leftovers.Count > 0);
-            steps.Add(
-                new(
-                    isKept ? "keep the Secret" : "create the Secret",
-                    secret,
-                    isKept ? "it exists" : "no other object contains its values"
-                )
-            );
+            bool deletesData = arePurged && leftoverClaims.Count > 0;
+            if (existingSecrets.Contains(secret) && !deletesData)
+            {
+                steps.Add(new("keep the Secret", secret, "it exists"));
+            }
+            else
+            {
+                steps.Add(new("create the Secret", secret, "no other object contains its values"));
+            }
         }
 
         if (specification.Security.Tls)
@@ -44,17 +48,21 @@ internal static class CreationOutline
 
         foreach (ManifestObject item in objects)
         {
-            foreach (string claim in item == objects[^1] && !arePurged ? leftovers : [])
+            bool isWorkload = item == objects[^1];
+            if (isWorkload && !arePurged)
             {
-                steps.Add(new("let Consul start on", claim, "it refuses data that is older than 7 days"));
+                foreach (string claim in leftoverClaims)
+                {
+                    steps.Add(new("let Consul start on", claim, "it refuses data that is older than 7 days"));
+                }
             }
 
-            steps.Add(new($"apply the {item.Resource.Kind}", item.Json.Name(), Reason(item)));
+            steps.Add(new($"apply the {item.Resource.Kind}", item.Json.Name(), DescribePurpose(item)));
         }
 
         return steps;
 
-        string Reason(ManifestObject item) =>
+        string DescribePurpose(ManifestObject item) =>
             item.Resource.Kind switch
             {
                 "StatefulSet" or "DaemonSet" =>

@@ -29,15 +29,15 @@ internal sealed class DataVersionReader(ClusterConnection cluster)
             ShellScript.Command("data-versions.sh"),
             cancellationToken
         );
-        foreach ((string claim, ShortPodResult result) in results.Where(static one => one.Result.ExitCode != 0))
+        foreach ((string claim, ShortPodResult result) in results.Where(static run => run.Result.ExitCode != 0))
         {
             cluster.OnRemark?.Invoke(
                 $"The version of the data in {claim} was not checked: {result.Output.TrimEnd('.')}."
             );
         }
 
-        return results.All(static one => one.Result.ExitCode == 0)
-            ? DataVersions.Parse(results.Select(static one => one.Result.Output))
+        return results.All(static run => run.Result.ExitCode == 0)
+            ? DataVersions.Parse(results.Select(static run => run.Result.Output))
             : null;
     }
 }

@@ -8,15 +8,15 @@ using ConsulPets.Manifests;
 namespace ConsulPets.Engine.Creation;
 
 /// <summary>
-/// The set with the name of a creation. If it has data, the creation changes neither its servers nor their
-/// configuration.
+/// A set that already has the name of the set to create. If it has data, the creation changes neither its servers nor
+/// their configuration.
 /// </summary>
 internal sealed class ExistingSet
 {
     private readonly ClusterConnection cluster;
     private readonly PetSetObservation observation;
     private readonly PetSetObjects objects;
-    private readonly GivenDifferences comparison;
+    private readonly GivenDifferences comparer;
 
     private ExistingSet(ClusterConnection cluster, PetSetObservation observation, PetSetObjects objects)
     {
@@ -37,7 +37,7 @@ internal sealed class ExistingSet
             OperationKind.Resize or OperationKind.Resume => operation.TargetReplicas,
             _ => workload.Replicas,
         };
-        comparison = new GivenDifferences(workload with { Replicas = size }, objects);
+        comparer = new GivenDifferences(workload with { Replicas = size }, objects);
     }
 
     public ObservedWorkload Workload => observation.Workload;
@@ -56,27 +56,33 @@ internal sealed class ExistingSet
     )
     {
         PetSetObservation observation = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
-        return new ExistingSet(
-            cluster,
-            observation,
-            await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken)
+        PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
+            workload,
+            withSecrets: false,
+            cancellationToken
         );
+        return new ExistingSet(cluster, observation, objects);
     }
 
     /// <summary>Returns the specified values that the set does not have.</summary>
     public async Task<IReadOnlyList<GivenDifference>> DifferencesAsync(
-        GivenSettings given,
+        GivenSettings parameters,
         CancellationToken cancellationToken
     )
     {
-        List<GivenDifference> found = [.. comparison.Of(given)];
-        if (given.GossipEncryption is { } encrypts && await HasGossipKeyAsync(cancellationToken) == !encrypts)
+        List<GivenDifference> differences = [.. comparer.Of(parameters)];
+        if (parameters.GossipEncryption is { } encrypts)
         {
-            found.Add(new GivenDifference("GossipEncryption", encrypts));
+            bool? hasGossipKey = await HasGossipKeyAsync(cancellationToken);
+            if (hasGossipKey is not null && hasGossipKey.Value != encrypts)
+            {
+                differences.Add(new GivenDifference("GossipEncryption", encrypts));
+            }
         }
 
-        await RemoveAdmittedAsync(found, cancellationToken);
-        return await WithoutAutopilotAsync(found, cancellationToken);
+        await RemoveAdmissionDifferencesAsync(differences, cancellationToken);
+        await RemoveMatchingAutopilotAsync(differences, cancellationToken);
+        return differences;
     }
 
     /// <summary>
@@ -92,55 +98,78 @@ internal sealed class ExistingSet
         var changes = new List<ManifestObject>();
         foreach (ManifestObject item in manifest)
         {
-            // An update of the configuration has created another ConfigMap.
-            JsonElement? live =
-                item.Json["data"]?[ServerConfigMaps.File] is not null
-                && ExpectedObjects.ConfigMap(objects) is { } configuration
-                    ? configuration.Json
-                    : objects.Find(item.Resource.Kind, item.Json.Name())?.Json
-                        ?? await FindAsync(item, cancellationToken);
-            IReadOnlyList<GivenDifference> found = live is { } existing
-                ? comparison.Of(item.Resource, item.Json, existing)
-                : [];
+            JsonElement? liveObject = await FindLiveObjectAsync(item, cancellationToken);
+            if (liveObject is null)
+            {
+                // With two budgets, Kubernetes evicts no Pod.
+                bool isSecondBudget = item.Resource.Kind == "PodDisruptionBudget" && objects.HasBudget;
+                if (!isSecondBudget)
+                {
+                    changes.Add(item);
+                }
 
-            // With two budgets, Kubernetes evicts no Pod.
-            if (
-                live is null
-                    ? item.Resource.Kind != "PodDisruptionBudget" || !objects.HasBudget
-                    : (
-                        found.Count > 0
-                        && item.Resource.Kind is not ("ConfigMap" or "Secret" or "StatefulSet" or "DaemonSet")
-                    )
-            )
+                continue;
+            }
+
+            IReadOnlyList<GivenDifference> objectDifferences = comparer.Of(item.Resource, item.Json, liveObject.Value);
+            bool affectsServers = item.Resource.Kind is "ConfigMap" or "Secret" or "StatefulSet" or "DaemonSet";
+            if (affectsServers)
+            {
+                differences.AddRange(objectDifferences);
+            }
+            else if (objectDifferences.Count > 0)
             {
                 changes.Add(item);
             }
-            else
-            {
-                differences.AddRange(found);
-            }
         }
 
-        await RemoveAdmittedAsync(differences, cancellationToken);
-        return (await WithoutAutopilotAsync(differences, cancellationToken), changes);
+        await RemoveAdmissionDifferencesAsync(differences, cancellationToken);
+        await RemoveMatchingAutopilotAsync(differences, cancellationToken);
+        return (differences, changes);
     }
 
     /// <inheritdoc cref="RejectedPods.Correction"/>
-    public PodCorrection? Correct(IReadOnlyList<GivenDifference> differences, PreparedManifest? manifest) =>
-        OperationAnnotation.Read(objects.Workload.Json.Annotations(), Workload.Kind, Workload.FullName) is null
-        && RejectedPods.Correction(observation, differences) is { } change
-            ? new PodCorrection(cluster, Workload, objects.Workload.Json, change)
-            {
-                Secured = differences.Any(RejectedPods.IsSecurityContext) ? manifest?.Objects[^1] : null,
-            }
-            : null;
+    public PodCorrection? Correct(IReadOnlyList<GivenDifference> differences, PreparedManifest? manifest)
+    {
+        OperationState? operation = OperationAnnotation.Read(
+            objects.Workload.Json.Annotations(),
+            Workload.Kind,
+            Workload.FullName
+        );
+        if (operation is not null)
+        {
+            return null;
+        }
+
+        TemplateChange? change = RejectedPods.Correction(observation, differences);
+        if (change is null)
+        {
+            return null;
+        }
+
+        bool changesSecurityContext = differences.Any(RejectedPods.IsSecurityContext);
+        return new PodCorrection(cluster, Workload, objects.Workload.Json, change)
+        {
+            Secured = changesSecurityContext ? manifest?.Objects[^1] : null,
+        };
+    }
 
     /// <summary>Returns the specification of a creation that continues.</summary>
-    public async Task<PetSetSpecification> ContinueAsync(GivenSettings given, CancellationToken cancellationToken)
+    public async Task<PetSetSpecification> ContinueAsync(GivenSettings parameters, CancellationToken cancellationToken)
     {
-        PetSetSpecification current = ExpectedObjects.SpecificationOf(Workload, objects);
-        bool encrypts = current.Security.IsAny && await HasGossipKeyAsync(cancellationToken) != false;
-        return given.Over(current with { Security = current.Security with { GossipEncryption = encrypts } });
+        PetSetSpecification specification = ExpectedObjects.SpecificationOf(Workload, objects);
+        bool encrypts = false;
+        if (specification.Security.IsAny)
+        {
+            // If the Secret cannot be read, assume that it has a key.
+            encrypts = await HasGossipKeyAsync(cancellationToken) ?? true;
+        }
+        return parameters.Over(
+            specification with
+            {
+                Security = specification.Security with { GossipEncryption = encrypts },
+            }
+        );
     }
 
     /// <summary>
@@ -153,17 +182,17 @@ internal sealed class ExistingSet
             return [];
         }
 
-        return
-        [
-            .. PetSetManifest
-                .Build(ExpectedObjects.SpecificationOf(Workload, objects), policyVersion)
-                .Where(item =>
-                    item.Resource.Kind == "PodDisruptionBudget"
-                        ? !objects.HasBudget
-                        : item.Resource.Kind == "Service" && objects.Find("Service", item.Json.Name()) is null
-                ),
-        ];
+        PetSetSpecification specification = ExpectedObjects.SpecificationOf(Workload, objects);
+        return [.. PetSetManifest.Build(specification, policyVersion).Where(IsMissingServiceOrBudget)];
     }
+
+    private bool IsMissingServiceOrBudget(ManifestObject item) =>
+        item.Resource.Kind switch
+        {
+            "PodDisruptionBudget" => !objects.HasBudget,
+            "Service" => objects.Find("Service", item.Json.Name()) is null,
+            _ => false,
+        };
 
     // Null if the account cannot read the Secret.
     private async Task<bool?> HasGossipKeyAsync(CancellationToken cancellationToken)
@@ -171,27 +200,34 @@ internal sealed class ExistingSet
         string name = SecretNames.ServerSecrets(Workload.Name);
         return await cluster.TryAsync(
             "cannot check whether gossip is encrypted",
-            async () =>
-                (bool?)(
-                    await cluster.Api.FindAsync(KubernetesResource.Secrets, Workload.Namespace, name, cancellationToken)
-                        is { } found
-                    && SecretData.Configuration(found)["encrypt"] is not null
-                ),
+            HasKeyAsync,
             ErrorId.KubernetesForbidden
         );
+
+        async Task<bool?> HasKeyAsync()
+        {
+            JsonElement? secret = await cluster.Api.FindAsync(
+                KubernetesResource.Secrets,
+                Workload.Namespace,
+                name,
+                cancellationToken
+            );
+            return secret is not null && SecretData.Configuration(secret.Value)["encrypt"] is not null;
+        }
     }
 
     // A Pod setting does not differ if admission turns the specified value into the value that the set has.
-    private async Task RemoveAdmittedAsync(List<GivenDifference> differences, CancellationToken cancellationToken)
+    private async Task RemoveAdmissionDifferencesAsync(
+        List<GivenDifference> differences,
+        CancellationToken cancellationToken
+    )
     {
-        JsonElement live = objects.Workload.Json;
-        JsonObject template = JsonObject.Create(live.Template())!;
+        JsonElement liveWorkload = objects.Workload.Json;
+        JsonObject template = JsonObject.Create(liveWorkload.Template())!;
         foreach (PodSetting setting in PodSetting.All)
         {
-            if (
-                differences.Find(difference => difference.Parameter == setting.Parameter)
-                is not { Value: { } value } given
-            )
+            GivenDifference? difference = differences.Find(candidate => candidate.Parameter == setting.Parameter);
+            if (difference?.Value is not { } value)
             {
                 continue;
             }
@@ -212,52 +248,64 @@ internal sealed class ExistingSet
                     cancellationToken
                 )
             );
-            if (changes.Count > 0 && result is not null && Mutations.InTemplate(live, result.Value) is null)
+            if (changes.Count > 0 && result is not null && Mutations.InTemplate(liveWorkload, result.Value) is null)
             {
-                differences.Remove(given);
+                differences.Remove(difference);
             }
         }
     }
 
     // Set-ConsulAutopilot changes these settings in Raft, not in the configuration.
-    private async Task<IReadOnlyList<GivenDifference>> WithoutAutopilotAsync(
-        List<GivenDifference> found,
+    private async Task RemoveMatchingAutopilotAsync(
+        List<GivenDifference> differences,
         CancellationToken cancellationToken
     )
     {
-        GivenDifference? autopilot = found.Find(static difference =>
+        GivenDifference? autopilot = differences.Find(static difference =>
             difference.Parameter == ExistingSetRules.Autopilot
         );
-        if (
-            autopilot is not null
-            && observation.Consul is { HasLeader: true }
-            && ServerConfiguration.Autopilot([
-                new JsonObject { ["autopilot"] = autopilot.Value!.DeepClone() }.ToJsonString(),
-            ])
-                is { } given
-            && ExistingSetRules.HasAutopilot(
-                await cluster.Agent(observation).AutopilotConfigurationAsync(stale: false, cancellationToken),
-                given
-            )
-        )
+        if (autopilot is null || observation.Consul is not { HasLeader: true })
         {
-            found.Remove(autopilot);
+            return;
         }
 
-        return found;
+        string configuration = new JsonObject { ["autopilot"] = autopilot.Value!.DeepClone() }.ToJsonString();
+        if (ServerConfiguration.Autopilot([configuration]) is not { } desiredSettings)
+        {
+            return;
+        }
+
+        AutopilotConfiguration liveSettings = await cluster
+            .Agent(observation)
+            .AutopilotConfigurationAsync(stale: false, cancellationToken);
+        if (ExistingSetRules.HasAutopilot(liveSettings, desiredSettings))
+        {
+            differences.Remove(autopilot);
+        }
     }
 
-    // Accounts can list everything but Secrets.
-    private async Task<JsonElement?> FindAsync(ManifestObject item, CancellationToken cancellationToken)
+    private async Task<JsonElement?> FindLiveObjectAsync(ManifestObject item, CancellationToken cancellationToken)
     {
+        // After an update of the configuration, the ConfigMap has another name.
+        bool isServerConfigMap = item.Json["data"]?[ServerConfigMaps.File] is not null;
+        if (isServerConfigMap && ExpectedObjects.ConfigMap(objects) is { } configMap)
+        {
+            return configMap.Json;
+        }
+
         string name = item.Json.Name();
-        return item.Resource == KubernetesResource.Secrets || !item.Resource.IsNamespaced
-            ? await cluster.Api.FindAsync(
-                item.Resource,
-                item.Resource.IsNamespaced ? Workload.Namespace : null,
-                name,
-                cancellationToken
-            )
-            : await cluster.Api.FindInListAsync(item.Resource, Workload.Namespace, name, cancellationToken);
+        if (objects.Find(item.Resource.Kind, name) is { } knownObject)
+        {
+            return knownObject.Json;
+        }
+
+        // Accounts can list everything but Secrets.
+        if (item.Resource == KubernetesResource.Secrets || !item.Resource.IsNamespaced)
+        {
+            string? namespaceName = item.Resource.IsNamespaced ? Workload.Namespace : null;
+            return await cluster.Api.FindAsync(item.Resource, namespaceName, name, cancellationToken);
+        }
+
+        return await cluster.Api.FindInListAsync(item.Resource, Workload.Namespace, name, cancellationToken);
     }
 }

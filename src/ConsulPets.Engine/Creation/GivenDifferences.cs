@@ -13,68 +13,92 @@ namespace ConsulPets.Engine.Creation;
 /// <param name="set">The set's objects.</param>
 internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects set)
 {
-    private readonly JsonObject live = JsonObject.Create(set.Workload.Json)!.DeepClone().AsObject();
+    private readonly JsonObject liveWorkload = JsonObject.Create(set.Workload.Json)!.DeepClone().AsObject();
 
     /// <summary>Compares parameters.</summary>
-    public IReadOnlyList<GivenDifference> Of(GivenSettings given)
+    public IReadOnlyList<GivenDifference> Of(GivenSettings parameters)
     {
-        var found = new List<GivenDifference>();
-        Add(
-            "Replicas",
-            workload.Kind == PetSetKind.StatefulSet && given.Replicas is { } size && size != workload.Replicas,
-            given.Replicas
-        );
-        AddVolumes(given, found);
-        JsonObject configuration = Configuration();
-        Add(
-            "Datacenter",
-            given.Datacenter is { } datacenter
-                && datacenter != ServerConfiguration.Datacenter(configuration.ToJsonString()),
-            given.Datacenter
-        );
-        Add("Tls", given.Tls is { } tls && tls == (ApiPorts.Of(Container).Tls is null), given.Tls);
-        Add(
-            "Acl",
-            given.Acl is { } acls
-                && acls != (workload.TokenSecret is not null || (bool?)configuration["acl"]?["enabled"] == true),
-            given.Acl
-        );
-        Add("LicenseSecret", given.License is { } license && license != ServerLicense.Of(Container));
-        found.AddRange(given.Template.ServerConfigJson is { } settings ? Settings(configuration, settings) : []);
-        string[] earlier =
-        [
-            .. PodSettings(given.EarlierTemplate ?? given.Template).Select(static difference => difference.Parameter),
-        ];
-        found.AddRange(PodSettings(given.Template).Where(difference => earlier.Contains(difference.Parameter)));
-        return found;
-
-        void Add(string parameter, bool isDifferent, JsonNode? value = null)
+        var differences = new List<GivenDifference>();
+        if (
+            workload.Kind == PetSetKind.StatefulSet
+            && parameters.Replicas is { } replicas
+            && replicas != workload.Replicas
+        )
         {
-            if (isDifferent)
+            differences.Add(new GivenDifference("Replicas", parameters.Replicas));
+        }
+
+        CompareVolumes(parameters, differences);
+        JsonObject configuration = ReadConfiguration();
+        if (
+            parameters.Datacenter is { } datacenter
+            && datacenter != ServerConfiguration.Datacenter(configuration.ToJsonString())
+        )
+        {
+            differences.Add(new GivenDifference("Datacenter", datacenter));
+        }
+
+        if (parameters.Tls is { } wantsTls)
+        {
+            bool hasTls = ApiPorts.Of(Container).Tls is not null;
+            if (wantsTls != hasTls)
             {
-                found.Add(new GivenDifference(parameter, value));
+                differences.Add(new GivenDifference("Tls", parameters.Tls));
             }
         }
+
+        if (parameters.Acl is { } wantsAcl)
+        {
+            bool hasAcl = workload.TokenSecret is not null || (bool?)configuration["acl"]?["enabled"] is true;
+            if (wantsAcl != hasAcl)
+            {
+                differences.Add(new GivenDifference("Acl", parameters.Acl));
+            }
+        }
+
+        if (parameters.License is { } license && license != ServerLicense.Of(Container))
+        {
+            differences.Add(new GivenDifference("LicenseSecret"));
+        }
+
+        if (parameters.Template.ServerConfigJson is { } settings)
+        {
+            differences.AddRange(CompareServerSettings(configuration, settings));
+        }
+
+        // A Pod setting also matches if the set has the value that an earlier version stored for the same argument.
+        string[] earlierDifferences =
+        [
+            .. ComparePodSettings(parameters.EarlierTemplate ?? parameters.Template)
+                .Select(static difference => difference.Parameter),
+        ];
+        differences.AddRange(
+            ComparePodSettings(parameters.Template)
+                .Where(difference => earlierDifferences.Contains(difference.Parameter))
+        );
+        return differences;
     }
 
     /// <summary>Compares an object of a manifest. Only its own fields count.</summary>
-    public IReadOnlyList<GivenDifference> Of(KubernetesResource resource, JsonObject desired, JsonElement existing)
+    public IReadOnlyList<GivenDifference> Of(KubernetesResource resource, JsonObject desired, JsonElement liveObject)
     {
         // An export of an earlier version lacks what an update of the settings has added.
-        if (resource == set.Workload.Resource && SettingsOverlay.IsIn(existing.PodSpec()))
+        if (resource == set.Workload.Resource && SettingsOverlay.IsIn(liveObject.PodSpec()))
         {
             desired = desired.DeepClone().AsObject();
             desired.ObjectsAt("spec.template").ToList().ForEach(SettingsOverlay.AddTo);
         }
 
-        JsonObject normalized = ObjectNormalizer.Normalize(resource, desired, forComparing: true);
+        JsonObject normalizedDesired = ObjectNormalizer.Normalize(resource, desired, forComparing: true);
+        JsonObject normalizedLive = ObjectNormalizer.Normalize(
+            resource,
+            StartGuard.AsIn(desired, liveObject),
+            forComparing: true
+        );
         string[] fields =
         [
             .. FieldDifference
-                .Between(
-                    ObjectNormalizer.Normalize(resource, StartGuard.AsIn(desired, existing), forComparing: true),
-                    normalized
-                )
+                .Between(normalizedLive, normalizedDesired)
                 .Where(field =>
                     field.Desired is not null
                     && !field.Path.StartsWith("metadata.", StringComparison.Ordinal)
@@ -89,27 +113,33 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             && fields.All(static field => field.StartsWith(File, StringComparison.Ordinal))
         )
         {
-            return [.. Settings(Configuration(), (string)desired["data"]![ServerConfigMaps.File]!)];
+            return [.. CompareServerSettings(ReadConfiguration(), (string)desired["data"]![ServerConfigMaps.File]!)];
         }
 
         (string Parameter, string Path, JsonNode? Value)[] parameters = resource.Kind is "StatefulSet" or "DaemonSet"
-            ? [.. Parameters(normalized)]
+            ? [.. GetParameterFields(normalizedDesired)]
             : [];
-        return
-        [
-            .. fields
-                .Select(field =>
-                    parameters
-                        .Where(parameter => field.StartsWith(parameter.Path, StringComparison.Ordinal))
-                        .Select(static parameter => new GivenDifference(parameter.Parameter, parameter.Value))
-                        .FirstOrDefault(new GivenDifference($"{resource.Kind} {desired["metadata"]!["name"]}, {field}"))
-                )
-                .DistinctBy(static difference => difference.Parameter),
-        ];
+        var differences = new List<GivenDifference>();
+        foreach (string field in fields)
+        {
+            int index = Array.FindIndex(parameters, parameter =>
+                field.StartsWith(parameter.Path, StringComparison.Ordinal)
+            );
+            if (index >= 0)
+            {
+                differences.Add(new GivenDifference(parameters[index].Parameter, parameters[index].Value));
+            }
+            else
+            {
+                differences.Add(new GivenDifference($"{resource.Kind} {desired["metadata"]!["name"]}, {field}"));
+            }
+        }
+
+        return [.. differences.DistinctBy(static difference => difference.Parameter)];
     }
 
     // Returns the parameters that set fields of a workload.
-    private IEnumerable<(string Parameter, string Path, JsonNode? Value)> Parameters(JsonObject desired)
+    private IEnumerable<(string Parameter, string Path, JsonNode? Value)> GetParameterFields(JsonObject desired)
     {
         JsonObject pod = desired["spec"]!["template"]!.DeepClone().AsObject();
         StartGuard.RemoveFrom(pod);
@@ -135,47 +165,48 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
 
     private JsonElement Container => ConsulContainer.Find(set.Workload.Json.PodSpec());
 
-    private void AddVolumes(GivenSettings given, List<GivenDifference> found)
+    private void CompareVolumes(GivenSettings parameters, List<GivenDifference> differences)
     {
         JsonElement template = set.Workload.Json.Items("spec", "volumeClaimTemplates").FirstOrDefault();
         bool isEphemeral = template.ValueKind == JsonValueKind.Undefined;
-        if (workload.Kind == PetSetKind.DaemonSet || (given.Ephemeral == true && isEphemeral))
+        if (workload.Kind == PetSetKind.DaemonSet || (parameters.Ephemeral is true && isEphemeral))
         {
             return;
         }
 
-        if (
-            (given.Ephemeral ?? isEphemeral) != isEphemeral
-            || (isEphemeral && (given.StorageSize ?? given.StorageClass) is not null)
-        )
+        bool changesEphemeral = parameters.Ephemeral is { } wantsEphemeral && wantsEphemeral != isEphemeral;
+        bool specifiesStorage = parameters.StorageSize is not null || parameters.StorageClass is not null;
+        if (changesEphemeral || (isEphemeral && specifiesStorage))
         {
-            found.Add(new GivenDifference("Ephemeral"));
+            differences.Add(new GivenDifference("Ephemeral"));
             return;
         }
 
         if (
-            given.StorageSize is { } size
+            parameters.StorageSize is { } size
             && Quantity.Parse(size) != Quantity.Parse(template.Text("spec", "resources", "requests", "storage"))
         )
         {
-            found.Add(new GivenDifference("StorageSize", size));
+            differences.Add(new GivenDifference("StorageSize", size));
         }
 
-        if (given.StorageClass is { } storageClass && storageClass != template.TextOrNull("spec", "storageClassName"))
+        if (
+            parameters.StorageClass is { } storageClass
+            && storageClass != template.TextOrNull("spec", "storageClassName")
+        )
         {
-            found.Add(new GivenDifference("StorageClass", storageClass));
+            differences.Add(new GivenDifference("StorageClass", storageClass));
         }
     }
 
     // Consul merges the files of all ConfigMaps.
-    private JsonObject Configuration()
+    private JsonObject ReadConfiguration()
     {
         var configuration = new JsonObject();
-        foreach (
-            string text in set
-                .Objects.Where(static item => item.Resource.Kind == "ConfigMap")
-                .SelectMany(static item => item.Json.Map("data").Values)
-        )
+        IEnumerable<string> files = set
+            .Objects.Where(static item => item.Resource.Kind == "ConfigMap")
+            .SelectMany(static item => item.Json.Map("data").Values);
+        foreach (string text in files)
         {
             ServerConfiguration.Merge(configuration, ServerConfiguration.TryParse(text) ?? []);
         }
@@ -183,17 +214,20 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         return configuration;
     }
 
-    private static IEnumerable<GivenDifference> Settings(JsonObject configuration, string settings)
+    private static IEnumerable<GivenDifference> CompareServerSettings(JsonObject configuration, string settings)
     {
-        JsonObject given = JsonNode.Parse(settings)!.AsObject();
-        JsonObject merged = configuration.DeepClone().AsObject();
-        ServerConfiguration.Merge(merged, given);
-        JsonObject changes = MergePatch.Between(configuration, JsonNode.Parse(merged.ToJsonString())!.AsObject());
+        JsonObject desiredSettings = JsonNode.Parse(settings)!.AsObject();
+        JsonObject mergedSettings = configuration.DeepClone().AsObject();
+        ServerConfiguration.Merge(mergedSettings, desiredSettings);
+        JsonObject changes = MergePatch.Between(
+            configuration,
+            JsonNode.Parse(mergedSettings.ToJsonString())!.AsObject()
+        );
         if (changes["bootstrap_expect"] is { } servers)
         {
             changes.Remove("bootstrap_expect");
 
-            // It follows the size.
+            // min_quorum depends on the number of servers, so it is not a separate difference.
             (changes["autopilot"] as JsonObject)?.Remove("min_quorum");
             yield return new GivenDifference("Replicas", servers.DeepClone());
         }
@@ -213,27 +247,36 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         }
     }
 
-    private IEnumerable<GivenDifference> PodSettings(TemplateChange given)
+    private IEnumerable<GivenDifference> ComparePodSettings(TemplateChange change)
     {
         // A new set has its own labels, whatever the user specifies.
-        var own = new JsonObject(
+        var labelsToIgnore = new JsonObject(
             PetSetLabels.All(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null))
         );
-        return from part in given.Ordered
-            let value = part.Setting == PodSetting.Label ? TemplateChange.Merged(part.Value, own) : part.Value
-            where Changes(new TemplateChange { Values = given.Values.Clear().Add(part.Setting, value) })
-            select new GivenDifference(part.Setting.Parameter, value);
+        foreach ((PodSetting setting, JsonNode specifiedValue) in change.Ordered)
+        {
+            JsonNode value =
+                setting == PodSetting.Label ? TemplateChange.Merged(specifiedValue, labelsToIgnore) : specifiedValue;
+            var singleChange = new TemplateChange { Values = change.Values.Clear().Add(setting, value) };
+            if (WouldChangeTemplate(singleChange))
+            {
+                yield return new GivenDifference(setting.Parameter, value);
+            }
+        }
     }
 
     // Returns whether Update-ConsulPetSet would change the template, for which 500m equals 0.5.
-    private bool Changes(TemplateChange change)
+    private bool WouldChangeTemplate(TemplateChange change)
     {
-        JsonObject changed = live.DeepClone().AsObject();
-        changed["spec"]!["template"] = PodTemplateEditor.Apply(live["spec"]!["template"]!.AsObject(), change);
+        JsonObject changedWorkload = liveWorkload.DeepClone().AsObject();
+        changedWorkload["spec"]!["template"] = PodTemplateEditor.Apply(
+            liveWorkload["spec"]!["template"]!.AsObject(),
+            change
+        );
         return FieldDifference
             .Between(
-                ObjectNormalizer.Normalize(set.Workload.Resource, live, forComparing: true),
-                ObjectNormalizer.Normalize(set.Workload.Resource, changed, forComparing: true)
+                ObjectNormalizer.Normalize(set.Workload.Resource, liveWorkload, forComparing: true),
+                ObjectNormalizer.Normalize(set.Workload.Resource, changedWorkload, forComparing: true)
             )
             .Any();
     }

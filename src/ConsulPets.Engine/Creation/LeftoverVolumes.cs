@@ -17,7 +17,7 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
     /// </exception>
     public async Task<(IReadOnlyList<string> Leftovers, IReadOnlyList<string> Deleting)> FindAsync(
         IReadOnlyList<string> claimTemplates,
-        CreationChoices choices,
+        CreationChoices options,
         CancellationToken cancellationToken
     )
     {
@@ -28,70 +28,73 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
 
         var volumes = new PetSetClaims(cluster, specification.Namespace, specification.Name);
         IReadOnlyList<JsonElement> claims = await volumes.ListAsync(claimTemplates, cancellationToken);
-        string[] deleting = [.. claims.Where(KubernetesJson.IsDeleting).Select(KubernetesJson.Name)];
-        string[] leftovers = [.. claims.Select(KubernetesJson.Name).Except(deleting)];
-        if (leftovers.Length > 0 && !choices.AdoptVolumes)
+        string[] deletingClaims = [.. claims.Where(KubernetesJson.IsDeleting).Select(KubernetesJson.Name)];
+        string[] leftoverClaims = [.. claims.Select(KubernetesJson.Name).Except(deletingClaims)];
+        if (leftoverClaims.Length > 0 && !options.AdoptVolumes)
         {
             try
             {
-                await volumes.CheckUnusedAsync(leftovers, cancellationToken);
+                await volumes.CheckUnusedAsync(leftoverClaims, cancellationToken);
             }
-            catch (ConsulPetsException inUse) when (inUse.ErrorId == ErrorId.VolumesInUse)
+            catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.VolumesInUse)
             {
                 throw await new StatefulSetCopy(cluster, specification.Namespace, specification.Name).MissingAsync(
-                    inUse,
+                    exception,
                     cancellationToken
                 );
             }
         }
-        else if (leftovers.Length > 0 && !choices.Force)
+        else if (leftoverClaims.Length > 0 && !options.Force)
         {
-            CheckSize(leftovers, claimTemplates);
+            CheckSize(leftoverClaims, claimTemplates);
         }
 
-        return leftovers.Length == 0 || choices.AdoptVolumes || choices.PurgeVolumes
-            ? (leftovers, deleting)
-            : throw new ConsulPetsException(
-                ErrorId.LeftoverVolumes,
-                $"Volumes of an earlier set '{specification.Name}' exist: {string.Join(", ", leftovers)}. "
-                    + "The new servers would start with their data.",
-                "Use -AdoptVolumes to keep the data, or -PurgeVolumes to delete it.",
-                $"{specification.Namespace}/{specification.Name}"
-            );
+        if (leftoverClaims.Length == 0 || options.AdoptVolumes || options.PurgeVolumes)
+        {
+            return (leftoverClaims, deletingClaims);
+        }
+
+        throw new ConsulPetsException(
+            ErrorId.LeftoverVolumes,
+            $"Volumes of an earlier set '{specification.Name}' exist: {string.Join(", ", leftoverClaims)}. "
+                + "The new servers would start with their data.",
+            "Use -AdoptVolumes to keep the data, or -PurgeVolumes to delete it.",
+            $"{specification.Namespace}/{specification.Name}"
+        );
     }
 
     /// <summary>
     /// Returns the image that starts on adopted volumes, and the risks if it is another one than before.
     /// </summary>
-    /// <param name="specified">Null if the user specified no image.</param>
-    /// <param name="objects">Returns the objects of the new set with an image.</param>
+    /// <param name="specifiedImage">Null if the user specified no image.</param>
+    /// <param name="buildObjects">Returns the objects of the new set with an image.</param>
     /// <exception cref="ConsulPetsException">LeftoverVolumes, ConsulDowngrade, UpgradeNotSupported.</exception>
     public async Task<(string Image, IReadOnlyList<string> Risks)> ChooseImageAsync(
         IReadOnlyList<string> claimTemplates,
         IReadOnlyList<string> claims,
-        string? specified,
-        Func<string, IReadOnlyList<ManifestObject>> objects,
-        CreationChoices choices,
+        string? specifiedImage,
+        Func<string, IReadOnlyList<ManifestObject>> buildObjects,
+        CreationChoices options,
         CancellationToken cancellationToken
     )
     {
         var images = new VolumeImages(cluster, specification.Namespace, specification.Name);
-        (string? recorded, bool isRunning) = await images.FindAsync(claimTemplates, cancellationToken);
-        string known = specified ?? recorded ?? specification.Image;
-        DataVersions? data = null;
-        if (!isRunning && choices.IsPreview)
+        (string? recordedImage, bool isRunning) = await images.FindAsync(claimTemplates, cancellationToken);
+        string candidateImage = specifiedImage ?? recordedImage ?? specification.Image;
+        DataVersions? dataVersions = null;
+        if (!isRunning && options.IsPreview)
         {
             cluster.OnRemark?.Invoke(
                 "Without -WhatIf, a Pod first reads the version of Consul from the data. "
                     + "The image can then differ, or be refused."
             );
-            recorded ??= known;
+            recordedImage ??= candidateImage;
         }
         else if (!isRunning)
         {
-            data = await new DataVersionReader(cluster).ReadAsync(
+            dataVersions = await new DataVersionReader(cluster).ReadAsync(
                 specification.Namespace,
-                ReaderTemplate(objects(known)),
+                CreateReaderTemplate(buildObjects(candidateImage)),
                 claims,
                 cancellationToken
             );
@@ -99,23 +102,26 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
 
         (string? image, RolloutFinding finding) = StoppedData.Adoption(
             specification.Name,
-            recorded,
-            data,
-            specified,
-            choices.Force
+            recordedImage,
+            dataVersions,
+            specifiedImage,
+            options.Force
         );
         foreach (string note in finding.Notes)
         {
             cluster.OnRemark?.Invoke(note);
         }
 
-        return finding.Refusal is { } refusal
-            ? throw refusal.ToException($"{specification.Namespace}/{specification.Name}")
-            : (image!, finding.Risks);
+        if (finding.Refusal is { } refusal)
+        {
+            throw refusal.ToException($"{specification.Namespace}/{specification.Name}");
+        }
+
+        return (image!, finding.Risks);
     }
 
     // A service account that the command creates does not exist yet.
-    private static JsonElement ReaderTemplate(IReadOnlyList<ManifestObject> objects)
+    private static JsonElement CreateReaderTemplate(IReadOnlyList<ManifestObject> objects)
     {
         JsonNode template = objects[^1].Json["spec"]!["template"]!.DeepClone();
         if (objects.Any(static item => item.Resource.Kind == "ServiceAccount"))
@@ -128,11 +134,11 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
 
     // Servers that stopped together can have different Raft configurations. With some of them missing, the others might
     // not elect a leader.
-    private void CheckSize(IReadOnlyList<string> leftovers, IReadOnlyList<string> claimTemplates)
+    private void CheckSize(IReadOnlyList<string> leftoverClaims, IReadOnlyList<string> claimTemplates)
     {
         int[] ordinals =
         [
-            .. leftovers
+            .. leftoverClaims
                 .SelectMany(claim =>
                     claimTemplates.Select(template => PetName.ClaimOrdinal(claim, template, specification.Name))
                 )

@@ -19,32 +19,16 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
             withSecrets: false,
             cancellationToken
         );
-        ImportChanges changes = ImportChanges.Of(set, await TokenSecretAsync(workload, cancellationToken));
-        if (
-            changes.Budget is { } budget
-            && await ClusterSelectorAsync(workload, cancellationToken) is { Requirements: [var distinct] } selector
-        )
+        string? tokenSecret = await FindTokenSecretAsync(workload, cancellationToken);
+        ImportChanges changes = ImportChanges.Of(set, tokenSecret);
+        if (changes.Budget is { } budget)
         {
-            budget["spec"]!["selector"] = new JsonObject
-            {
-                ["matchLabels"] = PetSetLabels.Json(selector.Labels),
-                ["matchExpressions"] = JsonSerializer.SerializeToNode(
-                    new[]
-                    {
-                        new
-                        {
-                            key = distinct.Key,
-                            @operator = distinct.Operator,
-                            values = distinct.Values,
-                        },
-                    }
-                ),
-            };
+            await ExtendBudgetToClusterAsync(budget, workload, cancellationToken);
         }
 
         foreach (ImportedObject item in changes.Objects)
         {
-            CheckTemplate(item.Live, await WriteAsync(item, dryRun: true, cancellationToken));
+            await CheckTemplateUnchangedAsync(item, cancellationToken);
         }
 
         return changes;
@@ -58,7 +42,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
         }
 
         var runner = new StepRunner(cluster, workload, "The import of");
-        await runner.RunAsync(running => WriteAsync(workload, changes, running), cancellationToken);
+        await runner.RunAsync(runnerToken => WriteAsync(workload, changes, runnerToken), cancellationToken);
     }
 
     private async Task WriteAsync(ObservedWorkload workload, ImportChanges changes, CancellationToken cancellationToken)
@@ -69,18 +53,18 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
             bool isWorkload = item.Live.Resource == KubernetesResource.Of(workload.Kind);
             if (isWorkload)
             {
-                CheckTemplate(item.Live, await WriteAsync(item, dryRun: true, cancellationToken));
+                await CheckTemplateUnchangedAsync(item, cancellationToken);
             }
 
-            JsonElement written = await WriteAsync(item, dryRun: false, cancellationToken);
+            JsonElement writtenObject = await WriteAsync(item, dryRun: false, cancellationToken);
             if (isWorkload)
             {
-                await new WorkloadWriter(cluster, workload).VerifyAsync(item.Live.Json, written);
+                await new WorkloadWriter(cluster, workload).VerifyAsync(item.Live.Json, writtenObject);
             }
 
             if (item.Desired is not null)
             {
-                await RemovePreviousManagersAsync(item.Live, written, cancellationToken);
+                await RemovePreviousManagersAsync(item.Live, writtenObject, cancellationToken);
             }
 
             cluster.OnDetail?.Invoke($"imported {item.Live.Resource.Kind} {item.Live.Name}");
@@ -96,49 +80,85 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
         }
     }
 
-    // One budget protects all sets of a Consul cluster. Kubernetes evicts no Pod with two budgets, so it omits the sets
-    // that have one.
-    private async Task<LabelSelector?> ClusterSelectorAsync(
+    private async Task ExtendBudgetToClusterAsync(
+        JsonObject budget,
         ObservedWorkload workload,
         CancellationToken cancellationToken
     )
     {
-        List<IReadOnlyDictionary<string, string>> pods = [workload.SelectedLabels];
-        foreach (
-            (ObservedWorkload other, _) in await new NeighborFinder(cluster).FindAsync(workload, cancellationToken)
-        )
+        LabelSelector? selector = await FindClusterSelectorAsync(workload, cancellationToken);
+        if (selector is not { Requirements: [var requirement] })
         {
-            if (
-                other.Kind == PetSetKind.StatefulSet
-                && other.Namespace == workload.Namespace
-                && !(
-                    await new PetSetObjectReader(cluster).ReadAsync(other, withSecrets: false, cancellationToken)
-                ).HasBudget
-            )
+            return;
+        }
+
+        var expression = new
+        {
+            key = requirement.Key,
+            @operator = requirement.Operator,
+            values = requirement.Values,
+        };
+        budget["spec"]!["selector"] = new JsonObject
+        {
+            ["matchLabels"] = PetSetLabels.Json(selector.Labels),
+            ["matchExpressions"] = JsonSerializer.SerializeToNode(new[] { expression }),
+        };
+    }
+
+    // One budget protects all sets of a Consul cluster. Kubernetes evicts no Pod with two budgets, so it omits the sets
+    // that have one.
+    private async Task<LabelSelector?> FindClusterSelectorAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
+    {
+        List<IReadOnlyDictionary<string, string>> podLabels = [workload.SelectedLabels];
+        var neighbors = await new NeighborFinder(cluster).FindAsync(workload, cancellationToken);
+        foreach ((ObservedWorkload otherSet, _) in neighbors)
+        {
+            if (otherSet.Kind != PetSetKind.StatefulSet || otherSet.Namespace != workload.Namespace)
             {
-                pods.Add(other.SelectedLabels);
+                continue;
+            }
+
+            PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
+                otherSet,
+                withSecrets: false,
+                cancellationToken
+            );
+            if (!objects.HasBudget)
+            {
+                podLabels.Add(otherSet.SelectedLabels);
             }
         }
 
-        return pods.Count == 1 ? null : LabelSelector.ForAll(pods);
+        return podLabels.Count == 1 ? null : LabelSelector.ForAll(podLabels);
     }
 
     // The annotation does not name the entry, so only a Secret with the default entry can have one.
-    private async Task<string?> TokenSecretAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
-        workload is { TokenSecret: null, Credentials.Token: { Key: SecretNames.TokenEntry } reference }
-        && await new PetSetCredentials(api, workload).TokenAsync(cancellationToken) is not null
-            ? reference.Name
-            : null;
+    private async Task<string?> FindTokenSecretAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        if (
+            workload.TokenSecret is not null
+            || workload.Credentials.Token is not { Key: SecretNames.TokenEntry } reference
+        )
+        {
+            return null;
+        }
+
+        var token = await new PetSetCredentials(api, workload).TokenAsync(cancellationToken);
+        return token is null ? null : reference.Name;
+    }
 
     // The write fails if the object has changed since it was read.
     private async Task<JsonElement> WriteAsync(ImportedObject item, bool dryRun, CancellationToken cancellationToken)
     {
-        string place = item.Live.Json.Namespace();
+        string namespaceName = item.Live.Json.Namespace();
         string version = item.Live.Json.ResourceVersion();
         if (item.Desired is { } desired)
         {
             var manifest = (JsonObject)desired.DeepClone();
-            manifest["metadata"]!["namespace"] = place;
+            manifest["metadata"]!["namespace"] = namespaceName;
             manifest["metadata"]!["resourceVersion"] = version;
             return await api.ApplyAsync(item.Live.Resource, manifest, force: true, dryRun, cancellationToken);
         }
@@ -147,7 +167,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
         {
             return await api.TryOutMergeAsync(
                 item.Live.Resource,
-                place,
+                namespaceName,
                 item.Live.Name,
                 item.Patch!,
                 cancellationToken
@@ -156,67 +176,86 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
 
         var patch = (JsonObject)item.Patch!.DeepClone();
         patch["metadata"]!["resourceVersion"] = version;
-        return await api.MergeAsync(item.Live.Resource, place, item.Live.Name, patch, dryRun: false, cancellationToken)
-            ?? throw Changed(item.Live);
+        return await api.MergeAsync(
+            item.Live.Resource,
+            namespaceName,
+            item.Live.Name,
+            patch,
+            dryRun: false,
+            cancellationToken
+        ) ?? throw CreateChangedError(item.Live);
     }
 
     // Kubernetes removes a field only if every manager omits it, so the previous tool's record would keep each field.
     // kubectl removes the record too when it changes to server-side apply (k8s.io/client-go, util/csaupgrade). The
     // annotation last-applied-configuration stays for users who continue with kubectl.
     private async Task RemovePreviousManagersAsync(
-        LiveObject live,
-        JsonElement written,
+        LiveObject liveObject,
+        JsonElement writtenObject,
         CancellationToken cancellationToken
     )
     {
-        string[] previous = [.. ImportChanges.OtherManagers(written).Select(static entry => entry.GetRawText())];
-        if (previous.Length == 0)
+        string[] previousManagers =
+        [
+            .. ImportChanges.OtherManagers(writtenObject).Select(static entry => entry.GetRawText()),
+        ];
+        if (previousManagers.Length == 0)
         {
             return;
         }
 
-        JsonObject patch = new FieldOwners(written).Patch(
-            written
-                .Items("metadata", "managedFields")
-                .Select(static entry => entry.GetRawText())
-                .Except(previous)
-                .Select(static entry => JsonNode.Parse(entry))
-        );
-        if (!await api.TryMergeAsync(live.Resource, live.Json.Namespace(), live.Name, patch, cancellationToken))
+        IEnumerable<JsonNode?> remainingManagers = writtenObject
+            .Items("metadata", "managedFields")
+            .Select(static entry => entry.GetRawText())
+            .Except(previousManagers)
+            .Select(static entry => JsonNode.Parse(entry));
+        JsonObject patch = new FieldOwners(writtenObject).Patch(remainingManagers);
+        if (
+            !await api.TryMergeAsync(
+                liveObject.Resource,
+                liveObject.Json.Namespace(),
+                liveObject.Name,
+                patch,
+                cancellationToken
+            )
+        )
         {
-            throw Changed(live);
+            throw CreateChangedError(liveObject);
         }
     }
 
     // A changed template would replace every Pod without regard to quorum.
-    private static void CheckTemplate(LiveObject live, JsonElement result)
+    private async Task CheckTemplateUnchangedAsync(ImportedObject item, CancellationToken cancellationToken)
     {
-        if (
-            live.Json.Find("spec", "template") is { } template
-            && !JsonNode.DeepEquals(
-                JsonNode.Parse(template.GetRawText()),
-                JsonNode.Parse(result.Find("spec", "template")?.GetRawText() ?? "null")
-            )
-        )
+        JsonElement result = await WriteAsync(item, dryRun: true, cancellationToken);
+        LiveObject liveObject = item.Live;
+        if (liveObject.Json.Find("spec", "template") is not { } template)
+        {
+            return;
+        }
+
+        JsonNode? oldTemplate = JsonNode.Parse(template.GetRawText());
+        JsonNode? newTemplate = JsonNode.Parse(result.Find("spec", "template")?.GetRawText() ?? "null");
+        if (!JsonNode.DeepEquals(oldTemplate, newTemplate))
         {
             throw new ConsulPetsException(
                 ErrorId.ImportWouldRestart,
-                $"Importing the {live.Resource.Kind} '{live.Name}' would change its Pod template, "
+                $"Importing the {liveObject.Resource.Kind} '{liveObject.Name}' would change its Pod template, "
                     + "and Kubernetes would replace every Pod.",
                 Advice.Run(
                     "Find out what changes the template, for example an admission webhook. To compare",
                     $"Compare-ConsulPetSet"
                 ),
-                live.Name
+                liveObject.Name
             );
         }
     }
 
-    private static ConsulPetsException Changed(LiveObject live) =>
+    private static ConsulPetsException CreateChangedError(LiveObject liveObject) =>
         new(
             ErrorId.ImportInterrupted,
-            $"The {live.Resource.Kind} '{live.Name}' changed while the command ran.",
+            $"The {liveObject.Resource.Kind} '{liveObject.Name}' changed while the command ran.",
             "Run the command again. It continues where it stopped.",
-            live.Name
+            liveObject.Name
         );
 }

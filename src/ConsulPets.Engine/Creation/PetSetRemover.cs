@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using ConsulPets.Creation;
 using ConsulPets.Engine.Backups;
@@ -40,7 +39,7 @@ internal sealed record RemovalPlan(
 }
 
 /// <summary>Removes a pet set. An interrupted removal continues when it is run again.</summary>
-internal sealed class PetSetRemover(ClusterConnection cluster)
+internal sealed partial class PetSetRemover(ClusterConnection cluster)
 {
     private readonly KubernetesApi api = cluster.Api;
 
@@ -53,70 +52,66 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        ObservedWorkload? workload = (
-            await cluster.Observer.FindWorkloadsAsync(namespaceName, name, cancellationToken)
-        ).FirstOrDefault();
+        IEnumerable<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
+            namespaceName,
+            name,
+            cancellationToken
+        );
+        ObservedWorkload? workload = workloads.FirstOrDefault();
 
         // With an old copy, a later command could create an outdated StatefulSet.
         List<RemovalTarget> targets =
         [
-            .. await SecretsAsync(namespaceName, [StatefulSetCopy.NameOf(name)], cancellationToken),
+            .. await FindManagedSecretsAsync(namespaceName, [StatefulSetCopy.NameOf(name)], cancellationToken),
         ];
         if (workload is not null)
         {
             targets.Add(new RemovalTarget(KubernetesResource.Of(workload.Kind), name, workload.Uid));
         }
 
-        PetSetObservation? set =
-            keepPets || workload is null
-                ? null
-                : await new NeighborFinder(cluster).AddAsync(
-                    await cluster.Observer.ObserveAsync(
-                        workload,
-                        new ConsulQuestions(ToleratesRefusal: true),
-                        cancellationToken
-                    ),
-                    cancellationToken
-                );
+        PetSetObservation? observation = null;
+        if (!keepPets && workload is not null)
+        {
+            observation = await cluster.Observer.ObserveAsync(
+                workload,
+                new ConsulQuestions(ToleratesRefusal: true),
+                cancellationToken
+            );
+            observation = await new NeighborFinder(cluster).AddAsync(observation, cancellationToken);
+        }
 
         // Other sets can share a Service, a disruption budget, or Secrets with this one.
-        TemplateReferences[] others = await Task.WhenAll(
-            (await cluster.Observer.FindWorkloadsAsync(namespaceName, null, cancellationToken))
-                .Where(other => other.Name != name)
-                .Select(async other => new TemplateReferences(await cluster.GetAsync(other, cancellationToken)))
-        );
-        RemovalScope scope = RemovalRules.Scope(
-            keepPets,
-            purgeVolumes,
-            set,
-            others.Any(other => other.Secrets.Intersect(SecretNames.Secrets(name)).Any())
-        );
+        TemplateReferences[] otherSets = await ReadOtherSetsAsync(namespaceName, name, cancellationToken);
+        bool sharesSecrets = otherSets.Any(otherSet => otherSet.Secrets.Intersect(SecretNames.Secrets(name)).Any());
+        RemovalScope scope = RemovalRules.Scope(keepPets, purgeVolumes, observation, sharesSecrets);
         if (scope.Objects)
         {
-            targets.AddRange(
-                (await OwnObjectsAsync(namespaceName, name, others, cancellationToken)).Where(item =>
-                    item.Uid != workload?.Uid && (scope.Services || item.Resource != KubernetesResource.Services)
-                )
-            );
+            foreach (
+                RemovalTarget target in await FindManagedObjectsAsync(namespaceName, name, otherSets, cancellationToken)
+            )
+            {
+                bool isAlreadyListed = workload is not null && target.Uid == workload.Uid;
+                bool isKeptService = target.Resource == KubernetesResource.Services && !scope.Services;
+                if (!isAlreadyListed && !isKeptService)
+                {
+                    targets.Add(target);
+                }
+            }
         }
 
         var volumes = new PetSetClaims(cluster, namespaceName, name);
-        JsonElement[] existing =
+        JsonElement[] existingClaims =
         [
             .. await volumes.ListAsync(workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume], cancellationToken),
         ];
-        string[] claims = [.. existing.Select(KubernetesJson.Name)];
+        string[] claims = [.. existingClaims.Select(KubernetesJson.Name)];
         if (scope.Volumes && workload is not null)
         {
             // The StatefulSet of a new set may still be creating its claims.
-            claims =
-            [
-                .. claims.Union(
-                    workload.ClaimTemplates.SelectMany(template =>
-                        workload.WantedOrdinals.Select(ordinal => $"{template}-{name}-{ordinal}")
-                    )
-                ),
-            ];
+            IEnumerable<string> expectedClaims = workload.ClaimTemplates.SelectMany(template =>
+                workload.WantedOrdinals.Select(ordinal => $"{template}-{name}-{ordinal}")
+            );
+            claims = [.. claims.Union(expectedClaims)];
         }
 
         if (scope.OrphanedPods)
@@ -129,11 +124,13 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
 
         if (scope.Secrets)
         {
-            targets.AddRange(await SecretsAsync(namespaceName, SecretNames.Secrets(name), cancellationToken));
+            targets.AddRange(
+                await FindManagedSecretsAsync(namespaceName, SecretNames.Secrets(name), cancellationToken)
+            );
         }
 
         RemovalRules.Refusal($"{namespaceName}/{name}", scope, targets.Count, claims)?.Throw($"{namespaceName}/{name}");
-        List<ConsulPetStep> steps = Steps(targets, workload, keepPets, scope.Volumes ? claims : []);
+        List<ConsulPetStep> steps = DescribeSteps(targets, workload, keepPets, scope.Volumes ? claims : []);
         if (steps.Count == 0)
         {
             throw await cluster.Observer.MissingAsync(namespaceName, name, cancellationToken);
@@ -141,105 +138,48 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
 
         // Without servers, each run would fail. The stored backups can restore a new set.
         var backups = new BackupStopper(cluster, namespaceName, name);
-        RemovalTarget? scheduled =
-            scope.Objects && await backups.FindAsync(cancellationToken) is { IsDisabled: false } found
-                ? found.CronJob
-                : null;
+        RemovalTarget? backupCronJob = null;
+        if (scope.Objects && await backups.FindAsync(cancellationToken) is { IsDisabled: false } schedule)
+        {
+            backupCronJob = schedule.CronJob;
+        }
+
+        if (backupCronJob is not null)
+        {
+            steps.Add(backups.Pause);
+        }
+
+        string? consequence = observation is null ? null : RemovalRules.Consequence(observation);
+        IReadOnlyList<string> copies = scope.Volumes
+            ? await DescribeRemainingCopiesAsync(backups, name, existingClaims, cancellationToken)
+            : [];
+        IReadOnlyList<string> notes = [];
+        if (observation is not null)
+        {
+            var dependents = await new DependentReader(cluster).ReadAsync(observation, cancellationToken);
+            notes = dependents.Notes;
+        }
+
         var plan = new RemovalPlan(
             (namespaceName, name),
             keepPets,
             scope.Volumes,
             targets,
             claims,
-            scheduled,
-            scheduled is null ? steps : [.. steps, backups.Pause],
-            set is null ? null : RemovalRules.Consequence(set)
+            backupCronJob,
+            steps,
+            consequence
         )
         {
             Workload = workload,
-            Copies = scope.Volumes ? await CopiesAsync(backups, name, existing, cancellationToken) : [],
-            Notes = set is null ? [] : (await new DependentReader(cluster).ReadAsync(set, cancellationToken)).Notes,
+            Copies = copies,
+            Notes = notes,
         };
-        return plan with { LostClaims = await CheckDataAsync(plan, cancellationToken) };
-    }
-
-    /// <param name="waits">
-    /// Whether to wait until Kubernetes has deleted everything. Before it deletes volumes, the command always waits for
-    /// the Pods.
-    /// </param>
-    public async Task RemoveAsync(RemovalPlan plan, bool waits, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        (string namespaceName, string name) = plan.Set;
-
-        // Somebody can have deleted the claims while the prompt was open.
-        await CheckDataAsync(plan, cancellationToken);
-        if (plan.Backups is { } backups)
-        {
-            bool deletesAccount = plan.Targets.Any(static target =>
-                target.Resource == KubernetesResource.ServiceAccounts
-            );
-            await BackupStopper.PauseAsync(api, namespaceName, backups, deletesAccount, cancellationToken);
-        }
-
-        if (plan is { PurgesVolumes: false, Workload: { } workload })
-        {
-            await new VolumeImages(cluster, namespaceName, name).RecordAsync(workload, cancellationToken);
-        }
-
-        if (
-            !plan.PurgesVolumes && plan.Targets.Any(static target => target.Resource == KubernetesResource.StatefulSets)
-        )
-        {
-            await ClaimRetention.ReleaseAsync(cluster, namespaceName, name, cancellationToken);
-        }
-
-        foreach (RemovalTarget target in plan.Targets)
-        {
-            await api.DeleteAsync(
-                target.Resource,
-                namespaceName,
-                target.Name,
-                target.Uid,
-                cancellationToken,
-                plan.KeepsPets
-            );
-        }
-
-        if (waits || plan.PurgesVolumes)
-        {
-            await using ClusterEvents events = new ClusterEvents(cluster, namespaceName)
-                .Watch(KubernetesResource.StatefulSets, null, $"metadata.name={name}")
-                .Watch(KubernetesResource.Pods, null, null);
-            await new ClusterWaiter(cluster.Clock, timeout)
-            {
-                Events = events,
-                OnWaiting = cluster.OnWaiting,
-            }.WaitAsync(
-                () => RemainingAsync(plan, cancellationToken),
-                remaining => new ConsulPetsException(
-                    ErrorId.WaitTimedOut,
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"Kubernetes has not deleted {remaining} of '{namespaceName}/{name}' within "
-                            + $"{timeout.TotalSeconds:0} seconds."
-                    ),
-                    Advice.Run("Kubernetes continues the deletion. To check it", $"Get-ConsulPetSet"),
-                    $"{namespaceName}/{name}"
-                ),
-                cancellationToken
-            );
-        }
-
-        if (plan.PurgesVolumes)
-        {
-            var claims = new PetSetClaims(cluster, namespaceName, name);
-            await claims.DeleteAsync(plan.Claims, timeout, cancellationToken);
-            await claims.WaitUntilDeletedAsync(waits ? plan.Claims : [], timeout, cancellationToken);
-        }
+        return plan with { LostClaims = await CheckDataLossAsync(plan, cancellationToken) };
     }
 
     // Returns the claims that disappear with their Pods. Throws if the data disappears with them.
-    private async Task<IReadOnlyList<string>> CheckDataAsync(RemovalPlan plan, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<string>> CheckDataLossAsync(RemovalPlan plan, CancellationToken cancellationToken)
     {
         (string namespaceName, string name) = plan.Set;
         if (plan.KeepsPets || plan.PurgesVolumes)
@@ -254,75 +194,82 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             null,
             cancellationToken
         );
-        ObservedPod[] stopped =
+        ObservedPod[] podsToStop =
         [
-            .. pods.Where(pod => IsDeleted(plan, pod) && !pod.IsDeleting()).Select(WorkloadReader.Pod),
+            .. pods.Where(pod => IsRemovedByPlan(plan, pod) && !pod.IsDeleting()).Select(WorkloadReader.Pod),
         ];
-        IReadOnlyList<JsonElement> listed = await api.ListAsync(
+        IReadOnlyList<JsonElement> allClaims = await api.ListAsync(
             KubernetesResource.Claims,
             namespaceName,
             null,
             null,
             cancellationToken
         );
-        IEnumerable<ObservedClaim> claims = listed.Select(claim =>
+        IEnumerable<ObservedClaim> claims = allClaims.Select(claim =>
             WorkloadReader.Claim(claim, name, plan.Workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume])
         );
 
         // ClaimRetention releases the claims of a StatefulSet from their Pods.
-        var bound = new PodBoundData(
-            stopped,
-            [
-                .. claims.Select(claim =>
-                    plan.Workload is not null && claim.Ordinal is not null ? claim with { IsOwnedByPod = false } : claim
-                ),
-            ]
-        );
+        if (plan.Workload is not null)
+        {
+            claims = claims.Select(static claim => claim.Ordinal is null ? claim : claim with { IsOwnedByPod = false });
+        }
+
+        var podBoundData = new PodBoundData(podsToStop, [.. claims]);
         bool hasOtherSets = plan.Consequence is not null;
-        return !hasOtherSets && RemovalRules.DataRefusal(name, plan.Workload, bound, stopped.Length) is { } refusal
-            ? throw refusal.ToException($"{namespaceName}/{name}")
-            : bound.Claims;
+        if (
+            !hasOtherSets
+            && RemovalRules.DataRefusal(name, plan.Workload, podBoundData, podsToStop.Length) is { } refusal
+        )
+        {
+            throw refusal.ToException($"{namespaceName}/{name}");
+        }
+
+        return podBoundData.Claims;
     }
 
-    private static bool IsDeleted(RemovalPlan plan, JsonElement pod) =>
+    private static bool IsRemovedByPlan(RemovalPlan plan, JsonElement pod) =>
         plan.Targets.Any(target => target.Uid == pod.Uid() || target.Uid == WorkloadReader.OwnerUid(pod));
 
-    private async Task<IReadOnlyList<string>> CopiesAsync(
+    private async Task<IReadOnlyList<string>> DescribeRemainingCopiesAsync(
         BackupStopper backups,
-        string set,
+        string setName,
         JsonElement[] claims,
         CancellationToken cancellationToken
     )
     {
         var copies = new List<string>();
-        if (
-            await cluster.TryAsync("cannot read the backups", () => backups.PlacesAsync(cancellationToken))
-            is [_, ..] places
-        )
+        IReadOnlyList<string>? locations = await cluster.TryAsync("cannot read the backups", () =>
+            backups.PlacesAsync(cancellationToken)
+        );
+        if (locations is { Count: > 0 })
         {
             copies.Add(
-                $"Backups with all keys and tokens remain in {string.Join(" and ", places)}. "
-                    + $"Disable-ConsulBackup {set} -PurgeVolumes deletes those in the cluster."
+                $"Backups with all keys and tokens remain in {string.Join(" and ", locations)}. "
+                    + $"Disable-ConsulBackup {setName} -PurgeVolumes deletes those in the cluster."
             );
         }
 
-        foreach (
-            IGrouping<string, JsonElement> same in claims
-                .Where(static claim => claim.TextOrNull("spec", "volumeName") is not null)
-                .GroupBy(static claim => claim.Text("spec", "storageClassName"))
-        )
+        IEnumerable<IGrouping<string, JsonElement>> claimsByClass = claims
+            .Where(static claim => claim.TextOrNull("spec", "volumeName") is not null)
+            .GroupBy(static claim => claim.Text("spec", "storageClassName"));
+        foreach (IGrouping<string, JsonElement> classClaims in claimsByClass)
         {
-            JsonElement? storageClass =
-                same.Key.Length == 0
-                    ? null
-                    : await cluster.TryAsync("cannot read the StorageClass", () =>
-                        api.FindAsync(KubernetesResource.StorageClasses, null, same.Key, cancellationToken)
-                    );
+            if (classClaims.Key.Length == 0)
+            {
+                continue;
+            }
+
+            JsonElement? storageClass = await cluster.TryAsync("cannot read the StorageClass", () =>
+                api.FindAsync(KubernetesResource.StorageClasses, null, classClaims.Key, cancellationToken)
+            );
             if (storageClass?.Text("reclaimPolicy") == "Retain")
             {
-                string volumes = Phrases.List([.. same.Select(static claim => claim.Text("spec", "volumeName"))]);
+                string volumes = Phrases.List([
+                    .. classClaims.Select(static claim => claim.Text("spec", "volumeName")),
+                ]);
                 copies.Add(
-                    $"The StorageClass '{same.Key}' retains PersistentVolumes, so the data remains in {volumes}."
+                    $"The StorageClass '{classClaims.Key}' retains PersistentVolumes, so the data remains in {volumes}."
                 );
             }
         }
@@ -330,47 +277,15 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         return copies;
     }
 
-    // Returns what Kubernetes has not deleted yet; null if everything is deleted.
-    private async Task<string?> RemainingAsync(RemovalPlan plan, CancellationToken cancellationToken)
-    {
-        string namespaceName = plan.Set.Namespace;
-        if (!plan.KeepsPets)
-        {
-            IReadOnlyList<JsonElement> pods = await api.ListAsync(
-                KubernetesResource.Pods,
-                namespaceName,
-                null,
-                null,
-                cancellationToken
-            );
-            string[] left = [.. pods.Where(pod => IsDeleted(plan, pod)).Select(KubernetesJson.Name)];
-            if (left.Length > 0)
-            {
-                return string.Join(", ", left);
-            }
-        }
-
-        foreach (RemovalTarget target in plan.Targets.Where(IsWorkload))
-        {
-            JsonElement? still = await api.FindAsync(target.Resource, namespaceName, target.Name, cancellationToken);
-            if (still?.Uid() == target.Uid)
-            {
-                return $"the {target.Resource.Kind}";
-            }
-        }
-
-        return null;
-    }
-
     private static bool IsWorkload(RemovalTarget target) =>
         target.Resource == KubernetesResource.StatefulSets || target.Resource == KubernetesResource.DaemonSets;
 
     // Returns the objects that the module created, by their labels. So a workload is found even if its template is
     // damaged.
-    private async Task<IReadOnlyList<RemovalTarget>> OwnObjectsAsync(
+    private async Task<IReadOnlyList<RemovalTarget>> FindManagedObjectsAsync(
         string namespaceName,
         string name,
-        TemplateReferences[] others,
+        TemplateReferences[] otherSets,
         CancellationToken cancellationToken
     )
     {
@@ -393,17 +308,41 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             )
         );
 
-        return
-        [
-            .. from pair in resources.Zip(lists)
-            from item in pair.Second
-            where OwnObjects.BelongsTo(item, name) && !others.Any(other => other.Include(item, pair.First.Kind))
-            select new RemovalTarget(pair.First, item.Name(), item.Uid()),
-        ];
+        var targets = new List<RemovalTarget>();
+        foreach ((KubernetesResource resource, IReadOnlyList<JsonElement> items) in resources.Zip(lists))
+        {
+            foreach (JsonElement item in items.Where(item => OwnObjects.BelongsTo(item, name)))
+            {
+                bool isShared = otherSets.Any(otherSet => otherSet.Include(item, resource.Kind));
+                if (!isShared)
+                {
+                    targets.Add(new RemovalTarget(resource, item.Name(), item.Uid()));
+                }
+            }
+        }
+
+        return targets;
+    }
+
+    private async Task<TemplateReferences[]> ReadOtherSetsAsync(
+        string namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
+    {
+        IEnumerable<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
+            namespaceName,
+            null,
+            cancellationToken
+        );
+        IEnumerable<Task<TemplateReferences>> reads = workloads
+            .Where(workload => workload.Name != name)
+            .Select(async workload => new TemplateReferences(await cluster.GetAsync(workload, cancellationToken)));
+        return await Task.WhenAll(reads);
     }
 
     // Returns only Secrets that the module created.
-    private async Task<IReadOnlyList<RemovalTarget>> SecretsAsync(
+    private async Task<IReadOnlyList<RemovalTarget>> FindManagedSecretsAsync(
         string namespaceName,
         IEnumerable<string> names,
         CancellationToken cancellationToken
@@ -412,15 +351,17 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         var targets = new List<RemovalTarget>();
         try
         {
-            foreach (string secret in names)
+            foreach (string name in names)
             {
-                if (
-                    await api.FindAsync(KubernetesResource.Secrets, namespaceName, secret, cancellationToken)
-                        is { } found
-                    && PetSetLabels.IsOurs(found)
-                )
+                JsonElement? secret = await api.FindAsync(
+                    KubernetesResource.Secrets,
+                    namespaceName,
+                    name,
+                    cancellationToken
+                );
+                if (secret is not null && PetSetLabels.IsOurs(secret.Value))
                 {
-                    targets.Add(new RemovalTarget(KubernetesResource.Secrets, secret, found.Uid()));
+                    targets.Add(new RemovalTarget(KubernetesResource.Secrets, name, secret.Value.Uid()));
                 }
             }
         }
@@ -432,24 +373,17 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         return targets;
     }
 
-    private static List<ConsulPetStep> Steps(
+    private static List<ConsulPetStep> DescribeSteps(
         List<RemovalTarget> targets,
         ObservedWorkload? workload,
-        bool keepPets,
+        bool keepPods,
         IReadOnlyList<string> claims
     )
     {
         var steps = new List<ConsulPetStep>();
         foreach (RemovalTarget target in targets)
         {
-            string reason = "created with the set";
-            if (IsWorkload(target))
-            {
-                reason =
-                    keepPets ? "its Pods continue to run"
-                    : workload is null ? "stops its Pods"
-                    : $"stops its {Phrases.Count(workload.Replicas, "server")}";
-            }
+            string reason = IsWorkload(target) ? DescribeEffectOnPods(workload, keepPods) : "created with the set";
 
             steps.Add(new($"delete the {target.Resource.Kind}", target.Name, reason));
         }
@@ -460,5 +394,15 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         }
 
         return steps;
+    }
+
+    private static string DescribeEffectOnPods(ObservedWorkload? workload, bool keepPods)
+    {
+        if (keepPods)
+        {
+            return "its Pods continue to run";
+        }
+
+        return workload is null ? "stops its Pods" : $"stops its {Phrases.Count(workload.Replicas, "server")}";
     }
 }

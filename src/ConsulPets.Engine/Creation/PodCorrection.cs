@@ -8,11 +8,11 @@ namespace ConsulPets.Engine.Creation;
 /// <summary>
 /// Changes the Pod template of a set that has no Pods, and nothing else, because its volumes can have data.
 /// </summary>
-/// <param name="live">The StatefulSet or DaemonSet.</param>
+/// <param name="liveWorkload">The StatefulSet or DaemonSet.</param>
 internal sealed class PodCorrection(
     ClusterConnection cluster,
     ObservedWorkload workload,
-    JsonElement live,
+    JsonElement liveWorkload,
     TemplateChange change
 )
 {
@@ -29,29 +29,32 @@ internal sealed class PodCorrection(
         CancellationToken cancellationToken
     )
     {
-        await cluster.Api.TryOutMergeAsync(resource, workload.Namespace, workload.Name, Patch(), cancellationToken);
-        string names = string.Join(
-            ", ",
-            change.Ordered.Select(static part => part.Setting.Noun).Concat(Secured is null ? [] : ["security context"])
+        await cluster.Api.TryOutMergeAsync(
+            resource,
+            workload.Namespace,
+            workload.Name,
+            CreatePatch(),
+            cancellationToken
         );
-        return plan with
+        List<string> changedSettings = [.. change.Ordered.Select(static entry => entry.Setting.Noun)];
+        if (Secured is not null)
         {
-            Correction = this,
-            Steps = [.. plan.Steps, new($"change the {names} of", workload.Name, "no Pod exists, so no server stops")],
-            Rejection = await new AdmissionTrial(cluster, plan.Specification, workload, isFromManifest).NoteAsync(
-                Corrected(),
-                plan.Objects,
-                cancellationToken
-            ),
-        };
+            changedSettings.Add("security context");
+        }
+
+        string names = string.Join(", ", changedSettings);
+        var step = new ConsulPetStep($"change the {names} of", workload.Name, "no Pod exists, so no server stops");
+        var admission = new AdmissionTrial(cluster, plan.Specification, workload, isFromManifest);
+        string? rejection = await admission.NoteAsync(BuildCorrectedWorkload(), plan.Objects, cancellationToken);
+        return plan with { Correction = this, Steps = [.. plan.Steps, step], Rejection = rejection };
     }
 
     /// <summary>Returns the set with its new template.</summary>
     public async Task<ObservedWorkload> WriteAsync(CancellationToken cancellationToken)
     {
         // A new Pod changes the status of the set, and with it the version.
-        JsonObject patch = Patch();
-        patch["metadata"] = new JsonObject { ["resourceVersion"] = live.Text("metadata", "resourceVersion") };
+        JsonObject patch = CreatePatch();
+        patch["metadata"] = new JsonObject { ["resourceVersion"] = liveWorkload.Text("metadata", "resourceVersion") };
         if (!await cluster.Api.TryMergeAsync(resource, workload.Namespace, workload.Name, patch, cancellationToken))
         {
             throw new ConsulPetsException(
@@ -66,26 +69,37 @@ internal sealed class PodCorrection(
         return (await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken)).Workload;
     }
 
-    private JsonObject Patch() => MergePatch.Between(JsonObject.Create(live)!, Corrected());
+    private JsonObject CreatePatch() => MergePatch.Between(JsonObject.Create(liveWorkload)!, BuildCorrectedWorkload());
 
-    private JsonObject Corrected()
+    private JsonObject BuildCorrectedWorkload()
     {
-        JsonObject corrected = JsonObject.Create(live)!.DeepClone().AsObject();
-        corrected["spec"]!["template"] = PodTemplateEditor.Apply(corrected["spec"]!["template"]!.AsObject(), change);
-        foreach (
-            string path in (string[])
-                ["spec.template.spec", "spec.template.spec.containers[]", "spec.template.spec.initContainers[]"]
-        )
+        JsonObject newWorkload = JsonObject.Create(liveWorkload)!.DeepClone().AsObject();
+        newWorkload["spec"]!["template"] = PodTemplateEditor.Apply(
+            newWorkload["spec"]!["template"]!.AsObject(),
+            change
+        );
+        if (Secured is null)
         {
-            foreach (JsonObject source in Secured?.ObjectsAt(path) ?? [])
+            return newWorkload;
+        }
+
+        string[] paths =
+        [
+            "spec.template.spec",
+            "spec.template.spec.containers[]",
+            "spec.template.spec.initContainers[]",
+        ];
+        foreach (string path in paths)
+        {
+            foreach (JsonObject source in Secured.ObjectsAt(path))
             {
-                JsonObject? target = corrected
+                JsonObject? target = newWorkload
                     .ObjectsAt(path)
-                    .FirstOrDefault(one => (string?)one["name"] == (string?)source["name"]);
+                    .FirstOrDefault(candidate => (string?)candidate["name"] == (string?)source["name"]);
                 target?["securityContext"] = source["securityContext"]?.DeepClone();
             }
         }
 
-        return corrected;
+        return newWorkload;
     }
 }
