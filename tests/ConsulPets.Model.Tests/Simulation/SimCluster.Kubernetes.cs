@@ -159,7 +159,8 @@ internal sealed partial class SimCluster
                 (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
                 server.IsNewAddress =
                     server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
-                server.LacksData = scenario.DropsWrites && pod.WasSignaled && (Now + pod.Place) % 2 == 0;
+                bool isExposed = scenario.DropsWrites && !scenario.HasGuard && pod.WasSignaled;
+                server.LacksData = isExposed && (Now + pod.Place) % 2 == 0;
                 pod.WasSignaled = false;
                 server.UpSince = Now;
                 server.OwnAddress = pod.Address;

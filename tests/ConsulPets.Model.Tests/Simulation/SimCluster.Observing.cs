@@ -73,6 +73,7 @@ internal sealed partial class SimCluster
             Image = scenario.KeepsVersion ? "consul" : Template,
             ClaimTemplates = scenario.IsDaemonSet ? [] : ["data"],
             Selector = "app=consul",
+            HasGuard = scenario.HasGuard,
             TemplateLabels = scenario.HasServiceLabel ? WithLabel : NoLabels,
             Created = At(-3600),
         };
@@ -132,19 +133,26 @@ internal sealed partial class SimCluster
     }
 
     // A server that has started since Kubernetes was read is not compared yet.
-    private DataComparison Compare(ObservedPod[] pods) =>
-        new()
+    private DataComparison Compare(ObservedPod[] pods)
+    {
+        string[] servers = [.. pods.Select(static pod => pod.Name)];
+        bool hasJustStarted = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now);
+        var comparison = new DataComparison
         {
-            Compared = [.. pods.Select(static pod => pod.Name)],
-            Waiting = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now)
-                ? "a server has just started"
-                : null,
-            Gaps =
-            [
-                .. Pods.Where(static pod => pod.Server is { LacksData: true, IsAlive: true })
-                    .Select(static pod => new DataGap(pod.Name, new("service-intentions", "db"), null, default)),
-            ],
+            Guarded = scenario.HasGuard ? servers : [],
+            HasMeshData = true,
+            MeshIsChanging = scenario.MeshIsChanging,
+            Waiting = hasJustStarted ? "a server has just started" : null,
         };
+        if (scenario.LacksMemory)
+        {
+            return comparison with { LacksMemory = true, Obstacle = "a server lacks memory" };
+        }
+
+        IEnumerable<DataGap> gaps = Pods.Where(static pod => pod.Server is { LacksData: true, IsAlive: true })
+            .Select(static pod => new DataGap(pod.Name, new("service-intentions", "db"), null, default));
+        return comparison with { Compared = servers, Gaps = [.. gaps] };
+    }
 
     // The Engine asks a server again after a step has failed.
     private static bool HasResponded(SimPod pod) => pod.Server.Answers || pod.Changed is not { IsComplete: false };
@@ -190,7 +198,8 @@ internal sealed partial class SimCluster
             Running = pod.IsRunning || Now < pod.LooksWellUntil,
             Restarted = pod.Restarted,
             Changed = pod.Changed,
-            Restarts = pod.Restarted is null ? 0 : pod.Starts,
+            HasGuard = scenario.HasGuard,
+            Restarts = pod.Restarted is null && !scenario.LacksMemory ? 0 : pod.Starts,
             ContainerId = pod.Restarted is null ? string.Empty : $"{pod.Starts}",
             Deleting = pod.IsDeleting,
             PodIP = pod.Address,

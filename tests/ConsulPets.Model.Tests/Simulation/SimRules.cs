@@ -56,6 +56,7 @@ internal sealed class SimRules(SimCluster cluster)
     {
         Check(cluster.Now - EditedAt <= Notice, "it writes although somebody else has changed the set");
         harm.Before(operation, step);
+        SimDataRules.CheckStep(cluster, step);
         bool stops =
             step.Kind
             is OperationStepKind.DeletePod

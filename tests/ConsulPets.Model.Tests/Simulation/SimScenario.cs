@@ -124,7 +124,15 @@ internal sealed record SimScenario
     /// Whether a server drops writes if the leader reaches it while it starts. Only versions that can transfer
     /// leadership do so.
     /// </summary>
-    public bool DropsWrites => CanTransfer && Size > 1 && Seed % 5 < 2;
+    public bool DropsWrites => CanTransfer && Size > 1 && Seed % 5 < 3;
+
+    /// <summary>Whether the servers have the start guard, as those of new sets do.</summary>
+    public bool HasGuard => DropsWrites && Seed % 29 < 12;
+
+    /// <summary>Whether the servers have too little free memory for a comparison of their data.</summary>
+    public bool LacksMemory => DropsWrites && Seed % 31 < 10;
+
+    public bool MeshIsChanging => DropsWrites && Seed % 37 < 8;
 
     /// <summary>Whether a policy rejects all new Pods.</summary>
     public bool RejectsPods { get; init; }
@@ -297,6 +305,7 @@ internal sealed record SimScenario
             way {Way}, harm {Harm}, way fails {WayFails}, transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}
             waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, rejects pods {RejectsPods}
             gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, stuck pets {StuckPets}
+            drops writes {DropsWrites}, guard {HasGuard}, lacks memory {LacksMemory}, mesh changes {MeshIsChanging}
             """
         );
 
