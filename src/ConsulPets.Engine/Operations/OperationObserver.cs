@@ -227,7 +227,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     {
         earlier.Add(set);
         PetSetObservation? second = earlier.LastOrDefault(candidate =>
-            set.Taken - candidate.Taken >= OperationPlanner.ConfirmationInterval
+            set.Taken - candidate.Taken >= OperationView.ConfirmationInterval
         );
         if (second is not null)
         {

@@ -22,7 +22,7 @@ internal static class Borrowing
         bool goesOn =
             !ends
             && planned.Kind != OperationDecisionKind.Done
-            && OperationPlanner.Continues(view.Operation, view.Observation);
+            && OperationContinuation.Continues(view.Operation, view.Observation);
         ServerTurn? restart =
             goesOn
             && next!.Turns is [.., { Way: ChangeWay.Restart, Phase: > TurnPhase.Waiting and < TurnPhase.Done } turn]
@@ -102,11 +102,11 @@ internal static class Borrowing
 
         // Kubernetes completes a rollout only when all Pods are ready, and one that has stopped no server does not wait
         // for that.
-        string command = OperationPlanner.Continuation(view.Workload, state).Text(view.Workload);
+        string command = OperationContinuation.Continuation(view.Workload, state).Text(view.Workload);
         return
             state.StopsNoServer
             && view.Pets.Any(pod =>
-                !pod.Ready && view.Set.Taken - (pod.ReadyChanged ?? pod.Created) >= ServerOrder.UnhealthyForLong
+                !pod.Ready && view.Set.Taken - (pod.ReadyChanged ?? pod.Created) >= TurnGates.UnhealthyForLong
             )
             ? OperationDecision.Leave(
                 $"All servers of '{view.Workload.Name}' are updated. "
@@ -166,6 +166,10 @@ internal static class Borrowing
         OperationState state = view.State with { Borrowed = view.State.Borrowed with { UpgradeMigration = true } };
         return Migration(view, isOn: false, "so that each updated server votes again") with { State = state };
     }
+
+    /// <summary>Returns the step that turns CleanupDeadServers on while a server still accepts that write.</summary>
+    public static OperationStep? ResumeCleanupBeforeLockout(OperationView view) =>
+        AllowedWriters.ChangeLocksOut(view) && !AllowedWriters.IsLockedOutOfAll(view) ? ResumeCleanup(view) : null;
 
     private static OperationStep Migration(OperationView view, bool isOn, string reason) =>
         new(

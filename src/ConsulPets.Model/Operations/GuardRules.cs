@@ -12,7 +12,7 @@ internal static class GuardRules
         OperationRequest whole = view.Operation with { Canary = false, StopAfter = null };
         return view.Workload is { HasGuard: false, Tool: null, Controller: null }
             && whole.TemplateHash != whole.ReplacedTemplate
-            && !OperationPlanner.Continues(whole, view.Observation)
+            && !OperationContinuation.Continues(whole, view.Observation)
             && view.Pets.All(static pod => pod.Ready)
             && OperationPreview.Of(whole, view.Observation).NewPods.Count == view.Workload.Replicas;
     }

@@ -65,6 +65,33 @@ internal static class LastCopy
         && !set.Servers.Any(static server => server.HasData)
         && !set.Claims.Any(claim => claim.Ordinal is { } ordinal && HasData(set, ordinal));
 
+    /// <summary>Refuses a start that deletes the last copy of the data, if the Pod template shows that.</summary>
+    public static OperationDecision? RefuseWipingStart(OperationDecision planned, OperationView view)
+    {
+        if (
+            EmptyReturn.EmptiedBy(view) is not { } container
+            || view.Operation.Waivers.Harm
+            || planned.Step is not { } step
+        )
+        {
+            return null;
+        }
+
+        // An init container runs only in a new Pod.
+        bool restarts =
+            Deleted(view, step).Any()
+            || (step.Kind == OperationStepKind.RestartInPlace && container == view.Pets[0].Container);
+        bool resumes = view.Operation.Kind == OperationKind.Resume && view.Workload.Replicas == 0;
+        return resumes || (restarts && view.IsOnlyServer && view.Pets.Any(static pod => pod.Running))
+            ? OperationDecision.Refuse(
+                ErrorId.DataWouldBeLost,
+                $"The next start would delete all data of '{view.Workload.Name}'. {EmptyReturn.Describe(container)}",
+                (resumes ? null : "Save a snapshot with Save-ConsulSnapshot. ")
+                    + "Remove that command from the Pod template. If you intend the loss, add -Force."
+            )
+            : null;
+    }
+
     private static bool IsGone(OperationView view) =>
         view.Workload.Replicas < ResizeGoal.Of(view)?.Target && HasLostVolumes(view.Set);
 

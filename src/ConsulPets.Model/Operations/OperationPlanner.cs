@@ -9,9 +9,6 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class OperationPlanner
 {
-    /// <summary>The minimum time between two observations that prove that something is dead.</summary>
-    public static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(3);
-
     /// <summary>Decides the next step.</summary>
     /// <param name="open">A gate that the model check disables: some history must then fail.</param>
     public static OperationDecision Decide(
@@ -24,22 +21,18 @@ internal static class OperationPlanner
         OperationDecision planned = Decide(view);
         if (
             planned.Kind == OperationDecisionKind.Hold
-            && (SameData.ReplaceHanging(view) ?? GossipRejoin.Of(view)) is { } cure
+            && (DroppedWrites.ReplaceHanging(view) ?? GossipRejoin.Of(view)) is { } cure
         )
         {
             return cure;
         }
 
         return LastCopy.Before(planned, view)
-            ?? EmptyReturn.Before(planned, view)
+            ?? LastCopy.RefuseWipingStart(planned, view)
             ?? StoppedVolumes.Before(planned, view)
             ?? Borrowing.ReturnBefore(planned, view)
-            ?? SameData.WithSnapshots(planned, view);
+            ?? DroppedWrites.WithSnapshots(planned, view);
     }
-
-    /// <summary>Returns whether a request continues the set's current operation.</summary>
-    public static bool Continues(OperationRequest operation, OperationObservation observation) =>
-        observation.State is { } state && IsSame(operation, state);
 
     /// <summary>
     /// Returns a step for a run that fails. It ends a restart in place, or cancels a restart of named servers that has
@@ -48,7 +41,7 @@ internal static class OperationPlanner
     public static OperationStep? Cancellation(OperationRequest operation, OperationObservation observation)
     {
         var view = new OperationView(operation, observation);
-        if (!Continues(operation, observation))
+        if (!OperationContinuation.Continues(operation, observation))
         {
             return null;
         }
@@ -118,7 +111,7 @@ internal static class OperationPlanner
     // Some operations replace an unfinished one: an update or undo replaces a rollout, and another size replaces a
     // resize. An operation that waits for a server with a damaged volume would never end, so a reset replaces it too.
     private static bool Replaces(OperationView view, OperationState state) =>
-        !IsSame(view.Operation, state)
+        !OperationContinuation.IsSame(view.Operation, state)
         && (UnfinishedOperation.IsVoid(view.Workload, state) || ReplacesKind(view, state));
 
     private static bool ReplacesKind(OperationView view, OperationState state) =>
@@ -142,7 +135,7 @@ internal static class OperationPlanner
     private static bool NeedsMoreServers(OperationView view, OperationState state) =>
         view.Operation.Replicas > view.Workload.Replicas
         && (
-            ResizePlanner.SizeWithVoters(view, view.Operation.Replicas.Value) is not null
+            ResizeGoal.SizeWithVoters(view, view.Operation.Replicas.Value) is not null
             || (
                 view.Workload.Replicas == 2
                 && state.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo
@@ -155,29 +148,15 @@ internal static class OperationPlanner
         state.Kind == OperationKind.Resume
         || (state.Kind == OperationKind.Resize && state.TargetReplicas > state.FromReplicas);
 
-    private static bool IsSame(OperationRequest operation, OperationState state) =>
-        operation.Kind == state.Kind
-        && operation.Kind switch
-        {
-            OperationKind.Update or OperationKind.Undo => operation.TemplateHash == state.TemplateHash,
-            OperationKind.Resize => operation.Replicas == state.TargetReplicas && operation.Volumes == state.Volumes,
-            OperationKind.Resume => operation.Replicas is null || operation.Replicas == state.TargetReplicas,
-            OperationKind.Restart or OperationKind.Reset => new HashSet<string>(
-                operation.Pets ?? [],
-                StringComparer.OrdinalIgnoreCase
-            ).SetEquals(state.Pets ?? []),
-            _ => true,
-        };
-
     private static OperationDecision Continue(OperationView view, OperationState state)
     {
         bool isEdited = view.Guards(OperationGate.Edits) && view.Observation.Shape != state.Written;
-        if (!IsSame(view.Operation, state))
+        if (!OperationContinuation.IsSame(view.Operation, state))
         {
             OperationDecision? repair = ServerRestart.Repair(view);
             return repair is not null && isEdited && !view.Operation.Waivers.ForeignChanges
                 ? RefuseEdit(view)
-                : repair ?? OperationDecision.Refuse(RefuseOther(view.Workload, state));
+                : repair ?? OperationDecision.Refuse(OperationContinuation.RefuseOther(view.Workload, state));
         }
 
         if (isEdited)
@@ -191,50 +170,6 @@ internal static class OperationPlanner
             ? ResizePlanner.Decide(view)
             : RolloutPlanner.Decide(view);
     }
-
-    /// <summary>Refuses because of an unfinished operation.</summary>
-    public static PlanRefusal RefuseOther(ObservedWorkload workload, OperationState state)
-    {
-        if (state.Kind == OperationKind.Suspend)
-        {
-            return ConsulPreconditions.PetSetIsSuspended(workload);
-        }
-
-        (string, Suggestion)? alternative = state.Kind switch
-        {
-            OperationKind.Update when state.Purpose != RunPurpose.Protection => (
-                "roll back instead",
-                new Suggestion.Undo()
-            ),
-            OperationKind.Resize => ("return to the previous size instead", new Suggestion.Resize(state.FromReplicas)),
-            OperationKind.Resume => ("stop the servers again instead", new Suggestion.Suspend()),
-            _ => null,
-        };
-        return PlanRefusal.Suggest(
-            workload,
-            ErrorId.OperationInProgress,
-            $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.DescribeWithPause(state)}.",
-            [
-                ("complete it", Continuation(workload, state)),
-                .. alternative is { } other ? [other] : Array.Empty<(string, Suggestion)>(),
-            ]
-        );
-    }
-
-    /// <summary>Returns the command that continues an unfinished operation.</summary>
-    public static Suggestion Continuation(ObservedWorkload workload, OperationState state) =>
-        state.Kind switch
-        {
-            OperationKind.Restart => new Suggestion.Restart(state.Pets, Waits: false),
-            OperationKind.Reset => new Suggestion.Reset(state.Pets!),
-            OperationKind.Update => state.Purpose == RunPurpose.Protection
-                ? new Suggestion.Protect(ProtectionGoal.Of(workload))
-                : new Suggestion.Update(),
-            OperationKind.Undo => new Suggestion.Undo(),
-            OperationKind.Resize => new Suggestion.Resize(state.TargetReplicas, state.Volumes),
-            OperationKind.Suspend => new Suggestion.Suspend(),
-            _ => new Suggestion.Resume(),
-        };
 
     private static OperationDecision RefuseEdit(OperationView view)
     {

@@ -18,69 +18,16 @@ internal static class OperationStart
             _ => Resize(view),
         };
 
-    public static OperationState NewState(OperationView view, WorkloadShape shape) =>
-        new()
-        {
-            Kind = view.Operation.Kind,
-            Run = view.Operation.Run,
-            Purpose = view.Operation.Purpose,
-            Written = shape,
-            TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo
-                ? view.Operation.TemplateHash
-                : null,
-            ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
-            StopsNoServer = RunningUpdate.IsEnough(view) && view.Observation.State is null or { StopsNoServer: true },
-            FromReplicas = view.Workload.Replicas,
-            TargetReplicas = view.Workload.Replicas,
-            Volumes = view.Operation.Volumes,
-            // An unfinished operation knows the strategy that the user chose.
-            Borrowed = view.Observation.State?.Borrowed ?? ChosenStrategy(view),
-            Harmed = HarmfulChange.Inherited(view),
-            LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
-            InitialServers =
-            [
-                .. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? []),
-            ],
-            Rejoins = WithLoss(view)?.Rejoins,
-            EntriesIndex = WithLoss(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
-            ExistingPods = TurnProgress.ExistingPods(view),
-            Kept = EmptyReturn.Record(view),
-            Canary = KeptCanary(view),
-            MustServe = ServingGate.Expected(view),
-            Blocked = BlockedEndpoints.Record(view, view.Pets),
-            Writable = WriteGate.Record(view, view.Pets),
-        };
-
-    private static Borrowed ChosenStrategy(OperationView view)
-    {
-        int? beforePause = view.Observation.PartitionBeforePause;
-        bool isOnDelete = view.Observation.OnDelete && beforePause is null;
-        int partition = beforePause ?? view.Observation.Shape.Partition;
-        return new(isOnDelete, view.Workload.Tool is null ? 0 : partition);
-    }
-
-    // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.
-    private static OperationState? WithLoss(OperationView view) =>
-        view.Operation.TemplateHash is not null && view.Observation.State is not null && SameData.HasLostEntries(view)
-            ? view.State
-            : null;
-
-    // An operation starts again when -Force accepts the change of another client. Its canary stays the same.
-    private static string? KeptCanary(OperationView view) =>
-        view.Operation.Canary && OperationPlanner.Continues(view.Operation, view.Observation)
-            ? view.State.Canary ?? view.State.StoppedAfter
-            : null;
-
     private static OperationDecision Restart(OperationView view) =>
         IsSuspended(view)
         ?? CanaryIsMissing(view)
         ?? IsUpdatedByKubernetes(view)
         ?? ConsulIsUnknown(view)
-        ?? OperationGates.ControllerIsCurrent(view)
+        ?? HealthGates.ControllerIsCurrent(view)?.ToDecision(view)
         ?? view.Write(
             OperationStepKind.AnnotateOperation,
             "record the restart in",
-            NewState(view, view.Observation.Shape) with
+            InitialState.Create(view, view.Observation.Shape) with
             {
                 InitialPods = view.PodUids,
             }
@@ -89,7 +36,10 @@ internal static class OperationStart
     private static OperationDecision Update(OperationView view)
     {
         WorkloadShape shape = view.Observation.Shape;
-        if ((Refused(ConfirmedPlan.TemplateRefusal(view)) ?? OperationGates.ControllerIsCurrent(view)) is { } obstacle)
+        if (
+            (Refused(ConfirmedPlan.TemplateRefusal(view)) ?? HealthGates.ControllerIsCurrent(view)?.ToDecision(view)) is
+            { } obstacle
+        )
         {
             return obstacle;
         }
@@ -138,11 +88,11 @@ internal static class OperationStart
         // The strategy stays, unless an interrupted operation has set it for a moment.
         if (
             isWritten
-            && ChosenStrategy(view).OnDelete
+            && InitialState.ChosenStrategy(view).OnDelete
             && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true }
         )
         {
-            OperationState state = NewState(view, shape);
+            OperationState state = InitialState.Create(view, shape);
             state = state with
             {
                 InitialPods = view.IsStatefulSet ? [] : view.PodUids,
@@ -158,7 +108,10 @@ internal static class OperationStart
     // partition covers all. A DaemonSet has no partition.
     private static OperationDecision Pause(OperationView view, WorkloadShape shape)
     {
-        OperationState state = NewState(view, shape) with { InitialPods = view.IsStatefulSet ? [] : view.PodUids };
+        OperationState state = InitialState.Create(view, shape) with
+        {
+            InitialPods = view.IsStatefulSet ? [] : view.PodUids,
+        };
         if (view.Guards(OperationGate.Freeze))
         {
             state = view.IsStatefulSet ? state.WithPartition(shape.Replicas) : state.WithOnDelete();
@@ -201,7 +154,7 @@ internal static class OperationStart
             );
         }
 
-        OperationState state = NewState(view, view.Observation.Shape);
+        OperationState state = InitialState.Create(view, view.Observation.Shape);
         return IsNotReady(view, goal.Target)
             ?? Refused(ResizeRefusals.OfLeaving(view, goal))
             ?? view.Write(
@@ -220,7 +173,7 @@ internal static class OperationStart
 
     // Some voters that were scaled away can be enough for a leader. The smaller set then removes the others from Raft.
     private static IEnumerable<string> VotersBeyond(OperationView view, int target) =>
-        ResizePlanner.SizeWithVoters(view, target) is not null && new Survivors(view.Set).Newest is { } newest
+        ResizeGoal.SizeWithVoters(view, target) is not null && new Survivors(view.Set).Newest is { } newest
             ? newest.Voters.Where(id =>
                 newest.Members.FirstOrDefault(member => member.NodeId == id) is { } member
                 && PetName.Ordinal(member.Name, view.Workload.Name) >= view.Workload.FirstOrdinal + target
@@ -249,23 +202,23 @@ internal static class OperationStart
     private static OperationDecision? IsNotReady(OperationView view, int target)
     {
         int now = view.Workload.Replicas;
-        if (ResizePlanner.SizeWithVoters(view, target) is not null)
+        if (ResizeGoal.SizeWithVoters(view, target) is not null)
         {
-            return OperationGates.ControllerIsCurrent(view);
+            return HealthGates.ControllerIsCurrent(view)?.ToDecision(view);
         }
 
         bool hasServers = now > 0 && view.Operation.Kind != OperationKind.Resume;
         OperationDecision? closed = (now > 0 ? IsUpdatedByKubernetes(view) : null)
             ?? (hasServers ? ConsulIsUnknown(view) : null)
-            ?? OperationGates.ControllerIsCurrent(view);
+            ?? HealthGates.ControllerIsCurrent(view)?.ToDecision(view);
         if (closed is not null || !hasServers || target == now)
         {
             return closed;
         }
 
         return view.Operation.Kind == OperationKind.Resize && target < now
-            ? OperationGates.Check(view, ServerChange.StartRemoval, view.LastPet)
-            : OperationGates.Check(view, ServerChange.Continue);
+            ? OperationGates.Check(view, ServerChange.StartRemoval, view.LastPet)?.ToDecision(view)
+            : OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view);
     }
 
     private static OperationDecision? IsSuspended(OperationView view) => Refused(ResizeRefusals.OfZero(view));

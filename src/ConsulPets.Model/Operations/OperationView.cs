@@ -6,6 +6,9 @@ namespace ConsulPets.Operations;
 /// <summary>An operation and an observation of its set, with the questions that the planners ask.</summary>
 internal sealed class OperationView
 {
+    /// <summary>The minimum time between two observations that prove that something is dead.</summary>
+    public static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(3);
+
     private readonly OperationGate? open;
     private readonly Dictionary<string, ServerTurn> turns = [];
     private OperationState? confirmed;
@@ -68,9 +71,7 @@ internal sealed class OperationView
 
     /// <summary>The earlier observation, if it is old enough to confirm what this one shows.</summary>
     public PetSetObservation? Earlier =>
-        Observation.Earlier is { } earlier && Set.Taken - earlier.Taken >= OperationPlanner.ConfirmationInterval
-            ? earlier
-            : null;
+        Observation.Earlier is { } earlier && Set.Taken - earlier.Taken >= ConfirmationInterval ? earlier : null;
 
     /// <summary>
     /// Whether leadership can be transferred by the API: by the servers' versions, unless Consul has refused it.

@@ -197,7 +197,7 @@ internal sealed class PredictedSet
         {
             if (IsReplaced(pod))
             {
-                bool isPlanned = OperationPlanner.Continues(operation, Now) && View.IsPending(pod);
+                bool isPlanned = OperationContinuation.Continues(operation, Now) && View.IsPending(pod);
                 (int? Voters, int? Tolerance) before = Quorum;
                 Replace(pod);
                 if (isPlanned)

@@ -220,7 +220,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
     // Resuming a suspended set replaces nothing.
     private static string? Replacement(PreparedRollout rollout) =>
         rollout.Observation.State is { } other
-        && !OperationPlanner.Continues(rollout.Operation, rollout.Observation)
+        && !OperationContinuation.Continues(rollout.Operation, rollout.Observation)
         && (rollout.Operation.Kind, other.Kind) is not (OperationKind.Resume, OperationKind.Suspend)
             ? $"This replaces an unfinished operation: {UnfinishedOperation.DescribeWithPause(other)}."
             : null;
@@ -230,7 +230,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         string target =
             rollout.Workload.FullName
             + (rollout.Template?.Revision is { } number ? FormattableString.Invariant($" to revision {number}") : null);
-        if (!OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        if (!OperationContinuation.Continues(rollout.Operation, rollout.Observation))
         {
             return target;
         }

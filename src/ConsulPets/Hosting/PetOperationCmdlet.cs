@@ -220,7 +220,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     private async Task<IReadOnlyList<string>> ConfirmServersAsync(ClusterConnection cluster, PreparedRollout rollout)
     {
         IReadOnlyList<string> servers = rollout.Operation.Pets!;
-        if (OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        if (OperationContinuation.Continues(rollout.Operation, rollout.Observation))
         {
             return await ConfirmServersAsync(cluster, rollout, isResumed: true) ? servers : [];
         }

@@ -233,7 +233,7 @@ public class CheapestWayTests
         {
             TemplateHash = "template-2",
         };
-        OperationState state = OperationStart.NewState(new OperationView(request, observation), observation.Shape) with
+        OperationState state = InitialState.Create(new OperationView(request, observation), observation.Shape) with
         {
             InitialPods = [set.Pods[1].Uid],
         };
@@ -315,7 +315,7 @@ public class CheapestWayTests
         };
         return observation with
         {
-            State = OperationStart.NewState(new OperationView(Update, observation), observation.Shape),
+            State = InitialState.Create(new OperationView(Update, observation), observation.Shape),
         };
     }
 }

@@ -12,7 +12,7 @@ public partial class HarmfulChangeTests
         OperationObservation seen = Reloaded(BlocksKeys);
         OperationObservation replaced = seen with
         {
-            State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape),
+            State = InitialState.Create(new OperationView(Update, seen), seen.Shape),
         };
 
         Assert.All([seen, replaced], static observation =>

@@ -144,7 +144,7 @@ public partial class HarmfulChangeTests
             ? observation
             : observation with
             {
-                State = OperationStart.NewState(new(Update, observation), observation.Shape),
+                State = InitialState.Create(new(Update, observation), observation.Shape),
             };
         pod = pod with
         {
@@ -464,7 +464,7 @@ public partial class HarmfulChangeTests
         };
         return observation with
         {
-            State = OperationStart.NewState(new OperationView(request ?? Update, observation), observation.Shape),
+            State = InitialState.Create(new OperationView(request ?? Update, observation), observation.Shape),
         };
     }
 }

@@ -80,7 +80,10 @@ public class InPlaceTests
                 }
             );
         var view = new OperationView(Update, Observation(set) with { Following = follows ? Names : [] });
-        Assert.Equal(isBack ? null : OperationGate.InPlace, OperationGates.Check(view, ServerChange.Continue)?.Gate);
+        Assert.Equal(
+            isBack ? null : OperationGate.InPlace,
+            OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view).Gate
+        );
     }
 
     [Theory]
@@ -144,12 +147,9 @@ public class InPlaceTests
     public void Image_whose_probe_fails_reaches_one_server_and_is_rolled_back()
     {
         OperationObservation observation = AfterFirstServer();
-        Assert.Equal(
-            OperationGate.Pods,
-            OperationGates
-                .Check(new OperationView(Update, observation), ServerChange.Replace, observation.Set.Pods[1])
-                ?.Gate
-        );
+        var view = new OperationView(Update, observation);
+        Blocker? blocker = OperationGates.Check(view, ServerChange.Replace, observation.Set.Pods[1]);
+        Assert.Equal(OperationGate.Pods, Assert.IsType<Blocker.Waiting>(blocker).Gate);
         observation = observation with
         {
             Set = observation.Set.Workload(static set => set with { UpdateRevision = "new" }),
@@ -190,7 +190,7 @@ public class InPlaceTests
         OperationObservation observation = Observation(set) with { TemplateHash = "template-2", Following = Names };
         return observation with
         {
-            State = OperationStart.NewState(new OperationView(Update, observation), observation.Shape) with
+            State = InitialState.Create(new OperationView(Update, observation), observation.Shape) with
             {
                 Borrowed = new(CleanupDeadServers: true),
             },

@@ -175,7 +175,7 @@ public class ServerRestartTests
         OperationObservation observation = Observe(
             Given.Healthy().Unhealthy("consul-2").Plus(Given.Claim("data-consul-2", 2))
         );
-        OperationState update = OperationStart.NewState(
+        OperationState update = InitialState.Create(
             new OperationView(
                 Given.Request(OperationKind.Update) with
                 {
@@ -330,7 +330,7 @@ public class ServerRestartTests
     public void An_interrupted_restart_continues_only_with_the_same_servers()
     {
         OperationObservation started = Start(Restart(Two));
-        Assert.True(OperationPlanner.Continues(Restart("consul-2", "consul-1"), started));
+        Assert.True(OperationContinuation.Continues(Restart("consul-2", "consul-1"), started));
         foreach (OperationRequest other in new[] { Restart("consul-1"), Restart("consul-0"), Restart() })
         {
             OperationDecision decision = OperationPlanner.Decide(other, started);

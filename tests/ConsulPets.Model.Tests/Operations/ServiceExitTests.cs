@@ -214,7 +214,7 @@ public class ServiceExitTests
         };
         return observation with
         {
-            State = OperationStart.NewState(new(Restart, observation), observation.Shape) with
+            State = InitialState.Create(new(Restart, observation), observation.Shape) with
             {
                 InitialPods = [.. set.Pods.Select(static pod => pod.Uid)],
             },

@@ -23,7 +23,7 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
 
         // A second file would look like the one from before the change.
         if (
-            OperationPlanner.Continues(subject.View.Operation, subject.View.Observation)
+            OperationContinuation.Continues(subject.View.Operation, subject.View.Observation)
             && saver.HasFileOf(set.Workload)
         )
         {

@@ -349,7 +349,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             cluster.OnRemark?.Invoke(remark);
         }
 
-        bool isRescue = view.Operation.Replicas is { } size && ResizePlanner.SizeWithVoters(view, size) is not null;
+        bool isRescue = view.Operation.Replicas is { } size && ResizeGoal.SizeWithVoters(view, size) is not null;
         return subject.Waivers.Controller || isRescue
             ? RolloutFinding.None
             : RolloutFinding.Refuse(

@@ -155,7 +155,7 @@ internal static class ConsulCauses
                 Remedy = "The server needs a new Pod.",
                 Fix =
                     clues.Workload.Operation is { } state && state.Run == pod.Restarted!.Run
-                        ? OperationPlanner.Continuation(clues.Workload, state)
+                        ? OperationContinuation.Continuation(clues.Workload, state)
                         : new Suggestion.Restart([pod.Name]),
             }
             : null;

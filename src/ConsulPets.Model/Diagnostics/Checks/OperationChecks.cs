@@ -58,7 +58,10 @@ internal static class OperationChecks
     private static Suggestion Fix(CheckSubject subject, OperationState state) =>
         state.Kind switch
         {
-            _ when state.Purpose == RunPurpose.Protection => OperationPlanner.Continuation(subject.Workload, state),
+            _ when state.Purpose == RunPurpose.Protection => OperationContinuation.Continuation(
+                subject.Workload,
+                state
+            ),
             OperationKind.Update or OperationKind.Undo when PodChecks.Pods(subject).Fix is Suggestion.Update newer =>
                 newer,
 
@@ -78,6 +81,6 @@ internal static class OperationChecks
 
             // The set works again, whatever the user wanted.
             OperationKind.Suspend => new Suggestion.Resume(),
-            _ => OperationPlanner.Continuation(subject.Workload, state),
+            _ => OperationContinuation.Continuation(subject.Workload, state),
         };
 }

@@ -216,7 +216,7 @@ internal static class ProtectionPlanner
                     Advice.Run("To see how to complete it", $"Test-ConsulPetSet {workload.Name}").In(workload.Scope)
                 ),
             { Operation: { } state } => OwnOperation(workload) is null
-                ? OperationPlanner.RefuseOther(workload, state)
+                ? OperationContinuation.RefuseOther(workload, state)
                 : null,
             _ when HasOutdatedPod(set) => PlanRefusal.Suggest(
                 workload,

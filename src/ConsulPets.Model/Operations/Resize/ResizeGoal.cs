@@ -78,4 +78,15 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
             ]
             : [];
     }
+
+    /// <summary>
+    /// Returns the size at which the voters run again that somebody has scaled away, so that the set has no leader.
+    /// Null if the requested size does not help.
+    /// </summary>
+    public static int? SizeWithVoters(OperationView view, int target) =>
+        view.Operation.Kind == OperationKind.Resize
+        && target > view.Workload.Replicas
+        && LeaderDiagnosis.Of(view.Set) is { Fix: Suggestion.Resize { Replicas: var size } }
+            ? Math.Min(size, target)
+            : null;
 }

@@ -17,11 +17,11 @@ internal static class ResizePlanner
     public static OperationDecision Decide(OperationView view)
     {
         int now = view.Workload.Replicas;
-        OperationDecision? first = OperationGates.ControllerIsCurrent(view)
+        OperationDecision? first = HealthGates.ControllerIsCurrent(view)?.ToDecision(view)
             ?? WaitForStoppingPod(view)
             ?? StartAgain(view, now)
             ?? StartVoters(view)
-            ?? (now > 0 ? DeadServerRemoval.Next(view) : null);
+            ?? (now > 0 ? DeadServerGate.Check(view)?.ToDecision(view) : null);
         if (first is not null)
         {
             return first;
@@ -30,7 +30,7 @@ internal static class ResizePlanner
         if (view.Set.Claims.FirstOrDefault(claim => IsToDelete(view, claim)) is { } volume)
         {
             // Only Consul can confirm that the server has left Raft.
-            return OperationGates.ConsulIsKnown(view)
+            return HealthGates.ConsulIsKnown(view)?.ToDecision(view)
                 ?? OperationDecision.Do(
                     new OperationStep(OperationStepKind.DeleteClaim, volume.Name, "delete the data volume")
                     {
@@ -92,20 +92,9 @@ internal static class ResizePlanner
             : null;
     }
 
-    /// <summary>
-    /// Returns the size at which the voters run again that somebody has scaled away, so that the set has no leader.
-    /// Null if the requested size does not help.
-    /// </summary>
-    public static int? SizeWithVoters(OperationView view, int target) =>
-        view.Operation.Kind == OperationKind.Resize
-        && target > view.Workload.Replicas
-        && LeaderDiagnosis.Of(view.Set) is { Fix: Suggestion.Resize { Replicas: var size } }
-            ? Math.Min(size, target)
-            : null;
-
     // As in a resume, they have quorum only together.
     private static OperationDecision? StartVoters(OperationView view) =>
-        SizeWithVoters(view, view.State.TargetReplicas) is { } size
+        ResizeGoal.SizeWithVoters(view, view.State.TargetReplicas) is { } size
             ? SetBootstrapExpect(view, view.State.TargetReplicas)
                 ?? SetReplicas(
                     view,
@@ -143,7 +132,10 @@ internal static class ResizePlanner
 
     private static OperationDecision Shrink(OperationView view, int now)
     {
-        if (view.State.Kind == OperationKind.Suspend && OperationGates.PodIsAccepted(view) is { } rejected)
+        if (
+            view.State.Kind == OperationKind.Suspend
+            && AdmissionGates.PodIsAccepted(view)?.ToDecision(view) is { } rejected
+        )
         {
             return rejected;
         }
@@ -154,21 +146,22 @@ internal static class ResizePlanner
                 : "Consul is unavailable until you resume the set";
         if (view.State is { Kind: OperationKind.Suspend, LeavesOnTerminate: false })
         {
-            return OperationGates.Check(view, ServerChange.Continue)
+            return OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view)
                 ?? SetReplicas(view, 0, "stop all servers of", view.Workload.Name, effect);
         }
 
         string last = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + now - 1}");
         return now == 1
-            ? OperationGates.Check(view, ServerChange.Continue) ?? SetReplicas(view, 0, "stop", last, effect)
-            : OperationGates.Check(view, ServerChange.Remove, view.LastPet)
+            ? OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view)
+                ?? SetReplicas(view, 0, "stop", last, effect)
+            : OperationGates.Check(view, ServerChange.Remove, view.LastPet)?.ToDecision(view)
                 ?? SetReplicas(view, now - 1, "stop", last, null);
     }
 
     private static OperationDecision Grow(OperationView view, int now)
     {
         int target = view.State.TargetReplicas;
-        if (OperationGates.NewServerIsAccepted(view) is { } rejected)
+        if (AdmissionGates.NewServerIsAccepted(view)?.ToDecision(view) is { } rejected)
         {
             return rejected;
         }
@@ -210,7 +203,7 @@ internal static class ResizePlanner
             && view.Set.Claims.Any(claim =>
                 claim is { Phase: "Bound", Deleting: false } && claim.Ordinal == view.Workload.FirstOrdinal + now
             );
-        return (now > 0 && !isMissed ? OperationGates.Check(view, ServerChange.Continue) : null)
+        return (now > 0 && !isMissed ? OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view) : null)
             ?? SetBootstrapExpect(view, target)
             ?? SetReplicas(view, now + 1, "start", next, now == 0 ? "it can lead without the others" : null);
     }
@@ -227,7 +220,10 @@ internal static class ResizePlanner
             );
         }
 
-        if ((OperationGates.Check(view, ServerChange.Continue) ?? SetBootstrapExpect(view, now)) is { } next)
+        if (
+            (OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view) ?? SetBootstrapExpect(view, now)) is
+            { } next
+        )
         {
             return next;
         }

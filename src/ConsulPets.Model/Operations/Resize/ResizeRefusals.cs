@@ -140,7 +140,7 @@ internal static class ResizeRefusals
 
     // Servers with data never start another cluster.
     private static bool AllHaveData(OperationView view, ResizeGoal goal) =>
-        ResizePlanner.SizeWithVoters(view, goal.Target) == goal.Target
+        ResizeGoal.SizeWithVoters(view, goal.Target) == goal.Target
         && Enumerable
             .Range(view.Workload.FirstOrdinal, goal.Target)
             .All(ordinal =>

@@ -36,10 +36,6 @@ internal static class AllowedWriters
     public static bool ChangeLocksOut(OperationView view) =>
         view.Pets.Any(pod => IsLockedOut(view, pod) && view.TurnOf(pod).HasChange);
 
-    /// <summary>Returns the step that turns CleanupDeadServers on while a server still accepts that write.</summary>
-    public static OperationStep? BeforeLockout(OperationView view) =>
-        ChangeLocksOut(view) && !IsLockedOutOfAll(view) ? Borrowing.ResumeCleanup(view) : null;
-
     /// <summary>Returns whether each server that has responded refuses the writes of this command.</summary>
     public static bool IsLockedOutOfAll(OperationView view)
     {

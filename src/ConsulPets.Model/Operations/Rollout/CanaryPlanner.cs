@@ -54,25 +54,10 @@ internal static class CanaryPlanner
             operation.Canary
             && pod is { Running: true }
             && view.Pets.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
-        return (waitsInVain ? null : RunningUpdate.Settle(view))
-            ?? Leadership.ReturnToOlder(view, null)
+        return (waitsInVain ? null : TurnPlanner.VerifyLast(view))
+            ?? Leadership.ReturnToOlder(view, null)?.ToDecision(view)
             ?? view.Write(OperationStepKind.AnnotateOperation, $"pause after {canary} in", paused);
     }
-
-    /// <summary>
-    /// Returns the step that records the server that changes next as the canary. Null if there is nothing to record.
-    /// </summary>
-    public static OperationDecision? Choose(OperationView view, ObservedPod next) =>
-        view.Operation.Canary && view.State.Canary != next.Name
-            ? view.Write(
-                OperationStepKind.AnnotateOperation,
-                $"choose {next.Name} as the canary of",
-                view.State with
-                {
-                    Canary = next.Name,
-                }
-            )
-            : null;
 
     /// <summary>
     /// Returns the sentence of a prompt that names the servers of this run. Null if no pause is involved.

@@ -106,7 +106,9 @@ internal static class CheapestWay
             pod.Changed is { IsComplete: false, LimitsMemory: true } begun && begun.Run == view.Observation.State?.Run;
         bool limitsMemory =
             view.Operation.Purpose != RunPurpose.TakeBack
-            && (update.LimitsMemory || (wasLimited && OperationPlanner.Continues(view.Operation, view.Observation)));
+            && (
+                update.LimitsMemory || (wasLimited && OperationContinuation.Continues(view.Operation, view.Observation))
+            );
         update = limitsMemory == update.LimitsMemory ? update : update with { LimitsMemory = limitsMemory };
         if (limitsMemory && view.Operation.NeedsLowerSoftLimit && !view.IsOnlyServer)
         {

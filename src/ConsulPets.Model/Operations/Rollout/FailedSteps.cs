@@ -81,7 +81,7 @@ internal static class FailedSteps
     }
 
     /// <summary>Ends a rollout whose change Consul or the kubelet has rejected.</summary>
-    public static OperationDecision? Rejection(OperationView view)
+    public static Blocker? Rejection(OperationView view)
     {
         if (view.Observation.Outcomes.FirstOrDefault(outcome => IsRejection(view, outcome)) is not { } rejected)
         {

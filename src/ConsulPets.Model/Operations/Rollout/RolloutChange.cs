@@ -138,7 +138,7 @@ internal sealed record RolloutChange(
             && !(isRescue && Named.Count > 0)
         )
         {
-            return OperationPlanner.RefuseOther(workload, stage);
+            return OperationContinuation.RefuseOther(workload, stage);
         }
 
         // Even a rescue gives no working server a new image that the user did not name.
@@ -161,7 +161,7 @@ internal sealed record RolloutChange(
 
         if (view.Observation.State is { Kind: OperationKind.Undo } rollback)
         {
-            return OperationPlanner.RefuseOther(workload, rollback);
+            return OperationContinuation.RefuseOther(workload, rollback);
         }
 
         PlanRefusal refusal = PlanRefusal.Suggest(
@@ -228,7 +228,7 @@ internal sealed record RolloutChange(
         SetupDifference[] others = [.. waiting.Where(difference => !Named.Any(key => key.Covers(difference.Key)))];
         bool continues =
             Named.Count == 0
-            || OperationPlanner.Continues(operation, view.Observation)
+            || OperationContinuation.Continues(operation, view.Observation)
             || (others.Length < waiting.Length && !SetupDifference.Between(Template, Next).Any());
         return operation.Kind == OperationKind.Undo || (operation.Kind == OperationKind.Update && continues)
             ? []

@@ -16,7 +16,7 @@ internal static class RolloutPlanner
             // With OnDelete, the controller never records a completed rollout. Until it has done so, a Pod below the
             // partition gets a much older template.
             OperationState written = state with { Written = state.Written with { TemplateHash = template } };
-            return (state.Borrowed.OnDelete ? OperationGates.ControllerIsCurrent(view) : null)
+            return (state.Borrowed.OnDelete ? HealthGates.ControllerIsCurrent(view)?.ToDecision(view) : null)
                 ?? view.Write(OperationStepKind.WriteTemplate, "write the Pod template of", written);
         }
 
@@ -26,7 +26,7 @@ internal static class RolloutPlanner
             return PodReplacement.WaitForOrder(view, ordered);
         }
 
-        if (OperationGates.ControllerIsCurrent(view) is { } hold)
+        if (HealthGates.ControllerIsCurrent(view)?.ToDecision(view) is { } hold)
         {
             return hold;
         }
@@ -53,7 +53,7 @@ internal static class RolloutPlanner
             return ServerRestart.Decide(view, servers);
         }
 
-        if (FailedSteps.Rejection(view) is { } rejection)
+        if (FailedSteps.Rejection(view)?.ToDecision(view) is { } rejection)
         {
             return rejection;
         }
@@ -68,8 +68,8 @@ internal static class RolloutPlanner
 
         ObservedPod[] pending = [.. view.Pets.Where(pod => view.IsPending(pod) && !pod.Deleting)];
         return pending.Length == 0
-            ? RunningUpdate.Settle(view) ?? Finish(view)
-            : ServingGate.Record(view, pending) ?? ServerOrder.Next(view, pending);
+            ? TurnPlanner.VerifyLast(view) ?? Finish(view)
+            : ServingBaseline.Record(view, pending) ?? ServerOrder.Next(view, pending);
     }
 
     /// <summary>
@@ -127,7 +127,7 @@ internal static class RolloutPlanner
     private static OperationDecision? RemovePredecessors(OperationView view) =>
         view.Consul?.Leader is null && view.Pets.Any(pod => view.IsPending(pod) && view.CostsNothing(pod))
             ? null
-            : DeadServerRemoval.Next(view);
+            : DeadServerGate.Check(view)?.ToDecision(view);
 
     private static OperationDecision Finish(OperationView view)
     {

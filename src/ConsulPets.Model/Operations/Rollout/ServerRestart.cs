@@ -41,12 +41,12 @@ internal static class ServerRestart
         }
 
         OperationState? current = view.Observation.State;
-        OperationState state = OperationStart.NewState(view, view.Observation.Shape) with
+        OperationState state = InitialState.Create(view, view.Observation.Shape) with
         {
             Pets = servers,
             InitialServers = [],
             Replaced =
-                OperationPlanner.Continues(view.Operation, view.Observation) ? current!.Replaced
+                OperationContinuation.Continues(view.Operation, view.Observation) ? current!.Replaced
                 : current?.Pets?.All(servers.Contains) == true ? null
                 : current,
         };
@@ -79,11 +79,11 @@ internal static class ServerRestart
             return Refusal(view, next.Name) is { } refusal
                 ? OperationDecision.Refuse(refusal)
                 : PodReplacement.Withdraw(view, next.Name)
-                    ?? OperationGates.Check(view, ServerChange.RestartNamedStuck, next)
+                    ?? OperationGates.Check(view, ServerChange.RestartNamedStuck, next)?.ToDecision(view)
                     ?? view.Delete(next, OfUnhealthyServer);
         }
 
-        return (view.Operation.NoWait ? null : OperationGates.ServersAreBack(view, servers, initial))
+        return (view.Operation.NoWait ? null : HealthGates.ServersAreBack(view, servers, initial)?.ToDecision(view))
             ?? OperationDecision.Done(Result(view, servers));
     }
 
@@ -129,17 +129,13 @@ internal static class ServerRestart
                 .ThenBy(pod => servers.ToList().IndexOf(pod.Name))
                 .First();
             ServerChange change = NeedsRaft(view, next) ? ServerChange.RestartNamed : ServerChange.RestartNamedStuck;
-            return OperationGates.Check(view, change, next) ?? DeleteClaim(view, next) ?? view.Delete(next, "restart");
+            return OperationGates.Check(view, change, next)?.ToDecision(view)
+                ?? DeleteClaim(view, next)
+                ?? view.Delete(next, "restart");
         }
 
-        OperationDecision? missing = view.Operation.NoWait
-            ? null
-            : (view.ReplacesServers ? DeadServerRemoval.Next(view) : null)
-                ?? EmptyReturn.Check(view)
-                ?? OperationGates.ServersAreBack(view, servers, outdated)
-                ?? ServingGate.Check(view)
-                ?? SameData.Check(view, ServerChange.Continue);
-        return missing ?? view.Release(Result(view, servers));
+        Blocker? blocker = view.Operation.NoWait ? null : VerifyServers(view, servers, outdated);
+        return blocker?.ToDecision(view) ?? view.Release(Result(view, servers));
     }
 
     /// <summary>
@@ -154,8 +150,21 @@ internal static class ServerRestart
             ).Step
             : null;
 
+    private static Blocker? VerifyServers(OperationView view, IReadOnlyList<string> servers, ObservedPod[] previousPods)
+    {
+        if (view.ReplacesServers && DeadServerGate.Check(view) is { } deadServer)
+        {
+            return deadServer;
+        }
+
+        return EmptyReturn.Check(view)
+            ?? HealthGates.ServersAreBack(view, servers, previousPods)
+            ?? ServingGate.Check(view)
+            ?? SameData.Check(view, ServerChange.Continue);
+    }
+
     private static OperationDecision Record(OperationView view, OperationState state, ObservedPod[] pods) =>
-        OperationGates.ControllerIsCurrent(view)
+        HealthGates.ControllerIsCurrent(view)?.ToDecision(view)
         ?? view.Write(
             OperationStepKind.AnnotateOperation,
             $"record the {view.Operation.Kind.ToString().ToLowerInvariant()} in",
@@ -201,10 +210,7 @@ internal static class ServerRestart
                 );
         }
 
-        if (
-            (OperationGates.PodIsAccepted(view)?.Refusal ?? OperationGates.EmptyServerRefusal(view, pod)) is
-            { } noReturn
-        )
+        if ((AdmissionGates.FindPodRejection(view) ?? AdmissionGates.EmptyServerRefusal(view, pod)) is { } noReturn)
         {
             return noReturn;
         }
@@ -232,7 +238,7 @@ internal static class ServerRestart
         }
 
         PlanRefusal? unknown = view.Guards(OperationGate.KnownState) ? ConsulPreconditions.Refusal(view.Set) : null;
-        if ((unknown ?? OperationGates.QuorumRefusal(view, pod)) is { } refusal)
+        if ((unknown ?? QuorumGates.QuorumRefusal(view, pod)) is { } refusal)
         {
             return refusal;
         }

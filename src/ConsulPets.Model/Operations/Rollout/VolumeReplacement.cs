@@ -50,7 +50,7 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
         PlanRefusal? obstacle =
             unfinished is not null ? null
             : observation.State is { Kind: not OperationKind.Reset } other
-                ? OperationPlanner.RefuseOther(observation.Set.Workload, other)
+                ? OperationContinuation.RefuseOther(observation.Set.Workload, other)
             : OperationPlanner.Decide(first, observation).Refusal;
         var plan = new VolumeReplacement(first, checksAgain ? servers : []) { ChecksAgain = checksAgain };
         if (first.Pets!.Count > 0)

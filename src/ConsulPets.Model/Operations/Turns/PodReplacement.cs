@@ -44,8 +44,8 @@ internal static class PodReplacement
         view.Guards(OperationGate.Withdraw)
         && Ordered(view) is { Deleting: false } pod
         && pod.Name != except
-        && ServerOrder.CheckStop(view, pod) is { } reason
-            ? Pause(view, OperationStepKind.FreezePartition, reason.Message)
+        && TurnGates.CheckStop(view, pod) is { } reason
+            ? Pause(view, OperationStepKind.FreezePartition, reason.ToDecision(view).Message)
             : null;
 
     /// <summary>Returns the Pod that the controller was told to replace.</summary>
@@ -94,8 +94,8 @@ internal static class PodReplacement
             return OperationDecision.Hold(OperationGate.Controller, $"{server} is stopping");
         }
 
-        return ServerOrder.CheckStop(view, pod) is { } reason
-            ? Pause(view, OperationStepKind.FreezePartition, reason.Message)
+        return TurnGates.CheckStop(view, pod) is { } reason
+            ? Pause(view, OperationStepKind.FreezePartition, reason.ToDecision(view).Message)
             : Delete(view, pod);
     }
 
@@ -116,5 +116,5 @@ internal static class PodReplacement
     }
 
     private static OperationDecision Delete(OperationView view, ObservedPod pod) =>
-        TurnPlanner.Enter(view, pod, ChangeWay.NewPod, TurnPhase.Applying, view.Delete(pod, "replace").Step!);
+        TurnSteps.Enter(view, pod, ChangeWay.NewPod, TurnPhase.Applying, view.Delete(pod, "replace").Step!);
 }

@@ -8,16 +8,13 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class ServerOrder
 {
-    /// <summary>A server that was not ready for a shorter time recovers by itself.</summary>
-    public static readonly TimeSpan UnhealthyForLong = TimeSpan.FromMinutes(1);
-
     public static OperationDecision Next(OperationView view, ObservedPod[] pending)
     {
         // Until a server has all of the change, nobody knows whether the change works.
         ObservedPod? begun = pending.FirstOrDefault(pod => KeepsTurn(view, pod));
-        if (begun is not null && RunningUpdate.WaitIfSilent(view, begun) is { } wait)
+        if (begun is not null && RunningUpdateGates.WaitIfSilent(view, begun) is { } wait)
         {
-            return wait;
+            return wait.ToDecision(view);
         }
 
         IEnumerable<ObservedPod> candidates =
@@ -54,32 +51,6 @@ internal static class ServerOrder
         return TurnPlanner.Next(view, next);
     }
 
-    /// <summary>Returns why a server must not stop now, or the step that must come first.</summary>
-    public static OperationDecision? CheckStop(OperationView view, ObservedPod pod)
-    {
-        ServerChange change =
-            view.CostsNothing(pod) ? ServerChange.ReplaceStuck
-            : GoesFirst(view, pod) ? ServerChange.ReplaceUnhealthy
-            : ServerChange.Replace;
-        OperationDecision? decision = OperationGates.Check(view, change, pod);
-        return
-            decision is { Kind: OperationDecisionKind.Hold, Gate: OperationGate.Pods or OperationGate.Voters }
-            && !view.Operation.UnhealthyFirst
-            && view.Pets.FirstOrDefault(other => view.IsPending(other) && IsUnhealthyForLong(view, other))
-                is { } unhealthy
-            ? OperationDecision.Hold(
-                decision.Gate.Value,
-                $"{decision.Message} (to replace {unhealthy.Name} first, use -UnhealthyFirst)"
-            )
-            : decision;
-    }
-
-    private static bool IsUnhealthyForLong(OperationView view, ObservedPod pod) =>
-        !pod.Deleting
-        && !view.IsLeader(pod)
-        && view.Matcher.Health(view.IdOf(pod)) is { Healthy: false, StableSince: { } since }
-        && view.Set.Taken - since >= UnhealthyForLong;
-
     // The servers that can change before the rollout pauses, in their order.
     private static IEnumerable<ObservedPod> BeforePause(OperationView view, ObservedPod[] pending)
     {
@@ -97,7 +68,7 @@ internal static class ServerOrder
         {
             _ when view.Guards(OperationGate.Leader) && view.IsLeader(pod) && LeaderGoesLast(view, pod) => 4,
             _ when view.CostsNothing(pod) => 0,
-            _ when GoesFirst(view, pod) => 1,
+            _ when TurnGates.GoesFirst(view, pod) => 1,
             _ when KeepsTurn(view, pod) => 2,
             _ => 3,
         };
@@ -111,7 +82,7 @@ internal static class ServerOrder
             return true;
         }
 
-        if (view.Operation.StopAfter == leader.Name || GoesFirst(view, leader) || KeepsTurn(view, leader))
+        if (view.Operation.StopAfter == leader.Name || TurnGates.GoesFirst(view, leader) || KeepsTurn(view, leader))
         {
             return false;
         }
@@ -142,15 +113,4 @@ internal static class ServerOrder
             !view.CanTransfer && view.IsLeader(pod) && view.UpdateOf(pod) is { Way: >= ChangeWay.Restart };
         return view.Guards(OperationGate.PartialChange) && (isChanging || isHarmed) && !restartsLast;
     }
-
-    // A server that is stuck on an outdated template, or in its restart, stops all others. So does the only one that is
-    // not ready.
-    private static bool GoesFirst(OperationView view, ObservedPod pod) =>
-        OperationView.IsStuck(pod)
-        || (pod.HangsInShutdown(view.Set.Taken) && !(pod.Ready && view.IsHealthyInRole(pod)))
-        || (
-            (view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo)
-            && (!view.IsHealthyInRole(pod) || view.Pets.All(other => other.Ready == (other.Name != pod.Name)))
-            && view.Consul is not null
-        );
 }

@@ -1,132 +1,170 @@
+using System.Diagnostics;
+
 namespace ConsulPets.Operations;
 
-/// <summary>
-/// One server's turn, from its first step until it has the change. The gates before the next turn verify the server.
-/// </summary>
-internal static class TurnPlanner
+/// <summary>Leads one server through the phases of its turn, after the previous server is verified.</summary>
+internal sealed class TurnPlanner
 {
-    /// <summary>
-    /// Returns the next decision for a server that lacks the change. The gates and the way are judged again before each
-    /// step.
-    /// </summary>
+    private readonly OperationView view;
+    private readonly ObservedPod pod;
+
+    // What a closed gate asks for. Null if the turn can go on.
+    private readonly OperationDecision? gateDecision;
+
+    // The transfer of leadership that this server needs before it stops. Null if it needs none.
+    private readonly OperationStep? transfer;
+
+    private TurnPlanner(OperationView view, ObservedPod pod)
+    {
+        this.view = view;
+        this.pod = pod;
+        OperationDecision? decision = TurnGates.CheckChange(view, pod)?.ToDecision(view);
+        if (decision is { Step.Kind: OperationStepKind.TransferLeadership } && view.IsLeader(pod))
+        {
+            transfer = decision.Step;
+        }
+        else
+        {
+            gateDecision = decision;
+        }
+    }
+
+    /// <summary>Returns the next decision for a server that lacks the change.</summary>
     public static OperationDecision Next(OperationView view, ObservedPod pod)
+    {
+        var planner = new TurnPlanner(view, pod);
+        return planner.FindPhase() switch
+        {
+            TurnPhase.Verifying => planner.VerifyPrevious(),
+            TurnPhase.Waiting => planner.Begin(),
+            TurnPhase.Leaving => planner.Leave(),
+            TurnPhase.Preparing => planner.Prepare(),
+            TurnPhase.Applying => planner.Apply(),
+            _ => throw new UnreachableException(),
+        };
+    }
+
+    /// <summary>
+    /// Verifies the changed servers before a pause or the end of the rollout. Returns null if they work.
+    /// </summary>
+    public static OperationDecision? VerifyLast(OperationView view) => TurnGates.CheckEnd(view)?.ToDecision(view);
+
+    // Returns the first phase that is not complete. That can be an earlier one than the recorded phase, because a gate
+    // can close again, and a server that waits can return to its Service or become the leader.
+    private TurnPhase FindPhase()
+    {
+        if (gateDecision is not null)
+        {
+            return TurnPhase.Verifying;
+        }
+
+        if (FindOpeningStep() is not null)
+        {
+            return TurnPhase.Waiting;
+        }
+
+        if (FindLeavingStep() is not null)
+        {
+            return TurnPhase.Leaving;
+        }
+
+        return NeedsPreparation() ? TurnPhase.Preparing : TurnPhase.Applying;
+    }
+
+    // The gates require that the previous servers vote, serve, and have their data. One that lacks data rejoins.
+    private OperationDecision VerifyPrevious() => gateDecision!;
+
+    private OperationDecision Begin() => OperationDecision.Do(FindOpeningStep()!);
+
+    private OperationDecision Leave()
+    {
+        OperationStep step = FindLeavingStep()!;
+        return ChooseMethod() == ChangeWay.Restart ? RecordPhase(TurnPhase.Leaving, step) : OperationDecision.Do(step);
+    }
+
+    private OperationDecision Prepare()
+    {
+        OperationStep step = TurnSteps.Inside(view, pod, OperationStepKind.PrepareRestart, "prepare the restart of");
+        return RecordPhase(TurnPhase.Preparing, step);
+    }
+
+    private OperationDecision Apply() =>
+        ChooseMethod() switch
+        {
+            ChangeWay.NewPod => RecordPhase(TurnPhase.Applying, PodReplacement.Step(view, pod)),
+            ChangeWay.Restart => RestartInPlace(),
+            _ => RecordPhase(TurnPhase.Applying, TurnSteps.UpdateRunning(view, pod)),
+        };
+
+    private OperationDecision RestartInPlace()
+    {
+        if (ServiceExit.Wait(view, pod) is { } wait)
+        {
+            return wait;
+        }
+
+        string action = view.UpdateOf(pod)!.ChangesImage ? "change the image inside" : "restart Consul inside";
+        OperationStep step = TurnSteps.Inside(view, pod, OperationStepKind.RestartInPlace, action);
+        return RecordPhase(TurnPhase.Applying, step);
+    }
+
+    private ChangeWay ChooseMethod()
     {
         if (RunningUpdate.IsEnoughFor(view, pod))
         {
-            return RunningUpdate.Check(view, pod)
-                ?? CanaryPlanner.Choose(view, pod)
-                ?? Enter(view, pod, view.UpdateOf(pod)!.Way, TurnPhase.Applying, RunningUpdate.Step(view, pod));
+            return view.UpdateOf(pod)!.Way;
+        }
+
+        bool canRestartInPlace =
+            view.Operation.InPlace && InPlaceRules.Obstacle(view, pod, handsOver: transfer is not null) is null;
+        return canRestartInPlace ? ChangeWay.Restart : ChangeWay.NewPod;
+    }
+
+    // Returns a write that must precede the first change of the server.
+    private OperationStep? FindOpeningStep()
+    {
+        // From the first stop of a server on, the rollout ends only when the set is healthy.
+        bool stopsServer = !RunningUpdate.IsEnoughFor(view, pod);
+        if (stopsServer && view.State.StopsNoServer)
+        {
+            return Annotate("record the restarts in", view.State with { StopsNoServer = false });
+        }
+
+        if (view.Operation.Canary && view.State.Canary != pod.Name)
+        {
+            return Annotate($"choose {pod.Name} as the canary of", view.State with { Canary = pod.Name });
+        }
+
+        return stopsServer ? Borrowing.ResumeCleanupBeforeLockout(view) : null;
+    }
+
+    private OperationStep? FindLeavingStep()
+    {
+        if (ChooseMethod() != ChangeWay.Restart)
+        {
+            return transfer;
         }
 
         // A leader leaves its Service before the transfer, so that the nodes notice it meanwhile.
-        OperationDecision? gate = ServerOrder.CheckStop(view, pod);
-        OperationDecision? transfer =
-            gate is { Step.Kind: OperationStepKind.TransferLeadership } && view.IsLeader(pod) ? gate : null;
-        if (gate is not null && transfer is null)
-        {
-            return gate;
-        }
+        return ServiceExit.Leave(view, pod) ?? transfer ?? Borrowing.PauseCleanup(view);
+    }
 
-        if ((RunningUpdate.BeforeStop(view) ?? CanaryPlanner.Choose(view, pod)) is { } record)
-        {
-            return record;
-        }
-
-        if (AllowedWriters.BeforeLockout(view) is { } resume)
-        {
-            return OperationDecision.Do(resume);
-        }
-
-        if (!view.Operation.InPlace || InPlaceRules.Obstacle(view, pod, handsOver: transfer is not null) is not null)
-        {
-            return transfer ?? Enter(view, pod, ChangeWay.NewPod, TurnPhase.Applying, PodReplacement.Step(view, pod));
-        }
-
-        if ((ServiceExit.Leave(view, pod) ?? transfer?.Step ?? Borrowing.PauseCleanup(view)) is { } leaving)
-        {
-            return Enter(view, pod, ChangeWay.Restart, TurnPhase.Leaving, leaving);
-        }
-
+    private bool NeedsPreparation()
+    {
         // Only the run that has waited for the files knows that they have arrived.
-        ServerUpdate update = view.UpdateOf(pod)!;
-        if (
-            (update.NeedsFiles || update.Has(ChangeWay.Resources))
-            && view.Written(OperationStepKind.PrepareRestart, pod) is null
-        )
+        bool isPrepared = view.Written(OperationStepKind.PrepareRestart, pod) is not null;
+        if (isPrepared || ChooseMethod() != ChangeWay.Restart)
         {
-            return Enter(
-                view,
-                pod,
-                ChangeWay.Restart,
-                TurnPhase.Preparing,
-                Inside(view, pod, OperationStepKind.PrepareRestart, "prepare the restart of")
-            );
+            return false;
         }
 
-        string action = update.ChangesImage ? "change the image inside" : "restart Consul inside";
-        return ServiceExit.Wait(view, pod)
-            ?? Enter(
-                view,
-                pod,
-                ChangeWay.Restart,
-                TurnPhase.Applying,
-                Inside(view, pod, OperationStepKind.RestartInPlace, action)
-            );
-    }
-
-    /// <summary>Returns a step that first records the phase to which it belongs. That ends the previous turn.</summary>
-    public static OperationDecision Enter(
-        OperationView view,
-        ObservedPod pod,
-        ChangeWay way,
-        TurnPhase phase,
-        OperationStep step
-    )
-    {
-        var turn = new ServerTurn(view.NameOf(pod), pod.Uid, way, phase)
-        {
-            From = pod.CompleteRevision,
-            WasHealthy = WasHealthy(view, pod),
-        };
-        if (step.State is null && view.Observation.State!.Turns is [.., var stored] && stored == turn)
-        {
-            return OperationDecision.Do(step);
-        }
-
-        OperationState state = step.State ?? view.State;
-        IEnumerable<ServerTurn> others =
-            from other in state.Turns
-            where other.Server != turn.Server
-            select other.HasChange ? other with { Phase = TurnPhase.Done } : other;
-
-        // A server of a DaemonSet can have joined since the start.
-        string[] servers = [.. state.InitialServers.Append(view.IdOf(pod)).OfType<string>().Distinct()];
-        return OperationDecision.Do(
-            step with
-            {
-                State = state with { Turns = [.. others, turn], InitialServers = servers },
-            }
-        );
-    }
-
-    /// <summary>Returns a step that changes a server inside its Pod.</summary>
-    public static OperationStep Inside(OperationView view, ObservedPod pod, OperationStepKind kind, string action)
-    {
         ServerUpdate update = view.UpdateOf(pod)!;
-        var change = new InPlaceChange(
-            view.State.Run,
-            view.Operation.Run,
-            [.. update.Needs.Select(static need => need.Way).Distinct()]
-        )
-        {
-            From = pod.CompleteRevision,
-            WasHealthy = WasHealthy(view, pod),
-            LimitsMemory = update.LimitsMemory,
-            FilesOf = pod.Changed?.FilesOf,
-        };
-        return new(kind, pod.Name, action) { Uid = pod.Uid, Change = change };
+        return update.NeedsFiles || update.Has(ChangeWay.Resources);
     }
 
-    private static bool WasHealthy(OperationView view, ObservedPod pod) =>
-        view.IsHealthy(pod) || view.TurnOf(pod).WasHealthy || HarmfulChange.HasHarmed(view, pod);
+    private OperationDecision RecordPhase(TurnPhase phase, OperationStep step) =>
+        TurnSteps.Enter(view, pod, ChooseMethod(), phase, step);
+
+    private OperationStep Annotate(string action, OperationState state) =>
+        new(OperationStepKind.AnnotateOperation, view.Workload.Name, action) { State = state };
 }

@@ -162,7 +162,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
         PreparedRollout rollout = await preparer.UpdateAsync(workload, request, change, StopToken);
         string verb = "Update";
-        if (OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        if (OperationContinuation.Continues(rollout.Operation, rollout.Observation))
         {
             verb = rollout.Observation.State!.PausedAfter is null
                 ? "Resume the interrupted update of"

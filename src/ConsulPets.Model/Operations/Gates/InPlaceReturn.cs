@@ -73,13 +73,13 @@ internal static class InPlaceReturn
 
     /// <summary>Holds until all servers that restart in place are back.</summary>
     /// <param name="excluded">The server that may be unhealthy.</param>
-    public static OperationDecision? Check(OperationView view, string? excluded) =>
+    public static Blocker? Check(OperationView view, string? excluded) =>
         view
             .Set.Pods.Where(pod => pod.Name != excluded)
             .Concat(view.NeighborPods)
             .FirstOrDefault(pod => IsRestarting(view, pod))
             is { } restarting
-            ? OperationDecision.Hold(OperationGate.InPlace, $"{restarting.Name} is restarting")
+            ? Blocker.Wait(OperationGate.InPlace, $"{restarting.Name} is restarting")
             : null;
 
     /// <summary>

@@ -11,8 +11,6 @@ internal static class SameData
     private const string Page = DataComparison.Runbook;
     private const string StillInLog = $"The data is still in the Raft log. Do not save a snapshot, and see {Page}.";
 
-    private static readonly TimeSpan LongestShutdown = TimeSpan.FromMinutes(1);
-
     /// <summary>Returns whether an operation needs <see cref="OperationObservation.Data"/>.</summary>
     public static bool IsNeeded(OperationView view)
     {
@@ -26,16 +24,16 @@ internal static class SameData
     }
 
     /// <summary>
-    /// Returns what must happen before a change or the end of an operation. Null if the servers that matter have all
+    /// Returns what blocks a change or the end of an operation. Null if the servers that matter have all
     /// data.
     /// </summary>
     /// <param name="next">The server that stops next.</param>
-    public static OperationDecision? Check(OperationView view, ServerChange kind, ObservedPod? next = null)
+    public static Blocker? Check(OperationView view, ServerChange kind, ObservedPod? next = null)
     {
         if (
             view.Observation.Data is not { } data
             || !view.Guards(OperationGate.Data)
-            || !OperationPlanner.Continues(view.Operation, view.Observation)
+            || !OperationContinuation.Continues(view.Operation, view.Observation)
         )
         {
             return null;
@@ -43,7 +41,7 @@ internal static class SameData
 
         if (data.Waiting is { } reason)
         {
-            return OperationDecision.Hold(OperationGate.Data, $"comparing the data of the servers: {reason}");
+            return Blocker.Wait(OperationGate.Data, $"comparing the data of the servers: {reason}");
         }
 
         if (kind == ServerChange.RestartNamed && RefuseLastCopy(view, data, next!) is { } refusal)
@@ -67,76 +65,17 @@ internal static class SameData
             { } suspect
         )
         {
-            return Rejoin(view, data, suspect);
+            string evidence = data.Differs(suspect.Name)
+                ? data.Describe(suspect.Name)
+                : $"the data of {suspect.Name} cannot be verified: {data.Obstacle}";
+            return new Blocker.DataInDoubt(suspect, evidence);
         }
 
         // Other virtual IP addresses alone stop nothing, because they can be years old.
         PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete
             ? Refusal(view, data, incomplete)
             : EarlierLoss(view);
-        return loss is null || view.Operation.Waivers.DifferentData ? null : OperationDecision.Refuse(loss);
-    }
-
-    /// <summary>
-    /// Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it
-    /// applies its log.
-    /// </summary>
-    public static OperationDecision? ReplaceHanging(OperationView view)
-    {
-        ObservedPod? hanging = view.Pets.FirstOrDefault(pod =>
-            view.Observation.State?.Rejoins?.GetValueOrDefault(pod.Uid, -1) == pod.Restarts
-            && pod is { Running: true, Ready: false, Deleting: false }
-            && view.Set.Taken - pod.ReadyChanged >= LongestShutdown
-            && view.Consul is { Leader: not null, Peers: { } peers }
-            && (
-                view.IdOf(pod) is { } id
-                    ? view.Matcher.Peer(id) is null
-                    : peers.All(peer => view.Pets.Any(other => view.IdOf(other) == peer.Id))
-            )
-        );
-        return hanging is null
-            ? null
-            : OperationGates.PodIsAccepted(view) ?? view.Delete(hanging, "replace the hanging server");
-    }
-
-    /// <summary>
-    /// Adds a snapshot to a step after which servers can apply their logs before their start is complete.
-    /// </summary>
-    public static OperationDecision WithSnapshots(OperationDecision planned, OperationView view)
-    {
-        if (
-            planned.Step is not { } step
-            || view.Observation.Data is not { } data
-            || (data.Obstacle is null && !data.HasMeshData)
-        )
-        {
-            return planned;
-        }
-
-        // A server that elects itself, or that starts together with all others, cannot be compared with one that kept
-        // running.
-        IEnumerable<ObservedPod> stopping = step.Kind switch
-        {
-            OperationStepKind.SetReplicas when step.Number == 0 => view.Pets,
-            OperationStepKind.RestartInPlace => view.Pets.Where(pod => pod.Name == step.Target),
-            OperationStepKind.DeletePod or OperationStepKind.SetPartition when view.IsOnlyServer => view.Pets.Where(
-                pod => pod.Name == step.Target
-            ),
-            _ => [],
-        };
-
-        // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk, unless the
-        // server has differed before.
-        string[] whole =
-        [
-            .. from pod in stopping
-            where !(view.IsGuarded(pod) && view.NewPodsHaveGuard) && !data.Differs(pod.Name)
-            where
-                data.Compared.Contains(pod.Name)
-                || (data.Obstacle is not null && view.State.Rejoins?.ContainsKey(pod.Uid) != true)
-            select pod.Name,
-        ];
-        return whole.Length == 0 ? planned : OperationDecision.Do(step with { SnapshotsFirst = whole });
+        return loss is null || view.Operation.Waivers.DifferentData ? null : Blocker.Refuse(loss);
     }
 
     /// <summary>
@@ -283,41 +222,8 @@ internal static class SameData
         view.State.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo
         && view.Observation is { LeavesOnTerminate: false } or { ReloadedConfigMap: not null };
 
-    private static OperationDecision Rejoin(OperationView view, DataComparison data, ObservedPod pod)
-    {
-        string reason = data.Differs(pod.Name)
-            ? data.Describe(pod.Name)
-            : $"the data of {pod.Name} cannot be verified: {data.Obstacle}";
-        if (OperationGates.Check(view, ServerChange.Rejoin, pod) is { } first)
-        {
-            return first.Gate is { } gate
-                ? OperationDecision.Hold(gate, $"{reason}. It restarts when the set is healthy, but {first.Message}")
-                : first;
-        }
-
-        Dictionary<string, int> rejoins = view.State.Rejoins?.ToDictionary() ?? [];
-        rejoins[pod.Uid] = pod.Restarts;
-
-        // A server that still lacks the change keeps its phase.
-        ServerTurn turn = view.TurnOf(pod);
-        turn = turn.HasChange ? turn with { Phase = TurnPhase.Rejoining } : turn;
-        return OperationDecision.Do(
-            new OperationStep(OperationStepKind.Rejoin, pod.Name, "reload the Raft log of")
-            {
-                Uid = pod.Uid,
-                Number = pod.Restarts,
-                Reason = $"it leaves the cluster and restarts, because {reason}",
-                State = view.State with
-                {
-                    Rejoins = rejoins,
-                    Turns = [.. view.State.Turns.Where(other => other.Server != turn.Server), turn],
-                },
-            }
-        );
-    }
-
     // A server without data gets a copy of what the leader has.
-    private static OperationDecision? RefuseLastCopy(OperationView view, DataComparison data, ObservedPod next)
+    private static Blocker? RefuseLastCopy(OperationView view, DataComparison data, ObservedPod next)
     {
         bool losesData = view.Operation.Kind == OperationKind.Reset || !next.KeepsData;
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod));
@@ -331,7 +237,7 @@ internal static class SameData
             return null;
         }
 
-        return OperationDecision.Refuse(
+        return Blocker.Refuse(
             ErrorId.ServerDataDiffers,
             $"{data.Describe(leader.Name)}. It is the leader, so {next.Name} would lose this data too.",
             $"Decide which server is right, as {Page} explains. If the leader is right, use -Force."

@@ -10,12 +10,6 @@ internal static class ServingGate
     // A deliberate limit lets a request through within this time.
     private static readonly TimeSpan LongestThrottling = TimeSpan.FromSeconds(3);
 
-    // A follower fails to forward requests until it notices that its leader is gone.
-    public static readonly TimeSpan LongestErrors = TimeSpan.FromSeconds(30);
-
-    // A server that does not respond is asked again after this time.
-    private static readonly TimeSpan SecondAttempt = TimeSpan.FromSeconds(5);
-
     /// <summary>
     /// Returns whether an operation changes servers that are meant to serve as before. Protect-ConsulPetSet changes who
     /// can read.
@@ -37,47 +31,6 @@ internal static class ServingGate
         );
 
     /// <summary>
-    /// Returns the servers that must serve after their change, for an operation that starts. It inherits those of the
-    /// one that it replaces.
-    /// </summary>
-    public static IReadOnlyList<string>? Expected(OperationView view) =>
-        view.Observation.Reads is null
-            ? null
-            : [.. MustServe(view, view.Pets).Union(view.Observation.State?.MustServe ?? [])];
-
-    /// <summary>
-    /// Returns the step that adds the outdated servers that have begun to serve since the start, or waits for a slow
-    /// one.
-    /// </summary>
-    public static OperationDecision? Record(OperationView view, IReadOnlyList<ObservedPod> outdated)
-    {
-        IReadOnlyList<string> known = view.State.MustServe ?? [];
-        string[] added = [.. MustServe(view, outdated).Except(known)];
-        ObservedPod? slow = outdated.FirstOrDefault(pod =>
-            pod.Ready
-            && !known.Contains(view.NameOf(pod))
-            && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent } reads
-            && reads.Lasting < SecondAttempt
-        );
-        IReadOnlyDictionary<string, IReadOnlyList<string>>? writable = WriteGate.Record(view, outdated);
-        bool addsWritable = (writable?.Count ?? 0) > (view.State.Writable?.Count ?? 0);
-        if (added.Length == 0 && !addsWritable)
-        {
-            return slow is null
-                ? null
-                : OperationDecision.Hold(OperationGate.Serving, $"{slow.Name} has not answered a read yet");
-        }
-
-        OperationState state = view.State with
-        {
-            MustServe = [.. known, .. added],
-            Blocked = BlockedEndpoints.Record(view, outdated),
-            Writable = writable,
-        };
-        return view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", state);
-    }
-
-    /// <summary>
     /// Returns whether a server has served before this operation or the one that it replaces, and refuses requests now.
     /// </summary>
     public static bool HasStoppedServing(OperationView view, ObservedPod pod) =>
@@ -85,7 +38,7 @@ internal static class ServingGate
         || WriteGate.HasStoppedWriting(view, pod);
 
     /// <summary>Holds or refuses while a server that has the change does not serve.</summary>
-    public static OperationDecision? Check(OperationView view)
+    public static Blocker? Check(OperationView view)
     {
         if (
             !view.Guards(OperationGate.Serving)
@@ -100,7 +53,7 @@ internal static class ServingGate
         if (
             changed
                 .Select(pod => BlockedEndpoints.Check(view, pod))
-                .FirstOrDefault(static decision => decision is not null) is
+                .FirstOrDefault(static blocker => blocker is not null) is
             { } blocked
         )
         {
@@ -110,11 +63,7 @@ internal static class ServingGate
         return CheckReads(view, changed, expected) ?? WriteGate.Check(view, changed);
     }
 
-    private static OperationDecision? CheckReads(
-        OperationView view,
-        ObservedPod[] changed,
-        IReadOnlyList<string> expected
-    )
+    private static Blocker? CheckReads(OperationView view, ObservedPod[] changed, IReadOnlyList<string> expected)
     {
         // The other servers forward their reads to the leader, so they cannot serve before it has the change.
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsPending(pod));
@@ -129,10 +78,10 @@ internal static class ServingGate
             .Where(pod => ResultOf(view, pod) != ReadResult.Answered && expected.Contains(view.NameOf(pod)))
             .Where(pod => !canBeLeader || ResultOf(view, pod) == ReadResult.Throttled)
             .Select(pod => Judge(view, pod))
-            .FirstOrDefault(static decision => decision is not null);
+            .FirstOrDefault(static blocker => blocker is not null);
     }
 
-    private static OperationDecision? Judge(OperationView view, ObservedPod pod)
+    private static Blocker? Judge(OperationView view, ObservedPod pod)
     {
         // Other gates wait for a server that is down or starts.
         ObservedReads? reads = view.Observation.Reads!.GetValueOrDefault(pod.Uid);
@@ -143,7 +92,7 @@ internal static class ServingGate
 
         if (
             reads is null or { Result: ReadResult.Silent }
-            || reads.Lasting < (reads.Result == ReadResult.Throttled ? LongestThrottling : LongestErrors)
+            || reads.Lasting < (reads.Result == ReadResult.Throttled ? LongestThrottling : ServingFailure.LongestErrors)
         )
         {
             return HarmfulChange.Hold(
@@ -155,33 +104,7 @@ internal static class ServingGate
             );
         }
 
-        return Stop(view, pod, reads.Message);
-    }
-
-    public static OperationDecision Stop(
-        OperationView view,
-        ObservedPod pod,
-        string reason,
-        string requests = "requests"
-    )
-    {
-        string message = $"{pod.Name} served {requests} before its change, and refuses them now: {reason}.";
-        string alternative = view.State.TemplateHash is null
-            ? "Correct the configuration files. Then end this operation by running the command with -Force, "
-                + $"and restart {pod.Name} again."
-            : "If you intend this, add -Force.";
-        return HarmfulChange.Stop(view, pod.Name, ErrorId.ServerNotServing, message, alternative);
-    }
-
-    // A server that is down must serve as the others do when it is back.
-    private static IEnumerable<string> MustServe(OperationView view, IEnumerable<ObservedPod> pods)
-    {
-        bool anyServes = view.Pets.Any(pod => ResultOf(view, pod) == ReadResult.Answered);
-        return pods.Where(pod =>
-                ResultOf(view, pod) == ReadResult.Answered
-                || (anyServes && !pod.Ready && ResultOf(view, pod) != ReadResult.Throttled)
-            )
-            .Select(pod => view.NameOf(pod));
+        return ServingFailure.Stop(view, pod, reads.Message);
     }
 
     // Consul's default is 100, and a value below 1 turns the limit off.
@@ -190,6 +113,6 @@ internal static class ServingGate
         : limit < 1 ? int.MaxValue
         : limit;
 
-    private static ReadResult ResultOf(OperationView view, ObservedPod pod) =>
+    public static ReadResult ResultOf(OperationView view, ObservedPod pod) =>
         view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;
 }

@@ -27,7 +27,7 @@ internal static class HarmfulChange
     private const string Retry = "Correct the change, then run the command again.";
 
     /// <param name="alternative">A sentence for a user who wants the change anyway.</param>
-    public static OperationDecision Stop(
+    public static Blocker Stop(
         OperationView view,
         string server,
         ErrorId error,
@@ -36,7 +36,7 @@ internal static class HarmfulChange
     )
     {
         Advice advice = $"{alternative} ".TrimStart() + Return(view.Workload, view.Operation);
-        return OperationDecision.Refuse(error, $"{message} The rollout has stopped there.", advice) with
+        return Blocker.Refuse(error, $"{message} The rollout has stopped there.", advice) with
         {
             TakeBack = TakeBackOf(view, server, $"{Retry} {alternative}".TrimEnd()),
         };
@@ -46,8 +46,8 @@ internal static class HarmfulChange
     /// Waits for a server that the change can have harmed. If the server does not recover in time, the command takes
     /// the change back.
     /// </summary>
-    public static OperationDecision Hold(OperationView view, OperationGate gate, ObservedPod pod, string reason) =>
-        OperationDecision.Hold(gate, reason) with
+    public static Blocker Hold(OperationView view, OperationGate gate, ObservedPod pod, string reason) =>
+        Blocker.Wait(gate, reason) with
         {
             TakeBack = view.Operation is { Waivers.Harm: true } or { RaisesMemory: true }
                 ? null

@@ -22,7 +22,7 @@ internal static class BlockedEndpoints
     }
 
     /// <param name="pod">A server that has the change.</param>
-    public static OperationDecision? Check(OperationView view, ObservedPod pod)
+    public static Blocker? Check(OperationView view, ObservedPod pod)
     {
         if (
             BlockedBy(view, pod) is not [_, ..] blocked
@@ -44,8 +44,8 @@ internal static class BlockedEndpoints
 
         // The answer can still be from the process that is stopping.
         return pod.Restarted?.Container == pod.ContainerId
-            ? OperationDecision.Hold(OperationGate.Serving, $"{pod.Name} has not restarted yet")
-            : ServingGate.Stop(view, pod, $"the setting 'http_config.block_endpoints' blocks {Phrases.List(added)}");
+            ? Blocker.Wait(OperationGate.Serving, $"{pod.Name} has not restarted yet")
+            : ServingFailure.Stop(view, pod, $"the setting 'http_config.block_endpoints' blocks {Phrases.List(added)}");
     }
 
     private static IReadOnlyList<string>? BlockedBy(OperationView view, ObservedPod pod) =>

@@ -26,7 +26,7 @@ public enum OperationGate
     NamedVolume,
 
     /// <summary>
-    /// Removed servers are proven dead, and neither Raft nor gossip contains them. (DeadServerRemoval)
+    /// Removed servers are proven dead, and neither Raft nor gossip contains them. (DeadServerGate)
     /// </summary>
     DeadServer,
 

@@ -65,7 +65,7 @@ internal static class WriteGate
     }
 
     /// <param name="changed">The servers that have the change.</param>
-    public static OperationDecision? Check(OperationView view, IEnumerable<ObservedPod> changed)
+    public static Blocker? Check(OperationView view, IEnumerable<ObservedPod> changed)
     {
         if (view.Observation.WriteTrials is null)
         {
@@ -76,13 +76,13 @@ internal static class WriteGate
         return changed
             .OrderByDescending(view.IsLeader)
             .Select(pod => Judge(view, pod))
-            .FirstOrDefault(static decision => decision is not null);
+            .FirstOrDefault(static blocker => blocker is not null);
     }
 
     public static WriteTrial? TrialOf(OperationView view, ObservedPod pod) =>
         view.Observation.WriteTrials?.GetValueOrDefault(pod.Uid);
 
-    private static OperationDecision? Judge(OperationView view, ObservedPod pod)
+    private static Blocker? Judge(OperationView view, ObservedPod pod)
     {
         if (!CanTry(view, pod) || Expected(view, pod).Count == 0)
         {
@@ -91,7 +91,7 @@ internal static class WriteGate
 
         if (Refusal(view, pod) is { } reason)
         {
-            return ServingGate.Stop(view, pod, reason, "writes");
+            return ServingFailure.Stop(view, pod, reason, "writes");
         }
 
         if (!pod.Ready && !view.Observation.Following.Contains(pod.Name))
@@ -110,8 +110,8 @@ internal static class WriteGate
             return null;
         }
 
-        return failure.Result == WriteResult.Failed && trial.Lasting >= ServingGate.LongestErrors
-            ? ServingGate.Stop(view, pod, failure.Message, "writes")
+        return failure.Result == WriteResult.Failed && trial.Lasting >= ServingFailure.LongestErrors
+            ? ServingFailure.Stop(view, pod, failure.Message, "writes")
             : HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{waiting} ({failure.Message})");
     }
 

@@ -2,11 +2,11 @@ using ConsulPets.Raft;
 
 namespace ConsulPets.Operations;
 
-/// <summary>Removes the servers that an operation has stopped for good from Raft and gossip.</summary>
-internal static class DeadServerRemoval
+/// <summary>Checks that the servers that an operation has stopped for good have left Raft and gossip.</summary>
+internal static class DeadServerGate
 {
-    /// <summary>Returns the next removal, or what it waits for. Null if none is left.</summary>
-    public static OperationDecision? Next(OperationView view)
+    /// <summary>Returns the next server that is safe to remove, or a reason to wait. Null if none is left.</summary>
+    public static Blocker? Check(OperationView view)
     {
         StalePet? stale = DeadServers(view).FirstOrDefault();
         if (stale is null && (!view.Guards(OperationGate.DeadServer) || Remaining(view) is not { }))
@@ -14,17 +14,14 @@ internal static class DeadServerRemoval
             return null;
         }
 
-        if (OperationGates.ConsulIsKnown(view) is { } unknown)
+        if (HealthGates.ConsulIsKnown(view) is { } unknown)
         {
             return unknown;
         }
 
         if (stale is null)
         {
-            return OperationDecision.Hold(
-                OperationGate.DeadServer,
-                $"waiting for {Remaining(view)} to leave Raft and gossip"
-            );
+            return Blocker.Wait(OperationGate.DeadServer, $"waiting for {Remaining(view)} to leave Raft and gossip");
         }
 
         if (
@@ -33,14 +30,10 @@ internal static class DeadServerRemoval
                 is { } refusal
         )
         {
-            return OperationDecision.Hold(OperationGate.Quorum, refusal.Message);
+            return Blocker.Wait(OperationGate.Quorum, refusal.Message);
         }
 
-        OperationStepKind kind =
-            stale.Kind == StalePetKind.Member ? OperationStepKind.ForceLeave : OperationStepKind.RemoveRaftPeer;
-        return OperationDecision.Do(
-            new OperationStep(kind, stale.Name, "remove the stopped server") { Id = stale.NodeId }
-        );
+        return new Blocker.DeadServer(stale);
     }
 
     // Without a Pod of the same name or ID, and failed, left, or unknown in gossip, in two observations.

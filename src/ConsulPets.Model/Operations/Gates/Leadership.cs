@@ -6,8 +6,10 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class Leadership
 {
-    /// <summary>Returns the transfer that lets the leader stop. Null if no other server can lead.</summary>
-    public static OperationDecision? Leave(OperationView view, ObservedPod leader)
+    /// <summary>
+    /// Returns the server that must lead before the leader can stop. Null if no other server can lead.
+    /// </summary>
+    public static Blocker? Leave(OperationView view, ObservedPod leader)
     {
         // Among equal versions, prefer a server that does not restart again, then the one that restarts or is removed
         // last.
@@ -17,23 +19,18 @@ internal static class Leadership
             .ThenByDescending(pod => older.Contains(pod))
             .ThenBy(view.IsPending)
             .FirstOrDefault();
-        return Transfer(view, successor, $"so that {leader.Name} can stop");
+        return RequireLeader(successor, $"so that {leader.Name} can stop");
     }
 
     /// <summary>
-    /// Returns the transfer from a server with the newer image to one with the older image. Null if none is needed or
-    /// possible.
+    /// Returns the server with the older image that must lead instead. Null if none is needed or available.
     /// </summary>
     /// <param name="next">The server that stops next.</param>
-    public static OperationDecision? ReturnToOlder(OperationView view, ObservedPod? next)
+    public static Blocker? ReturnToOlder(OperationView view, ObservedPod? next)
     {
         ObservedPod[] older = Older(view);
         return older.Length > 0 && view.CanTransfer && view.Pets.Except(older).Any(view.IsLeader)
-            ? Transfer(
-                view,
-                Candidates(view, next).Intersect(older).FirstOrDefault(),
-                "so that the older version leads"
-            )
+            ? RequireLeader(Candidates(view, next).Intersect(older).FirstOrDefault(), "so that the older version leads")
             : null;
     }
 
@@ -97,14 +94,6 @@ internal static class Leadership
             ?? Enumerable.Empty<ObservedPod>();
     }
 
-    private static OperationDecision? Transfer(OperationView view, ObservedPod? successor, string reason) =>
-        successor is null
-            ? null
-            : OperationDecision.Do(
-                new OperationStep(OperationStepKind.TransferLeadership, successor.Name, "transfer leadership to")
-                {
-                    Id = view.IdOf(successor),
-                    Reason = reason,
-                }
-            );
+    private static Blocker? RequireLeader(ObservedPod? successor, string reason) =>
+        successor is null ? null : new Blocker.WrongLeader(successor, reason);
 }

@@ -32,14 +32,14 @@ internal static class EmptyReturn
         ];
     }
 
-    public static OperationDecision? Check(OperationView view)
+    public static Blocker? Check(OperationView view)
     {
         if (EmptiedServers(view) is not [var empty, ..] || IsAccepted(view))
         {
             return null;
         }
 
-        return OperationDecision.Refuse(
+        return Blocker.Refuse(
             ErrorId.ServerReturnedEmpty,
             $"{empty} has restarted without its data, although it has the same volume. "
                 + (
@@ -71,7 +71,7 @@ internal static class EmptyReturn
     /// <param name="last">The run's last view.</param>
     public static string? Warning(OperationView first, OperationView last)
     {
-        bool isContinued = OperationPlanner.Continues(first.Operation, first.Observation);
+        bool isContinued = OperationContinuation.Continues(first.Operation, first.Observation);
 
         // The first view can still show the previous node ID of a server that an earlier run has emptied.
         IEnumerable<ObservedPod> restarted = first.Pets.Where(pod => isContinued && first.TurnOf(pod).HasChange);
@@ -87,29 +87,6 @@ internal static class EmptyReturn
             + $"Save a snapshot with Save-ConsulSnapshot. {Find}";
     }
 
-    /// <summary>Refuses a start that deletes the last copy of the data, if the Pod template shows that.</summary>
-    public static OperationDecision? Before(OperationDecision planned, OperationView view)
-    {
-        if (EmptiedBy(view) is not { } container || view.Operation.Waivers.Harm || planned.Step is not { } step)
-        {
-            return null;
-        }
-
-        // An init container runs only in a new Pod.
-        bool restarts =
-            LastCopy.Deleted(view, step).Any()
-            || (step.Kind == OperationStepKind.RestartInPlace && container == view.Pets[0].Container);
-        bool resumes = view.Operation.Kind == OperationKind.Resume && view.Workload.Replicas == 0;
-        return resumes || (restarts && view.IsOnlyServer && view.Pets.Any(static pod => pod.Running))
-            ? OperationDecision.Refuse(
-                ErrorId.DataWouldBeLost,
-                $"The next start would delete all data of '{view.Workload.Name}'. {Describe(container)}",
-                (resumes ? null : "Save a snapshot with Save-ConsulSnapshot. ")
-                    + "Remove that command from the Pod template. If you intend the loss, add -Force."
-            )
-            : null;
-    }
-
     /// <summary>Names the loss in the prompt, because -Force can have another reason.</summary>
     public static RolloutFinding Finding(OperationView view) =>
         view.Operation.Waivers.Harm
@@ -121,7 +98,7 @@ internal static class EmptyReturn
     public static string Describe(string container) =>
         $"The command of the container '{container}' empties the data folder each time it starts.";
 
-    private static string? EmptiedBy(OperationView view) =>
+    public static string? EmptiedBy(OperationView view) =>
         view.Operation.TemplateHash is null ? view.Workload.EmptiedBy : view.Operation.EmptiedBy;
 
     // With -Force, the run that has lost the only copy still fails.

@@ -1,0 +1,58 @@
+using System.Diagnostics;
+
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// Decides what an operation does at a closed gate: wait, refuse, or take the step that opens the gate.
+/// </summary>
+internal static class BlockerDecisions
+{
+    public static OperationDecision ToDecision(this Blocker blocker, OperationView view)
+    {
+        OperationDecision decision = blocker switch
+        {
+            Blocker.Waiting waiting => OperationDecision.Hold(waiting.Gate, waiting.Reason),
+            Blocker.Refused refused => OperationDecision.Refuse(refused.Refusal),
+            Blocker.WrongLeader wrongLeader => TransferLeadership(view, wrongLeader),
+            Blocker.MinQuorumTooHigh tooHigh => view.SetMinQuorum(tooHigh.Majority, "before the set gets smaller"),
+            Blocker.DeadServer deadServer => RemoveServer(deadServer.Server),
+            Blocker.DataInDoubt doubt => Rejoin(view, doubt),
+            _ => throw new UnreachableException(),
+        };
+        return blocker.TakeBack is null ? decision : decision with { TakeBack = blocker.TakeBack };
+    }
+
+    private static OperationDecision TransferLeadership(OperationView view, Blocker.WrongLeader blocker)
+    {
+        var step = new OperationStep(
+            OperationStepKind.TransferLeadership,
+            blocker.Successor.Name,
+            "transfer leadership to"
+        )
+        {
+            Id = view.IdOf(blocker.Successor),
+            Reason = blocker.Reason,
+        };
+        return OperationDecision.Do(step);
+    }
+
+    private static OperationDecision RemoveServer(StalePet server)
+    {
+        OperationStepKind kind =
+            server.Kind == StalePetKind.Member ? OperationStepKind.ForceLeave : OperationStepKind.RemoveRaftPeer;
+        var step = new OperationStep(kind, server.Name, "remove the stopped server") { Id = server.NodeId };
+        return OperationDecision.Do(step);
+    }
+
+    // The rejoin stops a server, so it has gates of its own.
+    private static OperationDecision Rejoin(OperationView view, Blocker.DataInDoubt doubt) =>
+        OperationGates.Check(view, ServerChange.Rejoin, doubt.Pod) switch
+        {
+            null => DroppedWrites.Rejoin(view, doubt.Pod, doubt.Evidence),
+            Blocker.Waiting waiting => OperationDecision.Hold(
+                waiting.Gate,
+                $"{doubt.Evidence}. It restarts when the set is healthy, but {waiting.Reason}"
+            ),
+            Blocker other => other.ToDecision(view),
+        };
+}

@@ -1,0 +1,94 @@
+using System.Globalization;
+using ConsulPets.Keys;
+using static System.FormattableString;
+
+namespace ConsulPets.Operations;
+
+/// <summary>Checks that Raft keeps its quorum and its leader if a server stops.</summary>
+internal static class QuorumGates
+{
+    /// <summary>Refuses to stop a server if the others would lose quorum, whatever the user confirmed.</summary>
+    public static PlanRefusal? QuorumRefusal(OperationView view, ObservedPod server, string action = "Restarting")
+    {
+        // A server that Autopilot reports as unhealthy can still vote. Only one that is known not to be a voter cannot.
+        bool isNonVoter =
+            view.Matcher.Member(server) is { NodeId: { } id } member
+            && view.Consul is { Peers: not null }
+            && (view.Matcher.Peer(id) is not { IsVoter: true } || view.Matcher.IsCopy(member));
+        // A restart of the only server keeps its data, but a reset deletes it.
+        bool isAlone = view.IsOnlyServer && view.Operation.Kind != OperationKind.Reset;
+        if (!view.Guards(OperationGate.Quorum) || isNonVoter || isAlone || view.ToleranceWithout(server) >= 0)
+        {
+            return null;
+        }
+
+        // One of two voters can only leave gracefully.
+        bool canLeave =
+            view.Observation.LeavesOnTerminate == true
+            && view.Operation.Pets is null
+            && view.Quorum is { Voters: 2, HealthyVoters: 2 };
+        return canLeave && view.HealthyVotersWithout(server) == 1
+            ? null
+            : ConsulPreconditions.QuorumWouldBeLost($"{action} '{server.Name}'", view.Quorum);
+    }
+
+    public static Blocker? QuorumRemainsDuringRestart(PlannedServerChange change)
+    {
+        string action =
+            change.Kind == ServerChange.LimitMemory
+                ? "A lower memory limit can kill a server, and losing"
+                : "Restarting";
+        if (QuorumRefusal(change.View, change.Server!, action) is not { } refusal)
+        {
+            return null;
+        }
+
+        // If all servers are healthy, waiting does not help.
+        return change.Kind == ServerChange.ReplaceUnhealthy
+            ? Blocker.Wait(OperationGate.Quorum, refusal.Message)
+            : Blocker.Refuse(refusal);
+    }
+
+    public static Blocker? QuorumRemainsAfterRemoval(PlannedServerChange change)
+    {
+        OperationView view = change.View;
+        RaftQuorum quorum = view.Quorum ?? new RaftQuorum(0, 0);
+        int healthy = change.Excluded is null ? 1 : 0;
+        RaftQuorum? after = view.State.LeavesOnTerminate ? quorum.AfterLeave(healthy) : quorum.AfterStop(healthy);
+        return after is { HasQuorum: true }
+            ? null
+            : Blocker.Refuse(
+                ConsulPreconditions.QuorumWouldBeLost($"Removing a server from '{view.Workload.Name}'", view.Quorum)
+            );
+    }
+
+    public static Blocker? MinQuorumAllowsRemoval(PlannedServerChange change)
+    {
+        OperationView view = change.View;
+        if (view.Observation.Autopilot is not { } autopilot)
+        {
+            return Blocker.Wait(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
+        }
+
+        int majority = RaftQuorum.Majority(view.VotersWith(view.Workload.Replicas - 1));
+        return autopilot.HasMinQuorum && autopilot.MinQuorum > majority ? new Blocker.MinQuorumTooHigh(majority) : null;
+    }
+
+    public static Blocker? LeadershipIsElsewhere(PlannedServerChange change)
+    {
+        OperationView view = change.View;
+        if (change.Server is not { } leader || !view.IsLeader(leader) || view.Pets.Count == 1)
+        {
+            return null;
+        }
+
+        if (!view.CanTransfer)
+        {
+            return view.Operation.Pets is null && view.Pets.Any(pod => view.IsPending(pod) && pod.Name != leader.Name)
+                ? Blocker.Wait(OperationGate.Leader, $"{leader.Name} is the leader and restarts last")
+                : null;
+        }
+
+        return Leadership.Leave(view, leader);
+    }
+}

@@ -1,0 +1,82 @@
+namespace ConsulPets.Operations;
+
+/// <summary>Chooses the gates that apply before and after a server's turn.</summary>
+internal static class TurnGates
+{
+    /// <summary>A server that was not ready for a shorter time recovers by itself.</summary>
+    public static readonly TimeSpan UnhealthyForLong = TimeSpan.FromMinutes(1);
+
+    /// <summary>Returns why a server must not get the change now. Null if it can.</summary>
+    public static Blocker? CheckChange(OperationView view, ObservedPod pod) =>
+        RunningUpdate.IsEnoughFor(view, pod) ? RunningUpdateGates.Check(view, pod) : CheckStop(view, pod);
+
+    /// <summary>Returns why a server must not stop now. Null if it can.</summary>
+    public static Blocker? CheckStop(OperationView view, ObservedPod pod)
+    {
+        Blocker? blocker = OperationGates.Check(view, ClassifyStop(view, pod), pod);
+        if (
+            view.Operation.UnhealthyFirst
+            || blocker is not Blocker.Waiting { Gate: OperationGate.Pods or OperationGate.Voters } waiting
+        )
+        {
+            return blocker;
+        }
+
+        ObservedPod? unhealthyPod = view.Pets.FirstOrDefault(other =>
+            view.IsPending(other) && IsUnhealthyForLong(view, other)
+        );
+        if (unhealthyPod is null)
+        {
+            return blocker;
+        }
+
+        return Blocker.Wait(
+            waiting.Gate,
+            $"{waiting.Reason} (to replace {unhealthyPod.Name} first, use -UnhealthyFirst)"
+        );
+    }
+
+    /// <summary>Returns why a rollout must not pause or end now. Null if all changed servers work.</summary>
+    public static Blocker? CheckEnd(OperationView view)
+    {
+        if (!view.State.StopsNoServer)
+        {
+            return OperationGates.Check(view, ServerChange.Continue);
+        }
+
+        // A Pod that is lost below the partition returns with the previous template.
+        if (view.Pets.Count(static pod => !pod.Deleting) < view.Workload.Replicas)
+        {
+            return Blocker.Wait(OperationGate.Controller, "the controller has not recreated all Pods yet");
+        }
+
+        return RunningUpdateGates.Harm(view);
+    }
+
+    // A server that is stuck on an outdated template, or in its restart, stops all others. So does the only one that is
+    // not ready.
+    public static bool GoesFirst(OperationView view, ObservedPod pod) =>
+        OperationView.IsStuck(pod)
+        || (pod.HangsInShutdown(view.Set.Taken) && !(pod.Ready && view.IsHealthyInRole(pod)))
+        || (
+            (view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo)
+            && (!view.IsHealthyInRole(pod) || view.Pets.All(other => other.Ready == (other.Name != pod.Name)))
+            && view.Consul is not null
+        );
+
+    private static ServerChange ClassifyStop(OperationView view, ObservedPod pod)
+    {
+        if (view.CostsNothing(pod))
+        {
+            return ServerChange.ReplaceStuck;
+        }
+
+        return GoesFirst(view, pod) ? ServerChange.ReplaceUnhealthy : ServerChange.Replace;
+    }
+
+    private static bool IsUnhealthyForLong(OperationView view, ObservedPod pod) =>
+        !pod.Deleting
+        && !view.IsLeader(pod)
+        && view.Matcher.Health(view.IdOf(pod)) is { Healthy: false, StableSince: { } since }
+        && view.Set.Taken - since >= UnhealthyForLong;
+}

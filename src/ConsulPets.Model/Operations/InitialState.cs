@@ -1,0 +1,58 @@
+namespace ConsulPets.Operations;
+
+/// <summary>Creates the state with which an operation starts.</summary>
+internal static class InitialState
+{
+    public static OperationState Create(OperationView view, WorkloadShape shape) =>
+        new()
+        {
+            Kind = view.Operation.Kind,
+            Run = view.Operation.Run,
+            Purpose = view.Operation.Purpose,
+            Written = shape,
+            TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo
+                ? view.Operation.TemplateHash
+                : null,
+            ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
+            StopsNoServer = RunningUpdate.IsEnough(view) && view.Observation.State is null or { StopsNoServer: true },
+            FromReplicas = view.Workload.Replicas,
+            TargetReplicas = view.Workload.Replicas,
+            Volumes = view.Operation.Volumes,
+            // An unfinished operation knows the strategy that the user chose.
+            Borrowed = view.Observation.State?.Borrowed ?? ChosenStrategy(view),
+            Harmed = HarmfulChange.Inherited(view),
+            LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
+            InitialServers =
+            [
+                .. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? []),
+            ],
+            Rejoins = WithLoss(view)?.Rejoins,
+            EntriesIndex = WithLoss(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
+            ExistingPods = TurnProgress.ExistingPods(view),
+            Kept = EmptyReturn.Record(view),
+            Canary = KeptCanary(view),
+            MustServe = ServingBaseline.Expected(view),
+            Blocked = BlockedEndpoints.Record(view, view.Pets),
+            Writable = WriteGate.Record(view, view.Pets),
+        };
+
+    public static Borrowed ChosenStrategy(OperationView view)
+    {
+        int? beforePause = view.Observation.PartitionBeforePause;
+        bool isOnDelete = view.Observation.OnDelete && beforePause is null;
+        int partition = beforePause ?? view.Observation.Shape.Partition;
+        return new(isOnDelete, view.Workload.Tool is null ? 0 : partition);
+    }
+
+    // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.
+    private static OperationState? WithLoss(OperationView view) =>
+        view.Operation.TemplateHash is not null && view.Observation.State is not null && SameData.HasLostEntries(view)
+            ? view.State
+            : null;
+
+    // An operation starts again when -Force accepts the change of another client. Its canary stays the same.
+    private static string? KeptCanary(OperationView view) =>
+        view.Operation.Canary && OperationContinuation.Continues(view.Operation, view.Observation)
+            ? view.State.Canary ?? view.State.StoppedAfter
+            : null;
+}

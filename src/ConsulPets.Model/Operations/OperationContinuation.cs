@@ -1,0 +1,67 @@
+namespace ConsulPets.Operations;
+
+/// <summary>Decides how a request relates to the unfinished operation of a set.</summary>
+internal static class OperationContinuation
+{
+    /// <summary>Returns whether a request continues the set's current operation.</summary>
+    public static bool Continues(OperationRequest operation, OperationObservation observation) =>
+        observation.State is { } state && IsSame(operation, state);
+
+    public static bool IsSame(OperationRequest operation, OperationState state) =>
+        operation.Kind == state.Kind
+        && operation.Kind switch
+        {
+            OperationKind.Update or OperationKind.Undo => operation.TemplateHash == state.TemplateHash,
+            OperationKind.Resize => operation.Replicas == state.TargetReplicas && operation.Volumes == state.Volumes,
+            OperationKind.Resume => operation.Replicas is null || operation.Replicas == state.TargetReplicas,
+            OperationKind.Restart or OperationKind.Reset => new HashSet<string>(
+                operation.Pets ?? [],
+                StringComparer.OrdinalIgnoreCase
+            ).SetEquals(state.Pets ?? []),
+            _ => true,
+        };
+
+    /// <summary>Refuses because of an unfinished operation.</summary>
+    public static PlanRefusal RefuseOther(ObservedWorkload workload, OperationState state)
+    {
+        if (state.Kind == OperationKind.Suspend)
+        {
+            return ConsulPreconditions.PetSetIsSuspended(workload);
+        }
+
+        (string, Suggestion)? alternative = state.Kind switch
+        {
+            OperationKind.Update when state.Purpose != RunPurpose.Protection => (
+                "roll back instead",
+                new Suggestion.Undo()
+            ),
+            OperationKind.Resize => ("return to the previous size instead", new Suggestion.Resize(state.FromReplicas)),
+            OperationKind.Resume => ("stop the servers again instead", new Suggestion.Suspend()),
+            _ => null,
+        };
+        return PlanRefusal.Suggest(
+            workload,
+            ErrorId.OperationInProgress,
+            $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.DescribeWithPause(state)}.",
+            [
+                ("complete it", Continuation(workload, state)),
+                .. alternative is { } other ? [other] : Array.Empty<(string, Suggestion)>(),
+            ]
+        );
+    }
+
+    /// <summary>Returns the command that continues an unfinished operation.</summary>
+    public static Suggestion Continuation(ObservedWorkload workload, OperationState state) =>
+        state.Kind switch
+        {
+            OperationKind.Restart => new Suggestion.Restart(state.Pets, Waits: false),
+            OperationKind.Reset => new Suggestion.Reset(state.Pets!),
+            OperationKind.Update => state.Purpose == RunPurpose.Protection
+                ? new Suggestion.Protect(ProtectionGoal.Of(workload))
+                : new Suggestion.Update(),
+            OperationKind.Undo => new Suggestion.Undo(),
+            OperationKind.Resize => new Suggestion.Resize(state.TargetReplicas, state.Volumes),
+            OperationKind.Suspend => new Suggestion.Suspend(),
+            _ => new Suggestion.Resume(),
+        };
+}
