@@ -27,7 +27,7 @@ public class RaftQuorumTests
             [
                 .. Enumerable.Range(0, 1 << voters).Where(group => BitOperations.PopCount((uint)group) == size),
             ];
-            if (groups.All(one => groups.All(other => (one & other) != 0)))
+            if (groups.All(group => groups.All(other => (group & other) != 0)))
             {
                 return size;
             }

@@ -99,15 +99,18 @@ public sealed class ApplicationsTests
     [InlineData("false", "Warning: .*ACLs are off")]
     public void Empty_DNS_answer_is_a_fault_only_without_ACLs(string acls, string pattern)
     {
-        ObservedApplications seen = Seen(new(Http, EntranceOutcome.Answered), new(Dns, EntranceOutcome.NotFound));
+        ObservedApplications applications = Seen(
+            new(Http, EntranceOutcome.Answered),
+            new(Dns, EntranceOutcome.NotFound)
+        );
 
-        Assert.Matches(pattern, $"{Check(seen, Running("ACLsEnabled", acls))}");
+        Assert.Matches(pattern, $"{Check(applications, Running("ACLsEnabled", acls))}");
     }
 
     [Fact]
     public void Certificate_must_have_the_name_only_if_the_creator_of_the_set_promises_it()
     {
-        ObservedApplications seen = Seen(
+        ObservedApplications applications = Seen(
             new EntranceResult(Http with { Kind = EntranceKind.Https }, EntranceOutcome.Answered) { LacksName = true }
         );
         CheckInput ours = CheckInput
@@ -115,8 +118,8 @@ public sealed class ApplicationsTests
             .Tls(100, 100)
             .See(static set => set.Workload(static workload => workload with { CAConfigMap = "consul-ca" }));
 
-        Assert.Equal(CheckResult.Failed, Check(seen, ours).Result);
-        Assert.Equal(CheckResult.Passed, Check(seen with { Published = null }, ours).Result);
+        Assert.Equal(CheckResult.Failed, Check(applications, ours).Result);
+        Assert.Equal(CheckResult.Passed, Check(applications with { Published = null }, ours).Result);
     }
 
     [Theory]
@@ -166,8 +169,11 @@ public sealed class ApplicationsTests
     private static ObservedApplications Seen(params EntranceResult[] results) =>
         new([Client]) { Published = Client.Name, Results = results };
 
-    private static ConsulPetSetCheck Check(ObservedApplications seen, CheckInput? input = null) =>
-        (input ?? CheckInput.Healthy()).Where(around => around with { Deep = new() { Applications = new(seen) } })[
-            "Applications"
-        ];
+    private static ConsulPetSetCheck Check(ObservedApplications applications, CheckInput? input = null) =>
+        (input ?? CheckInput.Healthy()).Where(around =>
+            around with
+            {
+                Deep = new() { Applications = new(applications) },
+            }
+        )["Applications"];
 }

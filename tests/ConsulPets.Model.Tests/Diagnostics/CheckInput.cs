@@ -13,10 +13,10 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
         "Ask for the right: verb 'list' on 'nodes' in the cluster"
     );
 
-    public static CheckInput Healthy(int replicas = 3) => Of(OnOwnNodes(Given.Healthy(replicas)));
+    public static CheckInput Healthy(int replicas = 3) => Of(PlaceOnSeparateNodes(Given.Healthy(replicas)));
 
     public static CheckInput Cattle() =>
-        Of(OnOwnNodes(Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm", "cattle-npqrs")));
+        Of(PlaceOnSeparateNodes(Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm", "cattle-npqrs")));
 
     public static CheckInput Of(PetSetObservation observation) =>
         new(
@@ -31,11 +31,11 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
                 Nodes = new Fact<IReadOnlyList<ObservedNode>>([
                     .. Enumerable
                         .Range(1, Math.Max(3, observation.Workload.Replicas))
-                        .Select(static n => Node(string.Create(CultureInfo.InvariantCulture, $"worker-{n}"))),
+                        .Select(static number => Node(string.Create(CultureInfo.InvariantCulture, $"worker-{number}"))),
                 ]),
                 Budgets = new Fact<IReadOnlyList<ObservedBudget>>([Budget("consul", maxUnavailable: "1")]),
                 Autopilot = new Fact<AutopilotConfiguration>(
-                    Configuration((observation.Workload.Replicas / 2) + 1, cleansUp: true)
+                    CreateAutopilotConfiguration((observation.Workload.Replicas / 2) + 1, cleansUp: true)
                 ),
                 Bootstrap = new Fact<ObservedBootstrap>(new ObservedBootstrap([observation.Workload.Replicas], null)),
             }
@@ -72,37 +72,47 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
         };
 
     public CheckInput Nodes(Func<ObservedNode, ObservedNode?> change) =>
-        Where(around =>
-            around with
+        Where(surroundings =>
+            surroundings with
             {
                 Nodes = new Fact<IReadOnlyList<ObservedNode>>([
-                    .. around.Nodes.Value!.Select(change).OfType<ObservedNode>(),
+                    .. surroundings.Nodes.Value!.Select(change).OfType<ObservedNode>(),
                 ]),
             }
         );
 
     public CheckInput NoNodes() =>
-        Where(static around => around with { Nodes = new Fact<IReadOnlyList<ObservedNode>>(null, Forbidden) });
+        Where(static surroundings =>
+            surroundings with
+            {
+                Nodes = new Fact<IReadOnlyList<ObservedNode>>(null, Forbidden),
+            }
+        );
 
     public CheckInput Apart(params SpreadingRule[] rules) =>
-        Where(around => around with { Placement = around.Placement with { Rules = rules } });
+        Where(surroundings => surroundings with { Placement = surroundings.Placement with { Rules = rules } });
 
     public CheckInput Budgets(params ObservedBudget[] budgets) =>
-        Where(around => around with { Budgets = new Fact<IReadOnlyList<ObservedBudget>>(budgets) });
+        Where(surroundings => surroundings with { Budgets = new Fact<IReadOnlyList<ObservedBudget>>(budgets) });
 
     public CheckInput MinQuorum(int number, bool cleansUp = true) =>
-        Where(around => around with { Autopilot = new Fact<AutopilotConfiguration>(Configuration(number, cleansUp)) });
+        Where(surroundings =>
+            surroundings with
+            {
+                Autopilot = new Fact<AutopilotConfiguration>(CreateAutopilotConfiguration(number, cleansUp)),
+            }
+        );
 
     public CheckInput Bootstrap(int[] configured, int? argument) =>
-        Where(around =>
-            around with
+        Where(surroundings =>
+            surroundings with
             {
                 Bootstrap = new Fact<ObservedBootstrap>(new ObservedBootstrap(configured, argument)),
             }
         );
 
     public CheckInput Strategy(string strategy, string? current = "new") =>
-        Where(around => around with { Update = new ObservedUpdate(strategy, current) });
+        Where(surroundings => surroundings with { Update = new ObservedUpdate(strategy, current) });
 
     public CheckInput Unfinished(OperationKind kind, int from, int to)
     {
@@ -131,8 +141,8 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
                     }
                 )
             )
-            .Where(around =>
-                around with
+            .Where(surroundings =>
+                surroundings with
                 {
                     Certificates = new([
                         .. Look.Pods.Select(pod => new ObservedCertificate(pod.Name, Look.Taken.AddDays(days))),
@@ -144,36 +154,36 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
     /// <summary>Adds the cause, as the commands do.</summary>
     public CheckInput Diagnosed(Evidence? evidence = null) =>
         See(set => set with { Cause = Causes.Find(set, evidence ?? new()) })
-            .Where(around => around with { Evidence = evidence ?? new() });
+            .Where(surroundings => surroundings with { Evidence = evidence ?? new() });
 
     public IReadOnlyList<ConsulPetSetCheck> Run() => PetSetChecks.Run(Look, Surroundings);
 
     public ConsulPetSetCheck this[string check] => Run().Single(candidate => candidate.Name == check);
 
-    private static PetSetObservation OnOwnNodes(PetSetObservation observation)
+    private static PetSetObservation PlaceOnSeparateNodes(PetSetObservation observation)
     {
-        PetSetObservation labelled = observation.Workload(static workload =>
+        PetSetObservation labeledSet = observation.Workload(static workload =>
             workload with
             {
                 TemplateLabels = new Dictionary<string, string> { ["app"] = "consul" },
             }
         );
-        return labelled with
+        return labeledSet with
         {
             Pods =
             [
-                .. labelled.Pods.Select(
-                    static (pod, n) =>
+                .. labeledSet.Pods.Select(
+                    static (pod, index) =>
                         pod with
                         {
-                            Node = string.Create(CultureInfo.InvariantCulture, $"worker-{n + 1}"),
+                            Node = string.Create(CultureInfo.InvariantCulture, $"worker-{index + 1}"),
                         }
                 ),
             ],
         };
     }
 
-    private static AutopilotConfiguration Configuration(int minQuorum, bool cleansUp) =>
+    private static AutopilotConfiguration CreateAutopilotConfiguration(int minQuorum, bool cleansUp) =>
         Given.Autopilot with
         {
             CleanupDeadServers = cleansUp,

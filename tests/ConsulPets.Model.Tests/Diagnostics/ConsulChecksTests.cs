@@ -45,15 +45,15 @@ public class ConsulChecksTests
                             Leader = "10.0.0.1:8300",
                         }
                     )
-                    .Select(one =>
-                        one.Pod == server
-                            ? one with
+                    .Select(report =>
+                        report.Pod == server
+                            ? report with
                             {
                                 Leader = null,
                                 Alive = [Given.Id(server)],
                                 Joins = [$"{server}.consul"],
                             }
-                            : one
+                            : report
                     ),
             ],
         };

@@ -27,8 +27,8 @@ internal static class GivenLog
                     pod,
                     "consul",
                     LogEnd.Parse(
-                        lines.Select(static one =>
-                            (Given.Now.AddSeconds(-one.SecondsAgo), $"2026-01-01T00:00:00.000Z {one.Line}")
+                        lines.Select(static entry =>
+                            (Given.Now.AddSeconds(-entry.SecondsAgo), $"2026-01-01T00:00:00.000Z {entry.Line}")
                         )
                     )
                 ),

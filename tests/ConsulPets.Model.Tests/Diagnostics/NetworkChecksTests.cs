@@ -21,8 +21,8 @@ public class NetworkChecksTests
     {
         IEnumerable<ObservedMember> others = servers
             .Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Select(static one =>
-                Given.Member("west.dc2", Enum.Parse<ConsulMemberStatus>(one)) with
+            .Select(static statusName =>
+                Given.Member("west.dc2", Enum.Parse<ConsulMemberStatus>(statusName)) with
                 {
                     Tags = new Dictionary<string, string> { ["dc"] = "dc2" },
                 }

@@ -7,8 +7,8 @@ using ConsulPets.Operations;
 namespace ConsulPets.Model.Tests.Diagnostics;
 
 /// <summary>
-/// Replays what the module has read about real sets that the scenarios broke. CONTRIBUTING.md explains how to record
-/// them.
+/// Replays what the module has read about real sets that the scenarios broke.
+/// src/ConsulPets.Model/Diagnostics/README.md explains how to record them.
 /// </summary>
 public sealed class RecordedCauseTests
 {

@@ -10,7 +10,7 @@ public sealed class ShellCommandTests
     private static readonly string[] Pieces =
     [
         .. "'\u2018\u2019\u201a\u201b\"\u201c\u201d\u201e`$@#;|&<>(){}[],=:./\\-\u2013\u2014 \t\r\n\0\u001b\u202e\u00a0\u0085\ud800*%+!ae01x".Select(
-            static one => $"{one}"
+            static character => $"{character}"
         ),
         .. "$(Get-Date)|--%|::error::|##vso[|1kb|0x1F|0b1|1e3|7ul|-Namespace| -- |\U0001F600".Split('|'),
     ];
@@ -21,22 +21,22 @@ public sealed class ShellCommandTests
         var random = new Random(42);
         for (int round = 0; round < Tier.Cases(20_000); round++)
         {
-            (string one, string other, string context) = (Text(random), Text(random), "c" + Text(random));
+            (string name, string other, string context) = (Text(random), Text(random), "c" + Text(random));
 
             string command = new CommandScope(Context: context).Locate(
-                $"Reset-ConsulPet {new[] { one, other }} -PetSet {one}{other:-Image} -Path {one}.snap"
+                $"Reset-ConsulPet {new[] { name, other }} -PetSet {name}{other:-Image} -Path {name}.snap"
             );
 
             object?[] expected =
             [
                 "Reset-ConsulPet",
-                new[] { one, other },
+                new[] { name, other },
                 "-PetSet",
-                one,
+                name,
                 "-Image",
                 other,
                 "-Path",
-                $"{one}.snap",
+                $"{name}.snap",
                 "-Context",
                 context,
             ];

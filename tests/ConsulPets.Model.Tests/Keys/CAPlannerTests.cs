@@ -113,7 +113,7 @@ public class CAPlannerTests
                 servers[loading] = mounted[loading];
             }
 
-            Assert.All(servers, one => Assert.All(servers, other => Assert.Contains(other.Issuer, one.CAs)));
+            Assert.All(servers, verifier => Assert.All(servers, other => Assert.Contains(other.Issuer, verifier.CAs)));
         }
     }
 

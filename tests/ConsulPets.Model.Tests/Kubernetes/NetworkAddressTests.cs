@@ -12,6 +12,6 @@ public sealed class NetworkAddressTests
     [InlineData("10.244.1.7", "::ffff:10.244.1.8", true)]
     [InlineData("10.244.1.7", "af4::", false)]
     [InlineData("10.244.1.7", "consul-0", false)]
-    public void Addresses_of_one_cluster_share_a_network(string one, string other, bool isNear) =>
-        Assert.Equal(isNear, NetworkAddress.Parse(one)!.IsNear(NetworkAddress.Parse(other)));
+    public void Addresses_of_one_cluster_share_a_network(string address, string other, bool isNear) =>
+        Assert.Equal(isNear, NetworkAddress.Parse(address)!.IsNear(NetworkAddress.Parse(other)));
 }

@@ -129,7 +129,7 @@ internal static class Given
             [
                 .. Enumerable
                     .Range(0, replicas)
-                    .Select(static n => string.Create(CultureInfo.InvariantCulture, $"consul-{n}")),
+                    .Select(static index => string.Create(CultureInfo.InvariantCulture, $"consul-{index}")),
             ]
         );
 
@@ -145,12 +145,12 @@ internal static class Given
             Claims =
                 workload.Kind == PetSetKind.DaemonSet
                     ? []
-                    : [.. names.Select(static (name, n) => Claim($"data-{name}", n))],
+                    : [.. names.Select(static (name, index) => Claim($"data-{name}", index))],
             Consul = new ObservedConsul
             {
                 AnsweredBy = names.FirstOrDefault() ?? "none",
                 Members = [.. names.Select(static name => Member(name))],
-                Peers = [.. names.Select(static (name, n) => Peer(name, leader: n == 0))],
+                Peers = [.. names.Select(static (name, index) => Peer(name, leader: index == 0))],
                 Health = [.. names.Select(static name => Health(name))],
             },
         };

@@ -5,7 +5,7 @@ namespace ConsulPets.Model.Tests.Observing;
 /// <summary>Random observations. They can contradict themselves.</summary>
 internal static class RandomObservation
 {
-    private static readonly string[] Cattle =
+    private static readonly string[] DaemonSetPodNames =
     [
         "cattle-bcdfg",
         "cattle-hjklm",
@@ -13,7 +13,7 @@ internal static class RandomObservation
         "cattle-wkhkr",
         "cattle-24567",
     ];
-    private static readonly string[] Strangers =
+    private static readonly string[] UnrelatedNames =
     [
         "vm-1",
         "other-3",
@@ -54,25 +54,26 @@ internal static class RandomObservation
             HostNetwork = random.Next(5) == 0,
             ControllerIsCurrent = random.Next(6) != 0,
         };
-        string[] own = isDaemonSet
-            ? Cattle
+        string[] podNames = isDaemonSet
+            ? DaemonSetPodNames
             :
             [
                 .. Enumerable
                     .Range(0, 8)
-                    .Select(static n => string.Create(CultureInfo.InvariantCulture, $"consul-{n}")),
+                    .Select(static index => string.Create(CultureInfo.InvariantCulture, $"consul-{index}")),
             ];
-        string[] names = [.. own, .. Strangers];
+        string[] names = [.. podNames, .. UnrelatedNames];
         ObservedPod[] pods =
         [
-            .. own.Where(_ => random.Next(2) == 0)
+            .. podNames
+                .Where(_ => random.Next(2) == 0)
                 .Select(name =>
-                    Given.Pod(name, Address(random)) with
+                    Given.Pod(name, DrawAddress(random)) with
                     {
                         Running = random.Next(4) != 0,
                         Ready = random.Next(3) != 0,
                         Deleting = random.Next(8) == 0,
-                        AgentNodeId = random.Next(4) == 0 ? Id(random, names) : null,
+                        AgentNodeId = random.Next(4) == 0 ? DrawId(random, names) : null,
                         Revision = random.Next(5) == 0 ? "old" : "new",
                         Created = Given.Now.AddSeconds(-random.Next(300)),
                         Claims = random.Next(3) == 0 ? [] : [$"data-{name}"],
@@ -84,25 +85,27 @@ internal static class RandomObservation
             Taken = Given.Now,
             Workload = workload,
             Pods = pods,
-            Claims = isDaemonSet
-                ? []
-                :
-                [
-                    .. Enumerable
-                        .Range(0, 8)
-                        .Where(_ => random.Next(2) == 0)
-                        .Select(n =>
-                            Given.Claim(string.Create(CultureInfo.InvariantCulture, $"data-consul-{n}"), n) with
-                            {
-                                Deleting = random.Next(6) == 0,
-                            }
-                        ),
-                ],
-            Consul = random.Next(8) == 0 ? null : Consul(random, names),
+            Claims = isDaemonSet ? [] : DrawClaims(random),
+            Consul = random.Next(8) == 0 ? null : DrawConsul(random, names),
         };
     }
 
-    private static ObservedConsul Consul(Random random, string[] names)
+    private static List<ObservedClaim> DrawClaims(Random random)
+    {
+        var claims = new List<ObservedClaim>();
+        for (int ordinal = 0; ordinal < 8; ordinal++)
+        {
+            if (random.Next(2) == 0)
+            {
+                string name = string.Create(CultureInfo.InvariantCulture, $"data-consul-{ordinal}");
+                claims.Add(Given.Claim(name, ordinal) with { Deleting = random.Next(6) == 0 });
+            }
+        }
+
+        return claims;
+    }
+
+    private static ObservedConsul DrawConsul(Random random, string[] names)
     {
         ObservedMember[] members =
         [
@@ -112,57 +115,41 @@ internal static class RandomObservation
                     Given.Member(
                         name,
                         (ConsulMemberStatus)random.Next(5),
-                        random.Next(5) == 0 ? Id(random, names) : null,
-                        Address(random)
+                        random.Next(5) == 0 ? DrawId(random, names) : null,
+                        DrawAddress(random)
                     )
                 ),
         ];
         string[] peers = [.. names.Where(_ => random.Next(3) == 0)];
-        int leader = random.Next(-1, peers.Length);
+        int leaderIndex = random.Next(-1, peers.Length);
+        // These queries are lazy, so they draw random numbers only if the observation includes them.
+        IEnumerable<ObservedMember> wanMembers = names
+            .Where(_ => random.Next(3) == 0)
+            .Select(name => Given.Member($"{name}.dc1", (ConsulMemberStatus)random.Next(5), Given.Id(name)));
+        IEnumerable<ObservedPeer> raftPeers = peers.Select(
+            (name, index) =>
+                Given.Peer(name, index == leaderIndex, random.Next(5) != 0) with
+                {
+                    Name = members.Any(member => member.Name == name) ? name : "(unknown)",
+                }
+        );
+        IEnumerable<ObservedServerHealth> health = peers
+            .Where(_ => random.Next(6) != 0)
+            .Select(name => Given.Health(name, random.Next(3) != 0));
         return new ObservedConsul
         {
             AnsweredBy = "consul-0",
             Members = members,
-            WanMembers =
-                random.Next(2) == 0
-                    ? null
-                    :
-                    [
-                        .. names
-                            .Where(_ => random.Next(3) == 0)
-                            .Select(name =>
-                                Given.Member($"{name}.dc1", (ConsulMemberStatus)random.Next(5), Given.Id(name))
-                            ),
-                    ],
-            Peers =
-                random.Next(8) == 0
-                    ? null
-                    :
-                    [
-                        .. peers.Select(
-                            (name, n) =>
-                                Given.Peer(name, n == leader, random.Next(5) != 0) with
-                                {
-                                    Name = members.Any(member => member.Name == name) ? name : "(unknown)",
-                                }
-                        ),
-                    ],
+            WanMembers = random.Next(2) == 0 ? null : [.. wanMembers],
+            Peers = random.Next(8) == 0 ? null : [.. raftPeers],
             PeersAreStale = random.Next(6) == 0,
-            Health =
-                random.Next(4) == 0
-                    ? null
-                    :
-                    [
-                        .. peers
-                            .Where(_ => random.Next(6) != 0)
-                            .Select(name => Given.Health(name, random.Next(3) != 0)),
-                    ],
+            Health = random.Next(4) == 0 ? null : [.. health],
             FilteredByAcls = random.Next(6) == 0,
         };
     }
 
-    private static string Id(Random random, string[] names) => Given.Id(names[random.Next(names.Length)]);
+    private static string DrawId(Random random, string[] names) => Given.Id(names[random.Next(names.Length)]);
 
-    private static string Address(Random random) =>
+    private static string DrawAddress(Random random) =>
         string.Create(CultureInfo.InvariantCulture, $"10.244.0.{random.Next(6)}");
 }

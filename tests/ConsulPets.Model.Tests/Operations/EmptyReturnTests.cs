@@ -22,7 +22,10 @@ public class EmptyReturnTests
         PetSetObservation after = Given
             .Healthy()
             .Pod("consul-2", static pod => pod with { Uid = "next", AgentNodeId = "other" });
-        after = after with { Claims = [.. after.Claims.Select(one => one with { Uid = one.Uid + claim })] };
+        after = after with
+        {
+            Claims = [.. after.Claims.Select(volumeClaim => volumeClaim with { Uid = volumeClaim.Uid + claim })],
+        };
 
         Assert.Equal(expected, After(Restart with { Pets = named is null ? null : [named] }, Given.Healthy(), after));
     }

@@ -9,16 +9,16 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Newly_blocked_endpoint_stops_the_rollout_and_the_one_that_replaces_it_unless_forced()
     {
-        OperationObservation seen = Reloaded(BlocksKeys);
-        OperationObservation replaced = seen with
+        OperationObservation afterReload = Reloaded(BlocksKeys);
+        OperationObservation replaced = afterReload with
         {
-            State = InitialState.Create(new OperationView(Update, seen), seen.Shape),
+            State = InitialState.Create(new OperationView(Update, afterReload), afterReload.Shape),
         };
 
-        Assert.All([seen, replaced], static observation =>
+        Assert.All([afterReload, replaced], static observation =>
             Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(Update, observation).Refusal?.ErrorId)
         );
-        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
+        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, afterReload).Step);
     }
 
     [Theory]

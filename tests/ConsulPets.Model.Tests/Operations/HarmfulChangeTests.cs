@@ -280,8 +280,8 @@ public partial class HarmfulChangeTests
         observation = observation with
         {
             Updates = observation.Updates!.ToDictionary(
-                static one => one.Key,
-                static one => one.Value with { LimitsMemory = true }
+                static entry => entry.Key,
+                static entry => entry.Value with { LimitsMemory = true }
             ),
         };
 

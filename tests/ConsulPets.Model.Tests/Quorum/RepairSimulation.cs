@@ -12,12 +12,12 @@ namespace ConsulPets.Model.Tests.Quorum;
 /// <param name="lostServers">The servers that will never return, according to the user.</param>
 internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> lostServers)
 {
-    private const int End = 400;
+    private const int TimeoutSeconds = 400;
 
     private readonly List<Server> servers = [];
     private readonly List<string> history = [];
     private SimRandom random = new(seed * 6364136223846793005);
-    private string? repaired;
+    private string? repairedServer;
     private bool isSaved;
     private Server? leader;
     private RaftLog previousLog;
@@ -39,17 +39,17 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
 
     private List<string> Repair()
     {
-        Begin();
-        int looksAt = 5;
-        for (now = 0; now < End; now++)
+        CreateOutage();
+        int nextObservationAt = 5;
+        for (now = 0; now < TimeoutSeconds; now++)
         {
             Tick();
-            if (now < looksAt)
+            if (now < nextObservationAt)
             {
                 continue;
             }
 
-            looksAt = now + random.Between(1, 3);
+            nextObservationAt = now + random.Between(1, 3);
             QuorumRepairObservation observation = Observe();
             if (random.Percent(20))
             {
@@ -59,7 +59,7 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
             Decision<QuorumRepairStep> decision = QuorumRepairPlanner.Decide(observation);
             if (decision.IsDone)
             {
-                Say("done");
+                LogEvent("done");
                 return history;
             }
 
@@ -68,29 +68,31 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
                 Write(step, decision);
                 if (random.Percent(15))
                 {
-                    Say("the operator is killed");
+                    LogEvent("the operator is killed");
                     isSaved = false;
                 }
             }
         }
 
-        Say($"unfinished: {QuorumRepairPlanner.Decide(Observe())}");
+        LogEvent($"unfinished: {QuorumRepairPlanner.Decide(Observe())}");
         return history;
     }
 
     // Most servers stop, and some of them lose their volumes.
-    private void Begin()
+    private void CreateOutage()
     {
         int size = random.Percent(50) ? 3 : 5;
         bootstrapExpect = random.Percent(50) ? 3 : size;
         string[] ids =
         [
-            .. Enumerable.Range(0, size).Select(static n => string.Create(CultureInfo.InvariantCulture, $"id-{n}")),
+            .. Enumerable
+                .Range(0, size)
+                .Select(static index => string.Create(CultureInfo.InvariantCulture, $"id-{index}")),
         ];
-        foreach (int n in Enumerable.Range(0, size))
+        foreach (int index in Enumerable.Range(0, size))
         {
             servers.Add(
-                new Server(string.Create(CultureInfo.InvariantCulture, $"consul-{n}"), ids[n])
+                new Server(string.Create(CultureInfo.InvariantCulture, $"consul-{index}"), ids[index])
                 {
                     Voters = [.. ids],
                     Log = new RaftLog(2, 100 - random.Next(3)),
@@ -101,15 +103,12 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
             );
         }
 
-        foreach (
-            Server server in servers
-                .OrderBy(_ => random.Next(100))
-                .Take(random.Between((size / 2) + 1, size - 1))
-                .ToArray()
-        )
+        int stopCount = random.Between((size / 2) + 1, size - 1);
+        Server[] serversToStop = [.. servers.OrderBy(_ => random.Next(100)).Take(stopCount)];
+        foreach (Server server in serversToStop)
         {
             bool keepsData = random.Percent(20);
-            Say($"{server.Name} stops{(keepsData ? string.Empty : " and loses its volume")}");
+            LogEvent($"{server.Name} stops{(keepsData ? string.Empty : " and loses its volume")}");
             Stop(server, random.Between(1, keepsData ? 100 : 40));
             if (!keepsData)
             {
@@ -122,10 +121,10 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
 
     private void Tick()
     {
-        if (random.Percent(2) && now < End / 2)
+        if (random.Percent(2) && now < TimeoutSeconds / 2)
         {
             Server server = servers[random.Next(servers.Count)];
-            Say($"{server.Name} crashes");
+            LogEvent($"{server.Name} crashes");
             Stop(server, random.Between(3, 30));
         }
 
@@ -136,7 +135,7 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
             server.BootstrapExpect = bootstrapExpect;
             server.Voters = server.HasPeersFile && server.HasData ? [server.Id] : server.Voters;
             server.HasPeersFile = false;
-            Say($"{server.Name} starts with {server.Voters.Count} voters");
+            LogEvent($"{server.Name} starts with {server.Voters.Count} voters");
         }
 
         Bootstrap();
@@ -146,21 +145,25 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
 
     private void Elect()
     {
-        Server[] able = [.. servers.Where(CanLead)];
-        if (able.Any(server => able.Any(other => !Voting(server).Intersect(Voting(other)).Any())))
+        Server[] candidates = [.. servers.Where(CanLead)];
+        if (
+            candidates.Any(server =>
+                candidates.Any(other => !ListReachableVoters(server).Intersect(ListReachableVoters(other)).Any())
+            )
+        )
         {
             throw new SimBreach("two servers lead different clusters");
         }
 
-        if (leader is not null && able.Contains(leader))
+        if (leader is not null && candidates.Contains(leader))
         {
             return;
         }
 
-        leader = random.Percent(30) ? able.FirstOrDefault() : null;
+        leader = random.Percent(30) ? candidates.FirstOrDefault() : null;
         if (leader is not null)
         {
-            Say($"{leader.Name} leads with {leader.Log}");
+            LogEvent($"{leader.Name} leads with {leader.Log}");
             previousLog = leader.Log;
             leader.Log = new RaftLog(leader.Log.Term + 1, leader.Log.Index + 1);
         }
@@ -168,9 +171,9 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
 
     private bool CanLead(Server server) =>
         server is { IsRunning: true, HasData: true }
-        && Voting(server).Count(other => other.Log.CompareTo(server.Log) <= 0) * 2 > server.Voters.Count;
+        && ListReachableVoters(server).Count(other => other.Log.CompareTo(server.Log) <= 0) * 2 > server.Voters.Count;
 
-    private IEnumerable<Server> Voting(Server candidate) =>
+    private IEnumerable<Server> ListReachableVoters(Server candidate) =>
         servers.Where(server =>
             server.IsRunning && candidate.Voters.Contains(server.Id) && server.Voters.Contains(candidate.Id)
         );
@@ -178,14 +181,14 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
     // Empty servers elect a leader among themselves if they have not met a server with data.
     private void Bootstrap()
     {
-        Server[] running = [.. servers.Where(static server => server.IsRunning)];
-        foreach (Server server in running)
+        Server[] runningServers = [.. servers.Where(static server => server.IsRunning)];
+        foreach (Server server in runningServers)
         {
-            server.HasMetCluster |= running.Any(static other => other.HasData);
+            server.HasMetCluster |= runningServers.Any(static other => other.HasData);
         }
 
-        Server[] empty = [.. running.Where(static server => !server.HasMetCluster)];
-        if (empty.Length == 0 || empty.Length < empty.Max(static server => server.BootstrapExpect))
+        Server[] emptyServers = [.. runningServers.Where(static server => !server.HasMetCluster)];
+        if (emptyServers.Length == 0 || emptyServers.Length < emptyServers.Max(static server => server.BootstrapExpect))
         {
             return;
         }
@@ -196,7 +199,7 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
         }
 
         // The repair cannot prevent that all survivors crash.
-        empty[0].HasMetCluster = true;
+        emptyServers[0].HasMetCluster = true;
     }
 
     private void Replicate()
@@ -227,19 +230,19 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
 
     private void Write(QuorumRepairStep step, Decision<QuorumRepairStep> decision)
     {
-        Say($"{step} {decision.Target}");
+        LogEvent($"{step} {decision.Target}");
         Server? server = servers.Find(server => server.Name == decision.Target);
         switch (step)
         {
             case QuorumRepairStep.StartRepair:
-                repaired = decision.Target;
+                repairedServer = decision.Target;
                 isSaved = true;
                 break;
             case QuorumRepairStep.SetBootstrapExpect:
                 bootstrapExpect = servers.Count;
                 break;
             case QuorumRepairStep.JoinServers:
-                servers.ForEach(static one => one.HasMetCluster |= one.IsRunning);
+                servers.ForEach(static peer => peer.HasMetCluster |= peer.IsRunning);
                 break;
             case QuorumRepairStep.WritePeersFile:
                 server!.HasPeersFile = server.IsRunning;
@@ -252,7 +255,7 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
                 server.IsStoppedByRepair = true;
                 break;
             case QuorumRepairStep.EndRepair:
-                repaired = null;
+                repairedServer = null;
                 break;
         }
     }
@@ -267,11 +270,15 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
     private QuorumRepairObservation Observe()
     {
         PetSetObservation set = Given.Healthy(servers.Count);
-        string[] alive = [.. servers.Where(static server => server.IsRunning).Select(static server => server.Id)];
+        string[] aliveIds = [.. servers.Where(static server => server.IsRunning).Select(static server => server.Id)];
         ObservedMember[] members =
         [
             .. servers.Select(static server =>
-                Member(server.Name, server.Id, server.IsRunning ? ConsulMemberStatus.Alive : ConsulMemberStatus.Failed)
+                CreateMember(
+                    server.Name,
+                    server.Id,
+                    server.IsRunning ? ConsulMemberStatus.Alive : ConsulMemberStatus.Failed
+                )
             ),
         ];
         set = set with
@@ -305,52 +312,21 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
                         Pod = server.Name,
                         Leader = leader is null ? null : "10.0.0.1:8300",
                         Peers = server.Voters.Count,
-                        Member = Member(server.Name, server.Id, ConsulMemberStatus.Alive, server.BootstrapExpect),
+                        Member = CreateMember(server.Name, server.Id, ConsulMemberStatus.Alive, server.BootstrapExpect),
                         Log = server.Log,
                         Voters = server.Voters,
                         Members = members,
-                        Alive = alive,
+                        Alive = aliveIds,
                     }),
             ],
-            Consul =
-                alive.Length == 0
-                    ? null
-                    : new ObservedConsul
-                    {
-                        AnsweredBy = "consul",
-                        Members = members,
-                        PeersAreStale = leader is null,
-                        Peers =
-                        [
-                            .. (leader?.Voters ?? []).Select(id => new ObservedPeer(
-                                id,
-                                NameOf(id),
-                                string.Empty,
-                                id == leader?.Id,
-                                true,
-                                "3",
-                                1
-                            )),
-                        ],
-                        Health = leader is null
-                            ? null
-                            :
-                            [
-                                .. alive.Select(static id => new ObservedServerHealth(
-                                    id,
-                                    true,
-                                    true,
-                                    Given.Now.AddMinutes(-1)
-                                )),
-                            ],
-                    },
+            Consul = aliveIds.Length == 0 ? null : ObserveConsul(members, aliveIds),
         };
         return new QuorumRepairObservation
         {
             Set = set,
-            Repaired = repaired,
+            Repaired = repairedServer,
             HasPeersFile = servers.Exists(server =>
-                server.Name == repaired && server is { IsRunning: true, HasPeersFile: true }
+                server.Name == repairedServer && server is { IsRunning: true, HasPeersFile: true }
             ),
             IsSaved = isSaved,
             Bootstrap = new([bootstrapExpect], null),
@@ -358,9 +334,43 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
         };
     }
 
-    private string NameOf(string id) => servers.Find(server => server.Id == id)?.Name ?? "(unknown)";
+    private ObservedConsul ObserveConsul(ObservedMember[] members, string[] aliveIds)
+    {
+        ObservedPeer[] peers = [];
+        ObservedServerHealth[]? health = null;
+        if (leader is not null)
+        {
+            peers =
+            [
+                .. leader.Voters.Select(id => new ObservedPeer(
+                    id,
+                    GetServerName(id),
+                    string.Empty,
+                    id == leader.Id,
+                    true,
+                    "3",
+                    1
+                )),
+            ];
+            health =
+            [
+                .. aliveIds.Select(static id => new ObservedServerHealth(id, true, true, Given.Now.AddMinutes(-1))),
+            ];
+        }
 
-    private static ObservedMember Member(string name, string id, ConsulMemberStatus status, int expect = 3)
+        return new ObservedConsul
+        {
+            AnsweredBy = "consul",
+            Members = members,
+            PeersAreStale = leader is null,
+            Peers = peers,
+            Health = health,
+        };
+    }
+
+    private string GetServerName(string id) => servers.Find(server => server.Id == id)?.Name ?? "(unknown)";
+
+    private static ObservedMember CreateMember(string name, string id, ConsulMemberStatus status, int expect = 3)
     {
         ObservedMember member = Given.Member(name, status, id);
         return member with
@@ -369,7 +379,8 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
         };
     }
 
-    private void Say(string text) => history.Add(string.Create(CultureInfo.InvariantCulture, $"{now, 3} s  {text}"));
+    private void LogEvent(string text) =>
+        history.Add(string.Create(CultureInfo.InvariantCulture, $"{now, 3} s  {text}"));
 
     private sealed class Server(string name, string id)
     {

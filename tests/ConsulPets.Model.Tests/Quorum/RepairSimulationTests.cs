@@ -22,7 +22,7 @@ public class RepairSimulationTests(ITestOutputHelper output)
             }
         }
 
-        output.WriteLine(string.Join('\n', events.Select(static one => $"{one.Value} {one.Key}")));
+        output.WriteLine(string.Join('\n', events.Select(static entry => $"{entry.Value} {entry.Key}")));
         Assert.Equal((int)Histories, events["done"]);
         Assert.Superset(
             new HashSet<string>([

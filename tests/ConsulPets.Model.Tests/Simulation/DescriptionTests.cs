@@ -39,13 +39,13 @@ public sealed class DescriptionTests
     [Fact]
     public void Some_history_carries_a_paused_upgrade_along_if_the_description_ignores_the_servers() =>
         Assert.Contains(Enumerable.Range(1, Histories), static seed =>
-            new History(seed, readsServers: false)
-                .Run()
-                .Breach?.EndsWith("Update label team: image changes unannounced", StringComparison.Ordinal) == true
-        );
+        {
+            string breach = new History(seed, readsServers: false).Run().Breach ?? string.Empty;
+            return breach.EndsWith("Update label team: image changes unannounced", StringComparison.Ordinal);
+        });
 
     // The name of a template consists of its values.
-    private static ServerSetup SetupOf(string template) => new(Keys.Zip(template.Split('-')).ToDictionary());
+    private static ServerSetup ParseSetup(string template) => new(Keys.Zip(template.Split('-')).ToDictionary());
 
     private sealed class History(int seed, bool readsServers)
     {
@@ -75,9 +75,9 @@ public sealed class DescriptionTests
             for (int count = 0; count < 5 && Breach is null; count++)
             {
                 string[] values = cluster.Template.Split('-');
-                int[] named = [.. Enumerable.Range(0, Keys.Length).Where(_ => random.Next(2) == 0)];
-                Array.ForEach(named, index => values[index] = $"{random.Next(3)}");
-                OperationRequest update = Request(OperationKind.Update) with
+                int[] requestedKeys = [.. Enumerable.Range(0, Keys.Length).Where(_ => random.Next(2) == 0)];
+                Array.ForEach(requestedKeys, index => values[index] = $"{random.Next(3)}");
+                OperationRequest update = CreateRequest(OperationKind.Update) with
                 {
                     TemplateHash = string.Join('-', values),
                     InPlace = cluster.Scenario.InPlace,
@@ -97,10 +97,10 @@ public sealed class DescriptionTests
                         Run(update with { Kind = OperationKind.Undo }, []);
                         break;
                     case 2:
-                        Run(Request(OperationKind.Restart) with { Pets = [$"consul-{random.Next(3)}"] }, []);
+                        Run(CreateRequest(OperationKind.Restart) with { Pets = [$"consul-{random.Next(3)}"] }, []);
                         break;
                     case 3:
-                        Run(Request(OperationKind.Resize) with { Replicas = 5 }, []);
+                        Run(CreateRequest(OperationKind.Resize) with { Replicas = 5 }, []);
                         break;
                     default:
                         Run(
@@ -108,7 +108,7 @@ public sealed class DescriptionTests
                             {
                                 StopAfter = random.Next(3) == 0 ? "consul-2" : null,
                             },
-                            [.. named.Select(static index => Keys[index])]
+                            [.. requestedKeys.Select(static index => Keys[index])]
                         );
                         break;
                 }
@@ -117,23 +117,26 @@ public sealed class DescriptionTests
             return this;
         }
 
-        private static OperationRequest Request(OperationKind kind) => new() { Kind = kind };
+        private static OperationRequest CreateRequest(OperationKind kind) => new() { Kind = kind };
 
-        private Dictionary<string, ServerSetup> Servers() =>
-            cluster.Pods.ToDictionary(static pod => pod.Name, static pod => SetupOf(pod.Revision));
+        private Dictionary<string, ServerSetup> ReadServerSetups() =>
+            cluster.Pods.ToDictionary(static pod => pod.Name, static pod => ParseSetup(pod.Revision));
 
-        private void Run(OperationRequest operation, SetupKey[] named)
+        private void Run(OperationRequest operation, SetupKey[] requestedKeys)
         {
             var view = new OperationView(operation, cluster.Observe(null, null));
-            Dictionary<string, ServerSetup> before = Servers();
-            ServerSetup template = SetupOf(cluster.Template);
+            Dictionary<string, ServerSetup> previousSetups = ReadServerSetups();
+            ServerSetup template = ParseSetup(cluster.Template);
             RolloutChange change = new RolloutChange(
-                before.ToDictionary(static server => server.Key, server => readsServers ? server.Value : template),
+                previousSetups.ToDictionary(
+                    static server => server.Key,
+                    server => readsServers ? server.Value : template
+                ),
                 template,
-                SetupOf(operation.TemplateHash ?? cluster.Template)
+                ParseSetup(operation.TemplateHash ?? cluster.Template)
             )
             {
-                Named = named,
+                Named = requestedKeys,
             }.For(view);
             if (change.Refusal(view) is not null)
             {
@@ -141,35 +144,34 @@ public sealed class DescriptionTests
                 return;
             }
 
-            bool isComplete = CarryOut(operation, mostSteps: random.Next(2) == 0 ? random.Next(10) : int.MaxValue);
+            bool isComplete = Execute(operation, maxSteps: random.Next(2) == 0 ? random.Next(10) : int.MaxValue);
             Settle();
             Ends.Add($"{operation.Kind} {(isComplete ? "completed" : "interrupted")}");
-            foreach ((string server, ServerSetup now) in Servers())
+            foreach ((string server, ServerSetup currentSetup) in ReadServerSetups())
             {
                 foreach (SetupKey key in Keys)
                 {
-                    SetupDifference? said = change.Differences.FirstOrDefault(difference =>
+                    SetupDifference? describedChange = change.Differences.FirstOrDefault(difference =>
                         difference.Key == key && difference.Servers.Contains(server)
                     );
-                    bool isSame = before.TryGetValue(server, out ServerSetup? earlier)
-                        ? earlier[key] == now[key]
-                        : before.Values.Any(other => other[key] == now[key]);
-                    string? problem =
-                        !isSame && said?.After != now[key] ? "changes unannounced"
-                        : isComplete && earlier is not null && said is not null && said.After != now[key]
-                            ? "does not change"
-                        : null;
-                    Breach ??= problem is null
-                        ? null
-                        : $"seed {seed}, {server}, {operation.Kind} {string.Join(", ", named.AsEnumerable())}: "
-                            + $"{key} {problem}";
+                    bool isSame = previousSetups.TryGetValue(server, out ServerSetup? previousSetup)
+                        ? previousSetup[key] == currentSetup[key]
+                        : previousSetups.Values.Any(other => other[key] == currentSetup[key]);
+                    bool isAsDescribed = describedChange?.After == currentSetup[key];
+                    bool mustChange = isComplete && previousSetup is not null && describedChange is not null;
+                    if (!isAsDescribed && (!isSame || mustChange))
+                    {
+                        string problem = isSame ? "does not change" : "changes unannounced";
+                        string keyNames = string.Join(", ", requestedKeys.AsEnumerable());
+                        Breach ??= $"seed {seed}, {server}, {operation.Kind} {keyNames}: {key} {problem}";
+                    }
                 }
             }
         }
 
-        private bool CarryOut(OperationRequest operation, int mostSteps)
+        private bool Execute(OperationRequest operation, int maxSteps)
         {
-            for (int second = 0, steps = 0; second < 600 && steps < mostSteps; second++)
+            for (int second = 0, steps = 0; second < 600 && steps < maxSteps; second++)
             {
                 OperationDecision decision = OperationPlanner.Decide(operation, cluster.Observe(null, null));
                 if (decision.Step is { } step)

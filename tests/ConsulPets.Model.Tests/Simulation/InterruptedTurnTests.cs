@@ -5,7 +5,8 @@ namespace ConsulPets.Model.Tests.Simulation;
 [Trait(Tier.Trait, Tier.CI)]
 public class InterruptedTurnTests
 {
-    // Each way, with and without a Service, its label, and Autopilot's cleanup, for StatefulSets and DaemonSets.
+    // Each update method, with and without a Service, its label, and Autopilot's cleanup, for StatefulSets and
+    // DaemonSets.
     private static readonly SimScenario[] Updates =
     [
         .. Enumerable
@@ -43,10 +44,10 @@ public class InterruptedTurnTests
         bool rollsBack
     )
     {
-        int interrupted = 0;
-        foreach (SimScenario calm in Updates)
+        int interruptions = 0;
+        foreach (SimScenario baseScenario in Updates)
         {
-            OperationRequest update = calm.Operations[0];
+            OperationRequest update = baseScenario.Operations[0];
             OperationRequest undo = update with
             {
                 Kind = OperationKind.Undo,
@@ -54,11 +55,11 @@ public class InterruptedTurnTests
                 StopAfter = null,
                 Canary = false,
             };
-            SimScenario scenario = calm with
+            SimScenario scenario = baseScenario with
             {
                 Adversary = [],
                 Operations = rollsBack ? [update, undo] : [update],
-                Interruption = new(phase, Moment: interrupted % 3, losesPod),
+                Interruption = new(phase, Moment: interruptions % 3, losesPod),
             };
 
             SimOutcome outcome = SimHistory.Run(scenario);
@@ -66,15 +67,15 @@ public class InterruptedTurnTests
             // A lower memory limit needs a spare voter.
             bool isRightlyRefused =
                 outcome.End == "refused CanaryIsLeader"
-                || (outcome.End == "refused QuorumWouldBeLost" && calm.LimitsMemory);
+                || (outcome.End == "refused QuorumWouldBeLost" && baseScenario.LimitsMemory);
             if (outcome.WasInterrupted && outcome.End != "released" && !isRightlyRefused)
             {
                 Assert.Fail(ModelCheck.Tell(scenario));
             }
 
-            interrupted += outcome.WasInterrupted ? 1 : 0;
+            interruptions += outcome.WasInterrupted ? 1 : 0;
         }
 
-        Assert.NotEqual(0, interrupted);
+        Assert.NotEqual(0, interruptions);
     }
 }

@@ -14,27 +14,27 @@ internal static class ModelCheck
     public static (SimScenario? Broken, IReadOnlyDictionary<string, int> Ends) Run(
         ulong firstSeed,
         int count,
-        OperationGate? open = null,
+        OperationGate? disabledGate = null,
         bool stopAtFirst = false,
         bool writesBlindly = false
     )
     {
         var ends = new ConcurrentDictionary<string, int>();
-        ulong lowest = ulong.MaxValue;
-        object gate = new();
-        Parallel.For(0L, count, (n, loop) =>
+        ulong lowestFailingSeed = ulong.MaxValue;
+        object seedLock = new();
+        Parallel.For(0L, count, (offset, loop) =>
         {
-            ulong seed = firstSeed + (ulong)n;
-            SimOutcome outcome = SimHistory.Run(Scenario(seed), open);
+            ulong seed = firstSeed + (ulong)offset;
+            SimOutcome outcome = SimHistory.Run(CreateScenario(seed), disabledGate);
             string end = outcome.Breach is null
                 ? outcome.End
                 : string.Create(CultureInfo.InvariantCulture, $"BREACH {seed}: {outcome.Breach}");
-            ends.AddOrUpdate(end, 1, static (_, so) => so + 1);
+            ends.AddOrUpdate(end, 1, static (_, total) => total + 1);
             if (outcome.Breach is not null)
             {
-                lock (gate)
+                lock (seedLock)
                 {
-                    lowest = Math.Min(lowest, seed);
+                    lowestFailingSeed = Math.Min(lowestFailingSeed, seed);
                 }
 
                 if (stopAtFirst)
@@ -43,28 +43,34 @@ internal static class ModelCheck
                 }
             }
         });
-        return (lowest == ulong.MaxValue ? null : Shrink(Scenario(lowest), open), ends);
+        return (
+            lowestFailingSeed == ulong.MaxValue ? null : Shrink(CreateScenario(lowestFailingSeed), disabledGate),
+            ends
+        );
 
-        SimScenario Scenario(ulong seed) => SimScenario.From(seed) with { WritesBlindly = writesBlindly };
+        SimScenario CreateScenario(ulong seed) => SimScenario.From(seed) with { WritesBlindly = writesBlindly };
     }
 
     /// <summary>Removes the events that are not needed to break the rule.</summary>
-    public static SimScenario Shrink(SimScenario broken, OperationGate? open = null)
+    public static SimScenario Shrink(SimScenario failingScenario, OperationGate? disabledGate = null)
     {
-        SimScenario smallest = broken;
-        for (int n = smallest.Adversary.Count - 1; n >= 0; n--)
+        SimScenario smallestScenario = failingScenario;
+        for (int removedIndex = smallestScenario.Adversary.Count - 1; removedIndex >= 0; removedIndex--)
         {
-            SimScenario fewer = smallest with { Adversary = [.. smallest.Adversary.Where((_, index) => index != n)] };
-            smallest = SimHistory.Run(fewer, open).Breach is null ? smallest : fewer;
+            SimScenario candidate = smallestScenario with
+            {
+                Adversary = [.. smallestScenario.Adversary.Where((_, index) => index != removedIndex)],
+            };
+            smallestScenario = SimHistory.Run(candidate, disabledGate).Breach is null ? smallestScenario : candidate;
         }
 
-        return smallest;
+        return smallestScenario;
     }
 
-    public static string Tell(SimScenario scenario, OperationGate? open = null)
+    public static string Tell(SimScenario scenario, OperationGate? disabledGate = null)
     {
         var log = new List<string> { scenario.ToString() };
-        SimOutcome outcome = SimHistory.Run(scenario, open, log);
+        SimOutcome outcome = SimHistory.Run(scenario, disabledGate, log);
         log.Add(
             string.Create(
                 CultureInfo.InvariantCulture,

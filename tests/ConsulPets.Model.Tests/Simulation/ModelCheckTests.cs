@@ -26,30 +26,41 @@ public class ModelCheckTests(ITestOutputHelper output)
     public void No_simulated_history_breaks_a_rule()
     {
         ulong seed = Seed is null ? 1 : ulong.Parse(Seed, CultureInfo.InvariantCulture);
-        int count =
-            Histories is not null ? int.Parse(Histories, CultureInfo.InvariantCulture)
-            : Seed is not null ? 1
-            : Tier.IsAll ? 100_000
-            : Tier.Cases(30_000);
+        int count = GetHistoryCount();
         var watch = Stopwatch.StartNew();
-        (SimScenario? broken, IReadOnlyDictionary<string, int> ends) = ModelCheck.Run(seed, count);
+        (SimScenario? failingScenario, IReadOnlyDictionary<string, int> ends) = ModelCheck.Run(seed, count);
         output.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{count} histories from seed {seed} in {watch.Elapsed.TotalSeconds:0.0} s"
             )
         );
-        foreach ((string end, int number) in ends.OrderByDescending(static one => one.Value))
+        foreach ((string end, int number) in ends.OrderByDescending(static entry => entry.Value))
         {
             output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{number, 8} {end}"));
         }
 
-        if (count == 1 && broken is null)
+        if (count == 1 && failingScenario is null)
         {
             output.WriteLine(ModelCheck.Tell(SimScenario.From(seed)));
         }
 
-        Assert.True(broken is null, broken is null ? string.Empty : ModelCheck.Tell(broken));
+        Assert.True(failingScenario is null, failingScenario is null ? string.Empty : ModelCheck.Tell(failingScenario));
+    }
+
+    private static int GetHistoryCount()
+    {
+        if (Histories is not null)
+        {
+            return int.Parse(Histories, CultureInfo.InvariantCulture);
+        }
+
+        if (Seed is not null)
+        {
+            return 1;
+        }
+
+        return Tier.IsAll ? 100_000 : Tier.Cases(30_000);
     }
 
     public static TheoryData<OperationGate> Gates() => [.. Enum.GetValues<OperationGate>()];
@@ -59,16 +70,16 @@ public class ModelCheckTests(ITestOutputHelper output)
     public void Some_history_breaks_a_rule_without_a_gate(OperationGate gate)
     {
         var watch = Stopwatch.StartNew();
-        (SimScenario? broken, _) = ModelCheck.Run(
+        (SimScenario? failingScenario, _) = ModelCheck.Run(
             FirstSeeds.GetValueOrDefault(gate, 1UL),
             100_000,
             gate,
             stopAtFirst: true
         );
-        Assert.True(broken is not null, $"the model check does not need the gate {gate}");
-        Assert.Null(SimHistory.Run(broken).Breach);
+        Assert.True(failingScenario is not null, $"the model check does not need the gate {gate}");
+        Assert.Null(SimHistory.Run(failingScenario).Breach);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"found in {watch.Elapsed.TotalSeconds:0.0} s"));
-        output.WriteLine(ModelCheck.Tell(broken, gate));
+        output.WriteLine(ModelCheck.Tell(failingScenario, gate));
     }
 
     [Fact]

@@ -4,21 +4,21 @@ namespace ConsulPets.Model.Tests.Simulation;
 internal sealed partial class SimCluster
 {
     private int electedAt;
-    private SimServer? autopilotOf;
+    private SimServer? autopilotLeader;
 
     public bool TransferLeadership(string id)
     {
-        SimServer? to = Servers.Find(server => server.Id == id);
+        SimServer? newLeader = Servers.Find(server => server.Id == id);
         if (
             Leader is null
-            || to is not { Answers: true, IsInRaft: true, IsVoter: true }
+            || newLeader is not { Answers: true, IsInRaft: true, IsVoter: true }
             || (scenario.Adversary.Count > 0 && random.Percent(10))
         )
         {
             return false;
         }
 
-        Leader = to;
+        Leader = newLeader;
         LeaderSince = Now;
         return true;
     }
@@ -43,14 +43,16 @@ internal sealed partial class SimCluster
     /// <summary>
     /// Returns a server's status as reported by another agent. A running agent never reports itself as leaving.
     /// </summary>
-    public ConsulMemberStatus? Seen(SimServer server) =>
-        server is { Serf: ConsulMemberStatus.Leaving, IsAlive: true }
-        && (
-            ReferenceEquals(server, Leader)
-            || !Servers.Exists(other => !ReferenceEquals(other, server) && other.Answers)
-        )
-            ? ConsulMemberStatus.Alive
-            : server.Serf;
+    public ConsulMemberStatus? Seen(SimServer server)
+    {
+        if (server is not { Serf: ConsulMemberStatus.Leaving, IsAlive: true })
+        {
+            return server.Serf;
+        }
+
+        bool reportsItself = server == Leader || !Servers.Exists(other => other != server && other.Answers);
+        return reportsItself ? ConsulMemberStatus.Alive : server.Serf;
+    }
 
     public static void JoinGossip(SimServer server)
     {
@@ -68,20 +70,16 @@ internal sealed partial class SimCluster
         }
     }
 
-    private void Gossip()
+    private void RunGossip()
     {
         foreach (SimServer server in Servers)
         {
-            bool isDoubted = Now < server.DoubtedUntil;
-            if (
-                server.IsAlive
-                && !isDoubted
-                && (
-                    server.Serf is not (ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving)
-                    || server.Address != server.OwnAddress
-                )
-                && Now >= server.SerfNotices
-            )
+            bool isSuspected = Now < server.DoubtedUntil;
+            bool isListedAsRunning = server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving;
+            bool needsJoin = !isListedAsRunning || server.Address != server.OwnAddress;
+            bool hasGossipNoticed = Now >= server.SerfNotices;
+            bool appearsFailed = server.IsAlive ? isSuspected : hasGossipNoticed;
+            if (server.IsAlive && !isSuspected && needsJoin && hasGossipNoticed)
             {
                 server.Serf =
                     scenario.StaysLeaving && server.Serf == ConsulMemberStatus.Left
@@ -91,10 +89,7 @@ internal sealed partial class SimCluster
                 server.Address = server.OwnAddress;
                 server.JoinedAt = Now;
             }
-            else if (
-                server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving
-                && ((!server.IsAlive && Now >= server.SerfNotices) || (server.IsAlive && isDoubted))
-            )
+            else if (isListedAsRunning && appearsFailed)
             {
                 server.Serf = ConsulMemberStatus.Failed;
             }
@@ -105,24 +100,27 @@ internal sealed partial class SimCluster
     {
         foreach (SimServer other in Servers)
         {
-            other.Serf = other.Name == server.Name && !ReferenceEquals(other, server) ? null : other.Serf;
+            if (other.Name == server.Name && other != server)
+            {
+                other.Serf = null;
+            }
         }
     }
 
-    private void Raft()
+    private void RunRaft()
     {
         int voters = 0,
-            answering = 0;
+            respondingVoters = 0;
         foreach (SimServer server in Servers)
         {
             if (server is { IsInRaft: true, IsVoter: true })
             {
                 voters++;
-                answering += server.Answers ? 1 : 0;
+                respondingVoters += server.Answers ? 1 : 0;
             }
         }
 
-        bool hasMajority = answering * 2 > voters;
+        bool hasMajority = respondingVoters * 2 > voters;
         if (Leader is not null && (!hasMajority || Leader is not { Answers: true, IsInRaft: true, IsVoter: true }))
         {
             Leader = null;
@@ -130,7 +128,7 @@ internal sealed partial class SimCluster
 
         if (Leader is null)
         {
-            autopilotOf = null;
+            autopilotLeader = null;
             if (LeaderlessSince > Now)
             {
                 LeaderlessSince = Now;
@@ -142,10 +140,10 @@ internal sealed partial class SimCluster
                 return;
             }
 
-            int nth = random.Next(answering);
+            int winnerIndex = random.Next(respondingVoters);
             Leader = Servers
                 .Where(static server => server is { IsInRaft: true, IsVoter: true, Answers: true })
-                .ElementAt(nth);
+                .ElementAt(winnerIndex);
             LeaderSince = Now;
         }
 
@@ -192,20 +190,20 @@ internal sealed partial class SimCluster
         }
     }
 
-    private void Autopilot()
+    private void RunAutopilot()
     {
-        if (Leader is null || (Now % 2 != 0 && ReferenceEquals(autopilotOf, Leader)))
+        if (Leader is null || (Now % 2 != 0 && ReferenceEquals(autopilotLeader, Leader)))
         {
             return;
         }
 
         // Autopilot's state is in the leader's memory, so a new leader starts from zero.
-        bool isNew = !ReferenceEquals(autopilotOf, Leader);
-        autopilotOf = Leader;
+        bool isNewLeader = !ReferenceEquals(autopilotLeader, Leader);
+        autopilotLeader = Leader;
         foreach (SimServer server in Servers)
         {
             bool isHealthy = server.Answers && Seen(server) == ConsulMemberStatus.Alive;
-            if (server.AutopilotHealthy != isHealthy || isNew)
+            if (server.AutopilotHealthy != isHealthy || isNewLeader)
             {
                 server.AutopilotHealthy = isHealthy;
                 server.AutopilotSince = Now;
@@ -215,7 +213,7 @@ internal sealed partial class SimCluster
         if (CleansUp && Now % 10 == 0)
         {
             int voters = Voters;
-            int most = (voters - 1) / 2;
+            int removalsLeft = (voters - 1) / 2;
             foreach (SimServer server in Servers)
             {
                 bool isDead =
@@ -224,11 +222,11 @@ internal sealed partial class SimCluster
                 {
                     server.IsInRaft = false;
                 }
-                else if (isDead && most > 0 && voters - 1 >= MinQuorum)
+                else if (isDead && removalsLeft > 0 && voters - 1 >= MinQuorum)
                 {
                     server.IsInRaft = server.IsVoter = false;
                     server.Serf = server.Serf is null ? null : ConsulMemberStatus.Left;
-                    most--;
+                    removalsLeft--;
                     voters--;
                 }
             }

@@ -20,7 +20,7 @@ internal sealed partial class SimCluster
             Now + (scenario.LeavesOnTerminate && pod.Server.IsAlive ? random.Between(3, 7) : random.Between(1, 3));
     }
 
-    public void Kill(SimServer server, int back)
+    public void Kill(SimServer server, int restartDelay)
     {
         server.IsAlive = false;
         server.HungUntil = 0;
@@ -28,7 +28,7 @@ internal sealed partial class SimCluster
         if (PodOf(server) is { } pod)
         {
             pod.IsRunning = pod.IsReady = false;
-            pod.StartsAt = Now + back;
+            pod.StartsAt = Now + restartDelay;
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed partial class SimCluster
             return;
         }
 
-        bool isWhole = true;
+        bool hasAllPods = true;
         for (int index = 0; index < Replicas; index++)
         {
             if (PodAt(index) is null)
@@ -64,7 +64,7 @@ internal sealed partial class SimCluster
                 // newVersionedStatefulSetPod: Pods below the partition get the current revision. OnDelete has no
                 // partition.
                 AddPod(index, !OnDelete && index < Partition ? CurrentRevision : UpdateRevision);
-                isWhole = false;
+                hasAllPods = false;
             }
         }
 
@@ -81,7 +81,7 @@ internal sealed partial class SimCluster
             return;
         }
 
-        for (int index = Replicas - 1; index >= Partition && isWhole; index--)
+        for (int index = Replicas - 1; index >= Partition && hasAllPods; index--)
         {
             SimPod pod = PodAt(index)!;
             if (pod.Revision != UpdateRevision && !pod.IsDeleting)
@@ -101,7 +101,7 @@ internal sealed partial class SimCluster
             }
         }
 
-        if (isWhole && Partition == 0)
+        if (hasAllPods && Partition == 0)
         {
             CurrentRevision = UpdateRevision;
         }
@@ -109,11 +109,11 @@ internal sealed partial class SimCluster
 
     private void ControlDaemonSet()
     {
-        int staying = 0;
+        int activePods = 0;
         bool allReady = true;
         foreach (SimPod pod in Pods)
         {
-            staying += pod.IsDeleting ? 0 : 1;
+            activePods += pod.IsDeleting ? 0 : 1;
             allReady &= pod.IsReady;
         }
 
@@ -124,20 +124,20 @@ internal sealed partial class SimCluster
         else if (
             !OnDelete
             && allReady
-            && staying == scenario.Size
-            && Pods.Find(pod => pod.Revision != UpdateRevision) is { } outdated
+            && activePods == scenario.Size
+            && Pods.Find(pod => pod.Revision != UpdateRevision) is { } outdatedPod
         )
         {
-            OnOrderedReplacement?.Invoke(outdated);
-            DeletePod(outdated);
+            OnOrderedReplacement?.Invoke(outdatedPod);
+            DeletePod(outdatedPod);
         }
     }
 
     private void RunPods()
     {
-        for (int n = Pods.Count - 1; n >= 0; n--)
+        for (int index = Pods.Count - 1; index >= 0; index--)
         {
-            SimPod pod = Pods[n];
+            SimPod pod = Pods[index];
             SimServer server = pod.Server;
             if (pod.IsDeleting)
             {
@@ -159,8 +159,8 @@ internal sealed partial class SimCluster
                 (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
                 server.IsNewAddress =
                     server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
-                bool isExposed = scenario.DropsWrites && !scenario.HasGuard && pod.WasSignaled;
-                server.LacksData = isExposed && (Now + pod.Place) % 2 == 0;
+                bool canDropWrites = scenario.DropsWrites && !scenario.HasGuard && pod.WasSignaled;
+                server.LacksData = canDropWrites && (Now + pod.Place) % 2 == 0;
                 pod.WasSignaled = false;
                 server.UpSince = Now;
                 server.OwnAddress = pod.Address;

@@ -9,7 +9,10 @@ namespace ConsulPets.Model.Tests.Simulation;
 internal sealed partial class SimCluster
 {
     private static readonly Dictionary<string, string> NoLabels = [];
-    private static readonly Dictionary<string, string> WithLabel = new() { [ServiceLabel.Name] = ServiceLabel.Inside };
+    private static readonly Dictionary<string, string> ServiceLabels = new()
+    {
+        [ServiceLabel.Name] = ServiceLabel.Inside,
+    };
 
     // Created once, for millions of observations. A set deletes each claim only a few times.
     private static readonly ObservedClaim[][] KnownClaims =
@@ -55,7 +58,7 @@ internal sealed partial class SimCluster
 
     public static DateTimeOffset At(int second) => Given.Now.AddSeconds(second);
 
-    public OperationObservation Observe(PetSetObservation? earlier, Action? inBetween)
+    public OperationObservation Observe(PetSetObservation? earlierObservation, Action? betweenReads)
     {
         var workload = new ObservedWorkload
         {
@@ -74,7 +77,7 @@ internal sealed partial class SimCluster
             ClaimTemplates = scenario.IsDaemonSet ? [] : ["data"],
             Selector = "app=consul",
             HasGuard = scenario.HasGuard,
-            TemplateLabels = scenario.HasServiceLabel ? WithLabel : NoLabels,
+            TemplateLabels = scenario.HasServiceLabel ? ServiceLabels : NoLabels,
             Created = At(-3600),
         };
         ObservedPod[] pods = [.. Pods.OrderBy(static pod => pod.Place).Select(ToObserved)];
@@ -85,8 +88,8 @@ internal sealed partial class SimCluster
                 .Select(claim => KnownClaims[claim.Key][ClaimVersions.GetValueOrDefault(claim.Key)]),
         ];
         (string template, bool onDelete, OperationState? state) = (Template, OnDelete, State);
-        inBetween?.Invoke();
-        ObservedConsul? consul = Consul();
+        betweenReads?.Invoke();
+        ObservedConsul? consul = ObserveConsul();
         return new OperationObservation
         {
             Set = new PetSetObservation
@@ -98,7 +101,7 @@ internal sealed partial class SimCluster
                 Consul = consul,
                 ConsulProblem = consul is null ? "nobody answers" : null,
             },
-            Earlier = earlier,
+            Earlier = earlierObservation,
             TemplateHash = template,
             OnDelete = onDelete,
             Autopilot = consul?.Health is null
@@ -109,22 +112,17 @@ internal sealed partial class SimCluster
                 },
             Bootstrap = new([BootstrapExpect], null),
             State = state,
-            Updates = scenario.InPlace ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, UpdateOf) : null,
+            Updates = scenario.InPlace
+                ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, ChooseUpdate)
+                : null,
             Reads =
                 scenario.Harm != SimHarm.None || scenario.Seed % 4 == 1
-                    ? Pods.ToDictionary(static pod => pod.Uid, ReadsOf)
+                    ? Pods.ToDictionary(static pod => pod.Uid, ObserveReads)
                     : null,
             Services = scenario.HasService ? ClientService : null,
             Selector = Service.Selector,
-            Following =
-                scenario.InPlace && Leader is not null
-                    ?
-                    [
-                        .. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince))
-                            .Select(static pod => pod.Name),
-                    ]
-                    : [],
-            Data = scenario.DropsWrites ? Compare(pods) : null,
+            Following = ListServersFollowingLeader(),
+            Data = scenario.DropsWrites ? CompareData(pods) : null,
             PodRefusal = scenario.RejectsPods ? Rejection : null,
             GossipKeys = scenario.GossipKeyDiffers ? OtherKey : null,
             LeavesOnTerminate = scenario.LeavesOnTerminate,
@@ -133,7 +131,7 @@ internal sealed partial class SimCluster
     }
 
     // A server that has started since Kubernetes was read is not compared yet.
-    private DataComparison Compare(ObservedPod[] pods)
+    private DataComparison CompareData(ObservedPod[] pods)
     {
         string[] servers = [.. pods.Select(static pod => pod.Name)];
         bool hasJustStarted = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now);
@@ -157,12 +155,36 @@ internal sealed partial class SimCluster
     // The Engine asks a server again after a step has failed.
     private static bool HasResponded(SimPod pod) => pod.Server.Answers || pod.Changed is not { IsComplete: false };
 
-    private ObservedReads ReadsOf(SimPod pod) =>
-        !pod.Server.Answers ? new(ReadResult.Silent)
-        : IsHarmful(pod.Loaded) ? new(ReadResult.Throttled) { Lasting = TimeSpan.FromSeconds(Now - pod.LoadedAt) }
-        : new(ReadResult.Answered);
+    private ObservedReads ObserveReads(SimPod pod)
+    {
+        if (!pod.Server.Answers)
+        {
+            return new ObservedReads(ReadResult.Silent);
+        }
 
-    private ServerUpdate UpdateOf(SimPod pod) =>
+        if (IsHarmful(pod.Loaded))
+        {
+            return new ObservedReads(ReadResult.Throttled) { Lasting = TimeSpan.FromSeconds(Now - pod.LoadedAt) };
+        }
+
+        return new ObservedReads(ReadResult.Answered);
+    }
+
+    private string[] ListServersFollowingLeader()
+    {
+        if (!scenario.InPlace || Leader is null)
+        {
+            return [];
+        }
+
+        return
+        [
+            .. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince))
+                .Select(static pod => pod.Name),
+        ];
+    }
+
+    private ServerUpdate ChooseUpdate(SimPod pod) =>
         scenario.Seed % 7 == (ulong)pod.Place
             ? ServerUpdate.Of(ChangeWay.NewPod, "it has no shell")
             : ServerUpdate.Of(scenario.Way, "the scenario says so") with
@@ -178,21 +200,27 @@ internal sealed partial class SimCluster
     private ObservedPod ToObserved(SimPod pod)
     {
         SimServer server = pod.Server;
-        bool mustAsk =
+        bool mustQueryAgent =
             server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving && server.Address != pod.Address;
-        string? detail =
-            pod.IsRunning ? null
-            : pod.IsStuck ? "Back-off pulling image"
-            : Now < StuckNodeUntil ? "no node has room"
-            : null;
+        string agentNodeId = pod.IsRunning && server.Answers ? server.Id : string.Empty;
+        string phase = pod switch
+        {
+            { IsDeleting: true } => "Terminating",
+            { IsRunning: true } => "Running",
+            _ => "Pending",
+        };
+        string? detail = pod switch
+        {
+            { IsRunning: true } => null,
+            { IsStuck: true } => "Back-off pulling image",
+            _ when Now < StuckNodeUntil => "no node has room",
+            _ => null,
+        };
         return new ObservedPod
         {
             Name = pod.Name,
             Uid = pod.Uid,
-            Phase =
-                pod.IsDeleting ? "Terminating"
-                : pod.IsRunning ? "Running"
-                : "Pending",
+            Phase = phase,
             PhaseDetail = detail,
             Ready = pod.IsReady || (Now < pod.LooksWellUntil && !pod.IsDeleting),
             Running = pod.IsRunning || Now < pod.LooksWellUntil,
@@ -213,16 +241,13 @@ internal sealed partial class SimCluster
             Claims = scenario.IsDaemonSet ? [] : MountedClaims[scenario.FirstOrdinal + pod.Place],
             DataClaim = scenario.IsDaemonSet ? null : ClaimName(scenario.FirstOrdinal + pod.Place),
             ConsulPort = new ConsulPort("http", 8500),
-            AgentNodeId =
-                !mustAsk ? null
-                : pod.IsRunning && server.Answers ? server.Id
-                : string.Empty,
-            AgentAddress = mustAsk && pod.IsRunning && server.Answers ? pod.Address : null,
+            AgentNodeId = mustQueryAgent ? agentNodeId : null,
+            AgentAddress = mustQueryAgent && pod.IsRunning && server.Answers ? pod.Address : null,
             Created = At(pod.CreatedAt),
         };
     }
 
-    private ObservedConsul? Consul()
+    private ObservedConsul? ObserveConsul()
     {
         if (!Servers.Exists(static server => server.Answers))
         {

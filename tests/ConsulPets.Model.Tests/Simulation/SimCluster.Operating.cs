@@ -30,7 +30,7 @@ internal sealed partial class SimCluster
     public ErrorId? Write(OperationStep step, bool isKilledBetween = false)
     {
         Record(step);
-        SimServer? server = Servers.FindLast(one => one.Id == step.Id);
+        SimServer? server = Servers.FindLast(candidate => candidate.Id == step.Id);
         switch (step.Kind)
         {
             case OperationStepKind.DeletePod when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
@@ -131,9 +131,11 @@ internal sealed partial class SimCluster
         if (error is null)
         {
             (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
-            (pod.Revision, pod.Changed) = random.Percent(85)
-                ? (pod.Files, change with { IsComplete = true })
-                : (pod.Revision, change);
+            if (random.Percent(85))
+            {
+                pod.Revision = pod.Files;
+                pod.Changed = change with { IsComplete = true };
+            }
         }
 
         return error;

@@ -53,7 +53,7 @@ internal sealed partial class SimCluster
         Leader = Servers
             .Where(static server => server.IsAlive)
             .ElementAtOrDefault(scenario.LeaderPlace ?? random.Next(Math.Max(1, scenario.Size - scenario.StuckPets)));
-        autopilotOf = Leader;
+        autopilotLeader = Leader;
         LeaderSince = -100;
     }
 
@@ -121,9 +121,9 @@ internal sealed partial class SimCluster
         Now++;
         ControlPods();
         RunPods();
-        Gossip();
-        Raft();
-        Autopilot();
+        RunGossip();
+        RunRaft();
+        RunAutopilot();
         foreach (SimPod pod in Pods)
         {
             SimServer server = pod.Server;
@@ -184,7 +184,7 @@ internal sealed partial class SimCluster
         {
             int ordinal = scenario.FirstOrdinal + index;
             name = string.Create(CultureInfo.InvariantCulture, $"consul-{ordinal}");
-            server = Claims.GetValueOrDefault(ordinal) ? Servers.FindLast(one => one.Name == name) : null;
+            server = Claims.GetValueOrDefault(ordinal) ? Servers.FindLast(candidate => candidate.Name == name) : null;
             if (server is null)
             {
                 server = new SimServer(name, string.Create(CultureInfo.InvariantCulture, $"id-{uid}"));
@@ -207,9 +207,9 @@ internal sealed partial class SimCluster
     }
 
     /// <summary>Returns the name of a DaemonSet's Pod. The initial Pods have the numbers from 1.</summary>
-    public static string CattleName(int uid) => $"cattle-{Letters(uid)}";
+    public static string CattleName(int uid) => $"cattle-{CreateNameSuffix(uid)}";
 
-    private static string Letters(int number)
+    private static string CreateNameSuffix(int number)
     {
         const string Alphabet = "bcdfghjklmnpqrstvwxz";
         return new string([Alphabet[number / 400 % 20], Alphabet[number / 20 % 20], Alphabet[number % 20], 'z', 'z']);

@@ -3,95 +3,110 @@ namespace ConsulPets.Model.Tests.Simulation;
 /// <summary>The failures.</summary>
 internal sealed partial class SimHistory
 {
-    private void Happen(SimEvent happening)
+    private void InjectFailure(SimEvent failure)
     {
-        cluster.Say(happening.ToString());
-        SimPod? pod = cluster.Pods.Count == 0 ? null : cluster.Pods[happening.Which % cluster.Pods.Count];
-        switch (happening.Kind)
+        cluster.Say(failure.ToString());
+        SimPod? pod = cluster.Pods.Count == 0 ? null : cluster.Pods[failure.Which % cluster.Pods.Count];
+        switch (failure.Kind)
         {
             case SimEventKind.KillProcess when pod is { IsRunning: true, Server.IsAlive: true }:
-                cluster.Kill(pod.Server, happening.Seconds / 2);
+                cluster.Kill(pod.Server, failure.Seconds / 2);
                 break;
             case SimEventKind.EvictPod when pod is not null:
                 cluster.DeletePod(pod);
                 rules.EvictedAt = cluster.Now;
                 break;
             case SimEventKind.HangServer when pod is { Server.IsAlive: true }:
-                pod.Server.HungUntil = cluster.Now + happening.Seconds;
+                pod.Server.HungUntil = cluster.Now + failure.Seconds;
                 break;
             case SimEventKind.PauseController:
-                cluster.ControllerPausedUntil = cluster.Now + happening.Seconds;
+                cluster.ControllerPausedUntil = cluster.Now + failure.Seconds;
                 break;
             case SimEventKind.GossipDoubts when pod is not null:
-                pod.Server.DoubtedUntil = cluster.Now + happening.Seconds;
+                pod.Server.DoubtedUntil = cluster.Now + failure.Seconds;
                 break;
             case SimEventKind.AclFilter:
                 cluster.FilteredSince = cluster.Now;
-                cluster.FilteredUntil = cluster.Now + happening.Seconds;
+                cluster.FilteredUntil = cluster.Now + failure.Seconds;
                 break;
             case SimEventKind.LeaderFalls:
                 cluster.Depose();
                 break;
             case SimEventKind.KillOperator:
-                Begin("the operator is killed");
+                StartCommand("the operator is killed");
                 break;
             case SimEventKind.KillOperatorBeforeWrite:
-                diesBefore = true;
+                diesBeforeWrite = true;
                 break;
             case SimEventKind.KillOperatorAfterWrite:
-                diesAfter = true;
+                diesAfterWrite = true;
                 break;
-            case SimEventKind.NextOperation when asked + 1 < scenario.Operations.Count:
+            case SimEventKind.NextOperation when operationIndex + 1 < scenario.Operations.Count:
                 // The user runs another command.
-                asked++;
-                Begin("the operator is killed, and something else is asked for", isAnother: true);
+                operationIndex++;
+                StartCommand("the operator is killed, and something else is asked for", isNewOperation: true);
                 break;
             case SimEventKind.StuckNode:
-                cluster.StuckNodeUntil = cluster.Now + happening.Seconds;
+                cluster.StuckNodeUntil = cluster.Now + failure.Seconds;
                 break;
             // An edit between two commands is not an edit during an operation.
-            case SimEventKind.HumanEdit
-                when cluster.State is { } state
-                    && state.Kind == operation.Kind
-                    && state.TemplateHash == operation.TemplateHash
-                    && (
-                        state.Kind != OperationKind.Resize
-                        || (state.TargetReplicas == operation.Replicas && state.Volumes == operation.Volumes)
-                    ):
-                Edit(happening.Which);
+            case SimEventKind.HumanEdit when IsCurrentOperationRecorded():
+                EditWorkload(failure.Which);
                 break;
             default:
                 break;
         }
     }
 
-    // Returns the current turn if the scenario interrupts it now.
-    private ServerTurn? IsMoment(OperationState? state) =>
-        state is { Turns: [.., var turn] }
-        && turn.Phase == scenario.Interruption?.Phase
-        && moments++ == scenario.Interruption.Moment
-            ? turn
-            : null;
-
-    private void Interrupt(ServerTurn turn)
+    // Counts an occurrence of the scenario's phase, and returns the server's update if the interruption is due.
+    private ServerTurn? FindUpdateToInterrupt(OperationState? state)
     {
-        if (scenario.Interruption!.LosesPod && cluster.PodNamed(turn.Server) is { } pod)
+        if (scenario.Interruption is not { } interruption || state is not { Turns: [.., var serverUpdate] })
+        {
+            return null;
+        }
+
+        if (serverUpdate.Phase != interruption.Phase)
+        {
+            return null;
+        }
+
+        bool isDue = phaseOccurrences == interruption.Moment;
+        phaseOccurrences++;
+        return isDue ? serverUpdate : null;
+    }
+
+    private bool IsCurrentOperationRecorded()
+    {
+        OperationState? state = cluster.State;
+        if (state is null || state.Kind != operation.Kind || state.TemplateHash != operation.TemplateHash)
+        {
+            return false;
+        }
+
+        bool hasSameTarget = state.TargetReplicas == operation.Replicas && state.Volumes == operation.Volumes;
+        return state.Kind != OperationKind.Resize || hasSameTarget;
+    }
+
+    private void Interrupt(ServerTurn serverUpdate)
+    {
+        if (scenario.Interruption!.LosesPod && cluster.PodNamed(serverUpdate.Server) is { } pod)
         {
             cluster.DeletePod(pod);
             rules.EvictedAt = cluster.Now;
         }
 
-        asked = scenario.Operations.Count - 1;
-        Begin($"the operator is killed in {turn}", isAnother: true);
+        operationIndex = scenario.Operations.Count - 1;
+        StartCommand($"the operator is killed in {serverUpdate}", isNewOperation: true);
     }
 
-    private void Edit(int which)
+    private void EditWorkload(int choice)
     {
-        if (which % 3 == 0)
+        if (choice % 3 == 0)
         {
             cluster.Template = "rev-9";
         }
-        else if (which % 3 == 1 || scenario.IsDaemonSet)
+        else if (choice % 3 == 1 || scenario.IsDaemonSet)
         {
             cluster.OnDelete = !cluster.OnDelete;
             cluster.Partition = 0;
@@ -106,13 +121,12 @@ internal sealed partial class SimHistory
         cluster.ResourceVersion++;
 
         // An edit that is reverted does not count.
-        WorkloadShape written = cluster.State!.Written;
+        WorkloadShape writtenShape = cluster.State!.Written;
+        int partition = cluster.OnDelete ? 0 : cluster.Partition;
+        bool hasSameCounts =
+            scenario.IsDaemonSet || (cluster.Replicas, partition) == (writtenShape.Replicas, writtenShape.Partition);
         bool isAsWritten =
-            (cluster.Template, cluster.OnDelete) == (written.TemplateHash, written.OnDelete)
-            && (
-                scenario.IsDaemonSet
-                || (cluster.Replicas, cluster.OnDelete ? 0 : cluster.Partition) == (written.Replicas, written.Partition)
-            );
+            hasSameCounts && (cluster.Template, cluster.OnDelete) == (writtenShape.TemplateHash, writtenShape.OnDelete);
         rules.EditedAt = isAsWritten ? 1_000_000 : Math.Min(rules.EditedAt, cluster.Now);
     }
 }

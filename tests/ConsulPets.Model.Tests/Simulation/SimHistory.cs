@@ -18,11 +18,11 @@ internal sealed record SimOutcome(
 /// </summary>
 internal sealed partial class SimHistory
 {
-    private const int MostSteps = 400;
-    private const int Quiet = 190;
-    private const int WithoutProgress = 120;
+    private const int MaxSteps = 400;
+    private const int FailuresEndAt = 190;
+    private const int ProgressTimeoutSeconds = 120;
 
-    private static readonly ErrorId[] Passing =
+    private static readonly ErrorId[] TransientErrors =
     [
         ErrorId.NoConsulLeader,
         ErrorId.ConsulUnreachable,
@@ -31,133 +31,144 @@ internal sealed partial class SimHistory
     ];
 
     private readonly SimScenario scenario;
-    private readonly OperationGate? open;
+    private readonly OperationGate? disabledGate;
     private readonly SimCluster cluster;
     private readonly SimRules rules;
     private readonly List<OperationStep> steps = [];
     private readonly List<StepOutcome> outcomes = [];
     private SimRandom random;
-    private TakeBack? takeBack;
+    private TakeBack? rollback;
     private OperationRequest operation;
     private int pauses;
-    private PetSetObservation? former;
-    private PetSetObservation? latest;
-    private string lastWords = string.Empty;
-    private int asked;
+    private PetSetObservation? previousObservation;
+    private PetSetObservation? latestObservation;
+    private string lastMessage = string.Empty;
+    private int operationIndex;
     private int runs;
-    private int moments;
-    private int looksAt;
+    private int phaseOccurrences;
+    private int nextObservationAt;
     private int progressAt;
-    private bool diesBefore;
-    private bool diesAfter;
+    private bool diesBeforeWrite;
+    private bool diesAfterWrite;
 
-    private SimHistory(SimScenario scenario, OperationGate? open, List<string>? log)
+    private SimHistory(SimScenario scenario, OperationGate? disabledGate, List<string>? log)
     {
         this.scenario = scenario;
-        this.open = open;
+        this.disabledGate = disabledGate;
         cluster = new SimCluster(scenario, log);
         rules = new SimRules(cluster);
         cluster.OnOrderedReplacement = rules.OnOrdered;
         random = new SimRandom((scenario.Seed * 1299709) + 2);
         operation = scenario.Operations[0];
-        foreach (
-            OperationRequest named in scenario.Operations.Where(static request =>
-                request is { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete }
-            )
-        )
+        foreach (OperationRequest request in scenario.Operations)
         {
-            for (
-                int index = named.Replicas!.Value;
-                index < Math.Max(scenario.Size, scenario.Operations.Max(static request => request.Replicas ?? 0));
-                index++
-            )
+            AllowClaimDeletions(request);
+        }
+    }
+
+    private void AllowClaimDeletions(OperationRequest request)
+    {
+        if (request is { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete })
+        {
+            int maxRequestedSize = scenario.Operations.Max(static request => request.Replicas ?? 0);
+            int maxSize = Math.Max(scenario.Size, maxRequestedSize);
+            for (int index = request.Replicas!.Value; index < maxSize; index++)
             {
                 rules.NamedClaims.Add(scenario.FirstOrdinal + index);
             }
         }
-
-        foreach (
-            string server in scenario
-                .Operations.Where(static request => request.Kind == OperationKind.Reset)
-                .SelectMany(static request => request.Pets!)
-        )
+        else if (request.Kind == OperationKind.Reset)
         {
-            rules.NamedClaims.Add(PetName.Ordinal(server, "consul")!.Value);
+            foreach (string server in request.Pets!)
+            {
+                rules.NamedClaims.Add(PetName.Ordinal(server, "consul")!.Value);
+            }
         }
     }
 
-    public static SimOutcome Run(SimScenario scenario, OperationGate? open = null, List<string>? log = null)
+    public static SimOutcome Run(SimScenario scenario, OperationGate? disabledGate = null, List<string>? log = null)
     {
-        var history = new SimHistory(scenario, open, log);
+        var history = new SimHistory(scenario, disabledGate, log);
         try
         {
-            return history.Outcome(null, history.Live());
+            return history.CreateOutcome(null, history.RunToEnd());
         }
         catch (SimBreach breach)
         {
             history.cluster.Say($"BREACH: {breach.Message}");
-            return history.Outcome(breach.Message, "breach");
+            return history.CreateOutcome(breach.Message, "breach");
         }
     }
 
-    private SimOutcome Outcome(string? breach, string end) =>
-        new(breach, end, cluster.Now, steps, lastWords, moments > scenario.Interruption?.Moment);
+    private SimOutcome CreateOutcome(string? breach, string end)
+    {
+        bool wasInterrupted = scenario.Interruption is { } interruption && phaseOccurrences > interruption.Moment;
+        return new SimOutcome(breach, end, cluster.Now, steps, lastMessage, wasInterrupted);
+    }
 
-    private string Live()
+    private string RunToEnd()
     {
         while (true)
         {
-            Second();
-            if (cluster.Now < looksAt)
+            Tick();
+            if (cluster.Now < nextObservationAt)
             {
                 continue;
             }
 
-            if (Look() is { } end)
+            if (ObserveAndAct() is { } end)
             {
                 return end;
             }
 
-            if (cluster.Now - Math.Max(progressAt, Quiet) > WithoutProgress)
+            if (cluster.Now - Math.Max(progressAt, FailuresEndAt) > ProgressTimeoutSeconds)
             {
-                if (takeBack is not null)
+                if (rollback is not null)
                 {
-                    TakeBack();
+                    StartRollback();
                     continue;
                 }
 
-                if (++asked < scenario.Operations.Count)
+                operationIndex++;
+                if (operationIndex < scenario.Operations.Count)
                 {
-                    Begin($"no progress ({lastWords}); next");
+                    StartCommand($"no progress ({lastMessage}); next");
                     continue;
                 }
 
-                return Held();
+                return EndWithoutProgress();
             }
         }
     }
 
-    private void Second()
+    private void Tick()
     {
         cluster.Tick();
-        foreach (SimEvent happening in scenario.Adversary)
+        foreach (SimEvent failure in scenario.Adversary)
         {
-            if (happening.At == cluster.Now)
+            if (failure.At == cluster.Now)
             {
-                Happen(happening);
+                InjectFailure(failure);
             }
         }
     }
 
-    private string? Look()
+    private string? ObserveAndAct()
     {
         int version = cluster.ResourceVersion;
-        OperationObservation observation = cluster.Observe(former, random.Percent(30) ? Second : null) with
+        OperationObservation observation = cluster.Observe(previousObservation, random.Percent(30) ? Tick : null) with
         {
             Outcomes = outcomes,
         };
-        former = latest is not null && (observation.Set.Taken - latest.Taken).TotalSeconds >= 3 ? latest : former;
-        latest = latest is null || (observation.Set.Taken - latest.Taken).TotalSeconds >= 3 ? observation.Set : latest;
+        if (latestObservation is null)
+        {
+            latestObservation = observation.Set;
+        }
+        else if ((observation.Set.Taken - latestObservation.Taken).TotalSeconds >= 3)
+        {
+            previousObservation = latestObservation;
+            latestObservation = observation.Set;
+        }
         if (operation is { Pets: not null, ConfirmedPods: null })
         {
             operation = operation with { ConfirmedPods = [.. observation.Set.Pods.Select(static pod => pod.Uid)] };
@@ -166,50 +177,51 @@ internal sealed partial class SimHistory
         if (
             scenario.Interruption is not null
             && observation.State is not null
-            && IsMoment(new OperationView(operation, observation).State) is { } turn
+            && FindUpdateToInterrupt(new OperationView(operation, observation).State) is { } serverUpdate
         )
         {
-            Interrupt(turn);
+            Interrupt(serverUpdate);
             return null;
         }
 
-        OperationDecision decision = OperationPlanner.Decide(operation, observation, open);
+        OperationDecision decision = OperationPlanner.Decide(operation, observation, disabledGate);
         rules.LookedAt = cluster.Now;
-        takeBack = decision.TakeBack;
-        looksAt =
+        rollback = decision.TakeBack;
+        nextObservationAt =
             cluster.Now + (decision.Kind == OperationDecisionKind.Hold ? random.Between(2, 5) : random.Between(1, 3));
-        if (cluster.IsLogging && decision.Message != lastWords)
+        if (cluster.IsLogging && decision.Message != lastMessage)
         {
             cluster.Say($"{decision.Kind} {decision.Gate}{decision.Step?.Kind}: {decision.Message}");
         }
 
-        lastWords = decision.Message;
+        lastMessage = decision.Message;
         switch (decision.Kind)
         {
             case OperationDecisionKind.Step:
-                return CarryOut(decision.Step!, new OperationView(operation, observation, open), version);
+                return ExecuteStep(decision.Step!, new OperationView(operation, observation, disabledGate), version);
             case OperationDecisionKind.Done when decision.PausedAfter is not null:
                 pauses++;
-                Begin("the command is run again");
+                StartCommand("the command is run again");
                 return null;
             case OperationDecisionKind.Done:
-                return Next("done");
-            case OperationDecisionKind.Refused when takeBack is not null:
-                TakeBack();
+                return FinishOperation("done");
+            case OperationDecisionKind.Refused when rollback is not null:
+                StartRollback();
                 return null;
-            case OperationDecisionKind.Refused when Passing.Contains(decision.Refusal!.ErrorId):
-                looksAt = cluster.Now + 5;
+            case OperationDecisionKind.Refused when TransientErrors.Contains(decision.Refusal!.ErrorId):
+                nextObservationAt = cluster.Now + 5;
                 return null;
-            case OperationDecisionKind.Refused when asked + 1 < scenario.Operations.Count && operation.Pets is not null:
+            case OperationDecisionKind.Refused
+                when operationIndex + 1 < scenario.Operations.Count && operation.Pets is not null:
                 // If a server cannot be repaired, the user continues the previous operation.
-                return Next("refused");
+                return FinishOperation("refused");
             case OperationDecisionKind.Refused:
                 if (
-                    OperationPlanner.Cancellation(operation, observation) is { } withdrawal
+                    OperationPlanner.Cancellation(operation, observation) is { } cancellation
                     && cluster.ResourceVersion == version
                 )
                 {
-                    cluster.Write(withdrawal);
+                    cluster.Write(cancellation);
                 }
 
                 return $"refused {decision.Refusal.ErrorId}";
@@ -218,12 +230,12 @@ internal sealed partial class SimHistory
         }
     }
 
-    private string? CarryOut(OperationStep step, OperationView view, int version)
+    private string? ExecuteStep(OperationStep step, OperationView view, int version)
     {
         int run = runs;
         if (random.Percent(20))
         {
-            Second();
+            Tick();
         }
 
         if (run != runs)
@@ -232,10 +244,10 @@ internal sealed partial class SimHistory
             return null;
         }
 
-        if (diesBefore)
+        if (diesBeforeWrite)
         {
-            diesBefore = false;
-            Begin("the operator is killed before the write");
+            diesBeforeWrite = false;
+            StartCommand("the operator is killed before the write");
             return null;
         }
 
@@ -247,108 +259,108 @@ internal sealed partial class SimHistory
         }
 
         rules.Before(operation, step);
-        if (IsMoment(step.State) is { } turn)
+        if (FindUpdateToInterrupt(step.State) is { } serverUpdate)
         {
             cluster.Record(step);
-            Interrupt(turn);
+            Interrupt(serverUpdate);
             return null;
         }
 
-        var outcome = new StepOutcome(step, cluster.Write(step, isKilledBetween: diesAfter && scenario.Seed % 2 == 0))
-        {
-            Time = SimCluster.At(cluster.Now),
-        };
+        ErrorId? error = cluster.Write(step, isKilledBetween: diesAfterWrite && scenario.Seed % 2 == 0);
+        var outcome = new StepOutcome(step, error) { Time = SimCluster.At(cluster.Now) };
         SimBreach.Unless(
             outcome.Error is null || FailedSteps.HasAnswer(view, outcome),
             $"the planner has no answer to {outcome.Error}"
         );
-        outcomes.AddRange(
-            outcome.Error is not null || step.Kind is OperationStepKind.PrepareRestart or OperationStepKind.LeaveService
-                ? [outcome]
-                : []
-        );
+        if (error is not null || step.Kind is OperationStepKind.PrepareRestart or OperationStepKind.LeaveService)
+        {
+            outcomes.Add(outcome);
+        }
+
         rules.After(outcome);
         steps.Add(step);
-        SimBreach.Unless(steps.Count < MostSteps, "it writes in a circle");
+        SimBreach.Unless(steps.Count < MaxSteps, "it writes in a circle");
         progressAt = cluster.Now;
         if (step.Kind == OperationStepKind.ReleaseOperation)
         {
-            return Next(operation.TakesBackFrom is null ? "released" : "taken back");
+            return FinishOperation(operation.TakesBackFrom is null ? "released" : "taken back");
         }
 
-        if (diesAfter)
+        if (diesAfterWrite)
         {
-            diesAfter = false;
-            Begin("the operator is killed after the write");
+            diesAfterWrite = false;
+            StartCommand("the operator is killed after the write");
         }
 
         return null;
     }
 
-    private string? Next(string end)
+    private string? FinishOperation(string end)
     {
-        if (++asked >= scenario.Operations.Count)
+        operationIndex++;
+        if (operationIndex >= scenario.Operations.Count)
         {
             return end;
         }
 
-        Begin("next operation");
+        StartCommand("next operation");
         return null;
     }
 
-    private void TakeBack()
+    private void StartRollback()
     {
-        cluster.Say($"the run takes the change of {takeBack!.Server} back");
-        operation = takeBack.Request() with
+        cluster.Say($"the run takes the change of {rollback!.Server} back");
+        operation = rollback.Request() with
         {
-            TemplateHash = takeBack.Revision,
+            TemplateHash = rollback.Revision,
             ReplacedTemplate = operation.TemplateHash,
         };
-        (takeBack, progressAt) = (null, cluster.Now);
+        (rollback, progressAt) = (null, cluster.Now);
         outcomes.Clear();
         rules.AcceptEdit();
     }
 
-    private void Begin(string why, bool isAnother = false)
+    private void StartCommand(string reason, bool isNewOperation = false)
     {
         // A new operation accepts earlier edits. A restart during another operation does not.
-        OperationRequest next = scenario.Operations[asked];
-        bool isInTheMiddle = cluster.State is { Pets: null } && (next.Pets is not null || operation.Pets is not null);
-        if (!isInTheMiddle && (isAnother || operation.Kind != next.Kind))
+        OperationRequest nextOperation = scenario.Operations[operationIndex];
+        bool isInTheMiddle =
+            cluster.State is { Pets: null } && (nextOperation.Pets is not null || operation.Pets is not null);
+        if (!isInTheMiddle && (isNewOperation || operation.Kind != nextOperation.Kind))
         {
             rules.AcceptEdit();
         }
 
-        cluster.Say(why);
+        cluster.Say(reason);
 
         // A pipeline repeats its canary once, and then continues.
-        operation = next with
+        operation = nextOperation with
         {
             Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}"),
-            Canary = next.Canary && pauses < 2,
+            Canary = nextOperation.Canary && pauses < 2,
         };
-        former = latest = null;
-        takeBack = null;
+        previousObservation = latestObservation = null;
+        rollback = null;
         outcomes.Clear();
         progressAt = cluster.Now;
-        looksAt = cluster.Now + random.Between(1, 12);
+        nextObservationAt = cluster.Now + random.Between(1, 12);
     }
 
     // Long after the last failure, the planner may wait only for something that cannot recover by itself.
-    private string Held()
+    private string EndWithoutProgress()
     {
         if (cluster.IsLogging)
         {
             cluster.Servers.ForEach(server => cluster.Say(cluster.Describe(server)));
         }
 
-        bool cannotMend =
+        bool cannotRecover =
             cluster.Leader is null
             || scenario.RejectsPods
             || cluster.Pods.Exists(static pod => pod.IsStuck)
             || cluster.Servers.Exists(static server => server is { IsInRaft: true, IsAlive: false });
-        return cannotMend && lastWords.Length > 0
+        return cannotRecover && lastMessage.Length > 0
             ? "held"
-            : throw new SimBreach($"it holds without a cause: {lastWords}");
+            : throw new SimBreach($"it holds without a cause: {lastMessage}");
     }
 }

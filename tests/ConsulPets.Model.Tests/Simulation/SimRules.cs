@@ -3,13 +3,13 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Simulation;
 
-internal sealed class SimBreach(string what) : Exception(what)
+internal sealed class SimBreach(string message) : Exception(message)
 {
-    public static void Unless(bool holds, string breach)
+    public static void Unless(bool condition, string message)
     {
-        if (!holds)
+        if (!condition)
         {
-            throw new SimBreach(breach);
+            throw new SimBreach(message);
         }
     }
 }
@@ -25,7 +25,7 @@ internal sealed class SimRules(SimCluster cluster)
     public const int Notice = 6;
 
     private readonly SimScenario scenario = cluster.Scenario;
-    private readonly SimHarmRules harm = new(cluster);
+    private readonly SimHarmRules harmRules = new(cluster);
 
     public HashSet<int> NamedClaims { get; } = [];
 
@@ -54,35 +54,29 @@ internal sealed class SimRules(SimCluster cluster)
 
     public void Before(OperationRequest operation, OperationStep step)
     {
-        Check(cluster.Now - EditedAt <= Notice, "it writes although somebody else has changed the set");
-        harm.Before(operation, step);
+        Check(cluster.Now - EditedAt <= Notice, "the operator writes although somebody else has changed the set");
+        harmRules.Before(operation, step);
         SimDataRules.CheckStep(cluster, step);
-        bool stops =
+        bool stopsServer =
             step.Kind
             is OperationStepKind.DeletePod
                 or OperationStepKind.SetPartition
                 or OperationStepKind.RestartInPlace
                 or OperationStepKind.Rejoin;
         Check(
-            !stops || step.Target != cluster.Service.Selector?.OnlyServer,
+            !stopsServer || step.Target != cluster.Service.Selector?.OnlyServer,
             $"{step.Target} stops while the Service selects no other server"
         );
         switch (step.Kind)
         {
             case OperationStepKind.WriteTemplate:
-                Check(
-                    scenario.IsDaemonSet
-                        ? cluster.OnDelete
-                        : !cluster.OnDelete && cluster.Partition >= cluster.Replicas,
-                    "the template is written into a set that is not frozen"
-                );
+                bool partitionCoversAllPods = !cluster.OnDelete && cluster.Partition >= cluster.Replicas;
+                bool isRolloutPaused = scenario.IsDaemonSet ? cluster.OnDelete : partitionCoversAllPods;
+                Check(isRolloutPaused, "the template is written while Kubernetes can roll it out");
                 break;
             case OperationStepKind.DeletePod when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
-                Check(
-                    operation.Pets is not { } named || named.Contains(pod.Name),
-                    $"{pod.Name} was not named, and is taken down"
-                );
-                TakeDown(operation, pod);
+                Check(IsRequested(operation, pod), $"{pod.Name} was not named, and is taken down");
+                CheckServerStop(operation, pod);
                 break;
             case OperationStepKind.RestartInPlace when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 Check(
@@ -97,14 +91,11 @@ internal sealed class SimRules(SimCluster cluster)
                     !scenario.HasService || cluster.Pods.Count == 1 || !cluster.Service.Selects(pod),
                     $"{pod.Name} stops while the Service leads to it"
                 );
-                TakeDown(operation, pod);
+                CheckServerStop(operation, pod);
                 break;
             case OperationStepKind.Rejoin when cluster.PodNamed(step.Target) is { } pod && EditedAt > cluster.Now:
-                Check(
-                    operation.Pets is not { } asked || asked.Contains(pod.Name),
-                    $"{pod.Name} was not named, and leaves"
-                );
-                AllIsWell($"{pod.Name} leaves", pod.Server);
+                Check(IsRequested(operation, pod), $"{pod.Name} was not named, and leaves");
+                CheckClusterHealth($"{pod.Name} leaves", pod.Server);
                 break;
             case OperationStepKind.LeaveService:
                 Check(
@@ -113,9 +104,10 @@ internal sealed class SimRules(SimCluster cluster)
                 );
                 break;
             case OperationStepKind.TransferLeadership:
+                bool leaderLacksData = cluster.Leader is { LacksData: true };
+                bool targetLacksData = cluster.PodNamed(step.Target)?.Server is { LacksData: true, IsAlive: true };
                 Check(
-                    cluster.Leader?.LacksData == true
-                        || cluster.PodNamed(step.Target)?.Server is not { LacksData: true, IsAlive: true },
+                    leaderLacksData || !targetLacksData,
                     $"{step.Target} lacks data of the leader, and is given leadership"
                 );
                 break;
@@ -130,32 +122,20 @@ internal sealed class SimRules(SimCluster cluster)
                         || operation.TakesBackFrom is not null
                         || cluster.Pods.Count < 3
                         || !pod.Server.IsVoter
-                        || Suffices(GoodExcept(pod.Server, Notice)),
+                        || KeepsQuorum(CountOtherHealthyVoters(pod.Server, Notice)),
                     $"a lower memory limit can end {pod.Name}, which quorum needs"
                 );
                 break;
-            case OperationStepKind.SetPartition when cluster.State?.Window is null && step.Number < cluster.Partition:
-                // The controller must replace at most one server.
-                SimPod[] ordered =
-                [
-                    .. cluster.Pods.Where(pod =>
-                        pod.Place >= step.Number && pod.Revision != cluster.Template && pod.Place < cluster.Replicas
-                    ),
-                ];
-                Check(ordered.Length <= 1, "more than one pet is given to the controller");
-                foreach (SimPod pod in ordered)
-                {
-                    TakeDown(operation, pod);
-                }
-
+            case OperationStepKind.SetPartition when step.Number is int partition && cluster.State?.Window is null:
+                CheckPartition(operation, partition);
                 break;
-            case OperationStepKind.SetReplicas when step.Number < cluster.Replicas && step.Number > 0:
-                Shrink(operation, step.Number!.Value);
+            case OperationStepKind.SetReplicas when step.Number is int size && size < cluster.Replicas && size > 0:
+                CheckScaleDown(operation, size);
                 break;
-            case OperationStepKind.SetReplicas when step.Number > cluster.Replicas:
+            case OperationStepKind.SetReplicas when step.Number is int size && size > cluster.Replicas:
                 Check(
-                    cluster.BootstrapExpect >= step.Number,
-                    Say($"the set grows to {step.Number} with bootstrap_expect {cluster.BootstrapExpect}")
+                    cluster.BootstrapExpect >= size,
+                    FormatInvariant($"the set grows to {step.Number} with bootstrap_expect {cluster.BootstrapExpect}")
                 );
                 Check(
                     !scenario.GossipKeyDiffers || operation.Kind != OperationKind.Resize,
@@ -178,21 +158,21 @@ internal sealed class SimRules(SimCluster cluster)
                         cluster.Voters > 1 || owner.Server is not { IsInRaft: true, IsVoter: true },
                         $"{step.Target} contains all data"
                     );
-                    TakeDown(operation, owner);
+                    CheckServerStop(operation, owner);
                 }
 
                 break;
             case OperationStepKind.ReleaseOperation:
-                AtEnd(operation);
+                CheckFinalState(operation);
                 break;
             default:
                 break;
         }
     }
 
-    public void After(StepOutcome outcome) => harm.After(outcome);
+    public void After(StepOutcome outcome) => harmRules.After(outcome);
 
-    /// <summary>Checks an order that the controller carries out later.</summary>
+    /// <summary>Checks a Pod replacement that the operator allowed earlier, when the controller starts it.</summary>
     public void OnOrdered(SimPod pod)
     {
         if (EditedAt <= cluster.Now || cluster.Replicas == 1 || LookedAt - pod.Server.GoodSince <= Notice)
@@ -201,24 +181,75 @@ internal sealed class SimRules(SimCluster cluster)
         }
 
         // What the last observation could show.
-        int known = cluster.Now - LookedAt + Notice;
+        int noticeSeconds = cluster.Now - LookedAt + Notice;
         Check(
-            cluster.State is null || pod.Server.LastGood < cluster.Now - 1 || Suffices(GoodExcept(pod.Server, known)),
-            $"an order to replace {pod.Name} was left standing, although the quorum cannot miss it and the "
-                + "operator had looked since"
+            cluster.State is null
+                || pod.Server.LastGood < cluster.Now - 1
+                || KeepsQuorum(CountOtherHealthyVoters(pod.Server, noticeSeconds)),
+            $"the replacement of {pod.Name} was not canceled, although quorum needs it and the "
+                + "operator has observed that"
         );
     }
 
-    private void TakeDown(OperationRequest operation, SimPod pod)
+    private static bool IsRequested(OperationRequest operation, SimPod pod) =>
+        operation.Pets is null || operation.Pets.Contains(pod.Name);
+
+    private void CheckPartition(OperationRequest operation, int partition)
+    {
+        if (partition >= cluster.Partition)
+        {
+            return;
+        }
+
+        List<SimPod> podsToReplace = cluster.Pods.FindAll(pod =>
+            pod.Place >= partition && pod.Revision != cluster.Template && pod.Place < cluster.Replicas
+        );
+        Check(podsToReplace.Count <= 1, "the partition lets the controller replace more than one Pod");
+        foreach (SimPod pod in podsToReplace)
+        {
+            CheckServerStop(operation, pod);
+        }
+    }
+
+    // A stuck Pod can have started at this moment. A named server that has crashed restarts without waiting.
+    private bool WasRecentlyStuck(OperationRequest operation, SimPod pod)
+    {
+        if (cluster.Now - pod.RanAt <= Notice)
+        {
+            return true;
+        }
+
+        if (cluster.Now - pod.Server.UpSince > Notice)
+        {
+            return false;
+        }
+
+        bool nodeWasStuck = cluster.Now - cluster.StuckNodeUntil <= Notice;
+        bool replacesStuckPods = operation.UnhealthyFirst || operation.Kind == OperationKind.Undo;
+        return operation.Pets is not null || (nodeWasStuck && replacesStuckPods);
+    }
+
+    private bool MustPauseBefore(OperationRequest operation, SimPod pod)
+    {
+        if (operation.StopAfter is null || cluster.State?.StoppedAfter == operation.StopAfter)
+        {
+            return false;
+        }
+
+        SimPod? canary = cluster.PodNamed(operation.StopAfter);
+        return canary is not null && canary != pod && IsDone(canary);
+    }
+
+    private void CheckServerStop(OperationRequest operation, SimPod pod)
     {
         SimServer server = pod.Server;
         Check(!scenario.RejectsPods, $"{pod.Name} is taken down, and Kubernetes rejects its new pod");
         Check(
-            operation.Pets is not null || cluster.State?.StopsNoServer != true,
+            operation.Pets is not null || cluster.State is not { StopsNoServer: true },
             $"{pod.Name} is taken down by a rollout that will not wait for it"
         );
-        bool isOnly = cluster.Voters <= 1 && cluster.Pods.Count == 1;
-        if (isOnly || EditedAt <= cluster.Now)
+        bool isOnlyServer = cluster.Voters <= 1 && cluster.Pods.Count == 1;
+        if (isOnlyServer || EditedAt <= cluster.Now)
         {
             return;
         }
@@ -236,27 +267,18 @@ internal sealed class SimRules(SimCluster cluster)
             );
         }
 
-        // A stuck Pod can have started at this moment. A named server that has crashed restarts without waiting.
-        bool wasStuck =
-            cluster.Now - pod.RanAt <= Notice
-            || (
-                cluster.Now - server.UpSince <= Notice
-                && (
-                    operation.Pets is not null
-                    || (
-                        cluster.Now - cluster.StuckNodeUntil <= Notice
-                        && (operation.UnhealthyFirst || operation.Kind == OperationKind.Undo)
-                    )
-                )
-            );
-        if (wasStuck || server is not { Answers: true, IsInRaft: true, IsVoter: true })
+        if (WasRecentlyStuck(operation, pod) || server is not { Answers: true, IsInRaft: true, IsVoter: true })
         {
             return;
         }
 
         Check(
-            Suffices(GoodExcept(server, Notice)),
-            Say($"taking {pod.Name} down leaves {GoodExcept(server, Notice)} of {cluster.Voters} voters: no quorum")
+            KeepsQuorum(CountOtherHealthyVoters(server, Notice)),
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"taking {pod.Name} down leaves {CountOtherHealthyVoters(server, Notice)} of "
+                    + $"{cluster.Voters} voters: no quorum"
+            )
         );
         if (server.LastGood < cluster.Now || cluster.Now - server.GoodSince <= Notice)
         {
@@ -264,26 +286,22 @@ internal sealed class SimRules(SimCluster cluster)
             return;
         }
 
-        if (operation.Pets is { } pets)
+        if (operation.Pets is { } serverNames)
         {
             Check(
                 cluster.State is { Kind: OperationKind.Restart or OperationKind.Reset, Pets: not null },
                 $"{pod.Name} votes, and is taken down in the middle of another operation"
             );
-            OthersAreBack(pets, pod);
+            CheckRestartedServers(serverNames, pod);
         }
         else
         {
-            AllIsWell($"{pod.Name} is taken down", server);
-            AllHaveTheData($"{pod.Name} is taken down");
+            CheckClusterHealth($"{pod.Name} is taken down", server);
+            CheckNoDataMissing($"{pod.Name} is taken down");
         }
 
         Check(
-            operation.StopAfter is not { } canary
-                || cluster.PodNamed(canary) is not { } first
-                || ReferenceEquals(first, pod)
-                || !IsDone(first)
-                || cluster.State?.StoppedAfter == canary,
+            !MustPauseBefore(operation, pod),
             $"{pod.Name} is taken down although the run was to stop after {operation.StopAfter}"
         );
         Check(
@@ -292,18 +310,15 @@ internal sealed class SimRules(SimCluster cluster)
         );
         if (ReferenceEquals(server, cluster.Leader) && cluster.Now - cluster.LeaderSince > Notice)
         {
-            Check(
-                !scenario.CanTransfer,
-                $"the leader's pet {pod.Name} is taken down although the leadership can be moved"
-            );
+            Check(!scenario.CanTransfer, $"the leader {pod.Name} is taken down although the leadership can be moved");
             Check(
                 cluster.Pods.TrueForAll(other => ReferenceEquals(other, pod) || IsDone(other)),
-                $"the leader's pet {pod.Name} is not the last"
+                $"the leader {pod.Name} is not the last"
             );
         }
     }
 
-    private void Shrink(OperationRequest operation, int size)
+    private void CheckScaleDown(OperationRequest operation, int size)
     {
         if (EditedAt <= cluster.Now)
         {
@@ -311,233 +326,274 @@ internal sealed class SimRules(SimCluster cluster)
         }
 
         int majority = (size / 2) + 1;
-        Check(cluster.MinQuorum <= majority, Say($"the set shrinks to {size} with MinQuorum {cluster.MinQuorum}"));
+        Check(
+            cluster.MinQuorum <= majority,
+            FormatInvariant($"the set shrinks to {size} with MinQuorum {cluster.MinQuorum}")
+        );
         if (operation.Kind == OperationKind.Suspend && !scenario.LeavesOnTerminate)
         {
             return;
         }
 
         Check(size == cluster.Replicas - 1, "the set shrinks by more than one");
-        string name = Say($"consul-{scenario.FirstOrdinal + size}");
-        SimServer? doomed = cluster.PodAt(size)?.Server ?? cluster.Servers.FindLast(server => server.Name == name);
+        string name = FormatInvariant($"consul-{scenario.FirstOrdinal + size}");
+        SimServer? removedServer = cluster.PodAt(size)?.Server
+            ?? cluster.Servers.FindLast(server => server.Name == name);
 
         // A server that is unhealthy or never joined can be removed. Only the others must be healthy.
-        bool isWell = doomed is not null && IsGood(doomed);
-        AllIsWell($"{name} is given up", doomed, isWell ? null : size);
-        int left = doomed is null ? cluster.Servers.Count(IsGood) : GoodExcept(doomed, Notice);
-        int voters = cluster.Voters - (scenario.LeavesOnTerminate && isWell ? 1 : 0);
-        Check(left * 2 > voters, Say($"giving {name} up leaves {left} of {voters} voters: no quorum"));
+        bool isHealthy = removedServer is not null && WasRecentlyHealthy(removedServer);
+        CheckClusterHealth($"{name} is removed", removedServer, isHealthy ? null : size);
+        int remainingVoters = removedServer is null
+            ? cluster.Servers.Count(WasRecentlyHealthy)
+            : CountOtherHealthyVoters(removedServer, Notice);
+        int voters = cluster.Voters - (scenario.LeavesOnTerminate && isHealthy ? 1 : 0);
+        Check(
+            remainingVoters * 2 > voters,
+            FormatInvariant($"removing {name} leaves {remainingVoters} of {voters} voters: no quorum")
+        );
         Check(
             !scenario.CanTransfer
-                || doomed is null
-                || !ReferenceEquals(doomed, cluster.Leader)
+                || removedServer is null
+                || !ReferenceEquals(removedServer, cluster.Leader)
                 || cluster.Now - cluster.LeaderSince <= Notice,
-            $"{name} leads, and is given up"
+            $"{name} leads, and is removed"
         );
     }
 
     // Between two steps, all servers are stable voters, there is a leader, and Consul reports everything.
-    private void AllIsWell(string act, SimServer? except, int? exceptPlace = null)
+    private void CheckClusterHealth(string action, SimServer? excludedServer, int? excludedIndex = null)
     {
-        Check(
-            cluster.Leader is not null || cluster.Now - cluster.LeaderlessSince <= Notice,
-            $"{act} while nobody leads"
-        );
-        Check(
-            cluster.Now >= cluster.FilteredUntil || cluster.Now - cluster.FilteredSince <= Notice,
-            $"{act} on a view that ACLs have filtered"
-        );
+        CheckLeaderAndAcls(action);
         for (int index = 0; index < cluster.Replicas && !scenario.IsDaemonSet; index++)
         {
             SimPod? pod = cluster.PodAt(index);
             SimServer? server = pod?.Server
-                ?? cluster.Servers.FindLast(one => one.Name == Say($"consul-{scenario.FirstOrdinal + index}"));
+                ?? cluster.Servers.FindLast(candidate =>
+                    candidate.Name == FormatInvariant($"consul-{scenario.FirstOrdinal + index}")
+                );
             Check(
-                index == exceptPlace || (server is not null && IsGood(server)),
-                Say($"{act} while the pet of place {index} is not a healthy voter")
+                index == excludedIndex || (server is not null && WasRecentlyHealthy(server)),
+                FormatInvariant($"{action} while the server at index {index} is not a healthy voter")
             );
         }
 
         Check(
-            !scenario.IsDaemonSet || cluster.Servers.Count(IsGood) >= scenario.Size,
-            $"{act} while a pet is not a healthy voter"
+            !scenario.IsDaemonSet || cluster.Servers.Count(WasRecentlyHealthy) >= scenario.Size,
+            $"{action} while a server is not a healthy voter"
         );
         foreach (SimServer server in cluster.Servers)
         {
-            if (server is { IsInRaft: true, IsVoter: true } && !ReferenceEquals(server, except))
+            if (server is { IsInRaft: true, IsVoter: true } && !ReferenceEquals(server, excludedServer))
             {
-                Check(IsGood(server), $"{act} while the voter {server.Name} is away");
+                Check(WasRecentlyHealthy(server), $"{action} while the voter {server.Name} is unavailable");
                 Check(
-                    !server.Answers
-                        || (
-                            cluster.Pods.Exists(static pod => pod.Restarted is not null)
-                            && cluster.Now - cluster.LeaderSince <= SimCluster.StabilizationSeconds
-                        )
-                        || cluster.PodOf(server)?.Restarted is not null
-                        || cluster.Now - server.UpSince + Notice >= SimCluster.StabilizationSeconds,
-                    Say($"{act} while {server.Name} has been up for {cluster.Now - server.UpSince} s only")
+                    IsStableOrDown(server) || IsExemptFromStabilization(server),
+                    FormatInvariant(
+                        $"{action} while {server.Name} has been up for {cluster.Now - server.UpSince} s only"
+                    )
                 );
             }
         }
     }
 
-    private void AllHaveTheData(string act) =>
+    private void CheckNoDataMissing(string action) =>
         Check(
             !cluster.Pods.Exists(static pod => pod.Server is { LacksData: true, IsAlive: true }),
-            $"{act} while a server lacks data"
+            $"{action} while a server lacks data"
         );
 
     // If the user names a server, the others can be unhealthy. But there is a leader, Consul reports everything, and
     // the servers restarted before are healthy.
-    private void OthersAreBack(IReadOnlyList<string> pets, SimPod except)
+    private void CheckRestartedServers(IReadOnlyList<string> serverNames, SimPod stoppingPod)
     {
-        string act = $"{except.Name} is taken down";
+        string action = $"{stoppingPod.Name} is taken down";
+        CheckLeaderAndAcls(action);
+        string[] restartedNames = [.. serverNames.Where(name => name != stoppingPod.Name && !HasInitialPod(name))];
+        if (scenario.IsDaemonSet)
+        {
+            Check(
+                restartedNames.Length == 0 || cluster.Servers.Count(WasRecentlyHealthy) >= scenario.Size,
+                $"{action} while a server is not a healthy voter"
+            );
+            return;
+        }
+
+        foreach (string name in restartedNames)
+        {
+            SimServer server = cluster.Servers.FindLast(server => server.Name == name)!;
+            Check(WasRecentlyHealthy(server), $"{action} before {server.Name} has recovered from its restart");
+            Check(
+                IsStableOrDown(server),
+                FormatInvariant($"{action} while {server.Name} has been up for {cluster.Now - server.UpSince} s only")
+            );
+        }
+    }
+
+    private void CheckLeaderAndAcls(string action)
+    {
         Check(
             cluster.Leader is not null || cluster.Now - cluster.LeaderlessSince <= Notice,
-            $"{act} while nobody leads"
+            $"{action} while there is no leader"
         );
         Check(
             cluster.Now >= cluster.FilteredUntil || cluster.Now - cluster.FilteredSince <= Notice,
-            $"{act} on a view that ACLs have filtered"
+            $"{action} on a view that ACLs have filtered"
         );
-        string[] before =
-        [
-            .. pets.Where(name =>
-                name != except.Name
-                && !(cluster.PodNamed(name) is { } pod && cluster.State!.InitialPods.Contains(pod.Uid))
-            ),
-        ];
-        Check(
-            !scenario.IsDaemonSet || before.Length == 0 || cluster.Servers.Count(IsGood) >= scenario.Size,
-            $"{act} while a pet is not a healthy voter"
-        );
-        foreach (
-            SimServer server in before
-                .Select(name => cluster.Servers.FindLast(server => server.Name == name)!)
-                .Where(_ => !scenario.IsDaemonSet)
-        )
-        {
-            Check(IsGood(server), $"{act} while {server.Name}, which went before, is not back");
-            Check(
-                !server.Answers || cluster.Now - server.UpSince + Notice >= SimCluster.StabilizationSeconds,
-                Say($"{act} while {server.Name} has been up for {cluster.Now - server.UpSince} s only")
-            );
-        }
     }
 
-    private void AtEnd(OperationRequest operation)
+    private bool HasInitialPod(string name) =>
+        cluster.PodNamed(name) is { } pod && cluster.State!.InitialPods.Contains(pod.Uid);
+
+    private bool IsStableOrDown(SimServer server) =>
+        !server.Answers || cluster.Now - server.UpSince + Notice >= SimCluster.StabilizationSeconds;
+
+    private bool IsExemptFromStabilization(SimServer server)
+    {
+        if (cluster.PodOf(server)?.Restarted is not null)
+        {
+            return true;
+        }
+
+        bool isLeaderNew = cluster.Now - cluster.LeaderSince <= SimCluster.StabilizationSeconds;
+        return isLeaderNew && cluster.Pods.Exists(static pod => pod.Restarted is not null);
+    }
+
+    private void CheckFinalState(OperationRequest operation)
     {
         Check(
             !cluster.Pods.Exists(static pod => pod is { IsOutside: true, IsDeleting: false }),
-            "it ends with a server outside the Service"
+            "the operation ends with a server outside the Service"
         );
-        Check(cluster.Service.Selector is null, "it ends with a temporary selector");
-        Check(cluster.CleansUp == scenario.CleansUpDeadServers, "it ends with another CleanupDeadServers");
-        if (operation.Kind is OperationKind.Update or OperationKind.Undo)
+        Check(cluster.Service.Selector is null, "the operation ends with a temporary selector");
+        Check(cluster.CleansUp == scenario.CleansUpDeadServers, "the operation ends with another CleanupDeadServers");
+        switch (operation.Kind)
         {
+            case OperationKind.Update or OperationKind.Undo:
+                CheckUpdateResult(operation);
+                break;
+            case OperationKind.Restart or OperationKind.Reset when cluster.State is { } state:
+                CheckRestartResult(operation, state);
+                break;
+            case OperationKind.Resize:
+                CheckResizeResult(operation);
+                break;
+        }
+    }
+
+    private void CheckUpdateResult(OperationRequest operation)
+    {
+        bool arePodsUpdated = cluster.Pods.TrueForAll(pod =>
+            pod.Revision == cluster.Template || cluster.Now - pod.CreatedAt <= Notice
+        );
+        Check(cluster.Template == operation.TemplateHash && arePodsUpdated, "the operation ends with outdated servers");
+        foreach (SimPod pod in cluster.Pods.Where(pod => pod.Revision == cluster.Template))
+        {
+            bool hasUnreadFiles = pod.IsRunning && pod.Loaded != pod.Files;
             Check(
-                cluster.Template == operation.TemplateHash
-                    && cluster.Pods.TrueForAll(pod =>
-                        pod.Revision == cluster.Template || cluster.Now - pod.CreatedAt <= Notice
-                    ),
-                "it ends with outdated pets"
-            );
-            Check(
-                cluster.Pods.TrueForAll(pod =>
-                    pod.Revision != cluster.Template
-                    || (pod.Files == pod.Revision && (pod.Loaded == pod.Files || !pod.IsRunning))
-                ),
-                "it ends with a server that has other settings than its revision"
-            );
-            Check(
-                cluster.OnDelete
-                    ? scenario.StartsOnDelete || MayKeepOnDelete
-                    : !scenario.StartsOnDelete && cluster.Partition == 0,
-                "it ends with a frozen set"
+                pod.Files == pod.Revision && !hasUnreadFiles,
+                "the operation ends with a server that has other settings than its revision"
             );
         }
 
-        if (operation.Kind is OperationKind.Restart or OperationKind.Reset && cluster.State is { } state)
+        bool isStrategyRestored = cluster.OnDelete
+            ? scenario.StartsOnDelete || MayKeepOnDelete
+            : !scenario.StartsOnDelete && cluster.Partition == 0;
+        Check(isStrategyRestored, "the operation ends without restoring the update strategy");
+    }
+
+    private void CheckRestartResult(OperationRequest operation, OperationState state)
+    {
+        Check(
+            !cluster.Claims.Keys.Any(ordinal =>
+                cluster.Claims[ordinal] && state.InitialClaims.Contains(cluster.ClaimUid(ordinal))
+            ),
+            "the operation ends with an old volume"
+        );
+        Check(
+            !cluster.Pods.Exists(pod =>
+                state.InitialPods.Contains(pod.Uid)
+                && pod.Restarted?.Run != state.Run
+                && !(operation.NoWait && pod.IsDeleting)
+            ),
+            "the operation ends before every server was restarted"
+        );
+        if (operation.Pets is null || operation.NoWait || scenario.IsDaemonSet)
         {
-            Check(
-                !cluster.Claims.Keys.Any(ordinal =>
-                    cluster.Claims[ordinal] && state.InitialClaims.Contains(cluster.ClaimUid(ordinal))
-                ),
-                "it ends with an old volume"
-            );
-            Check(
-                !cluster.Pods.Exists(pod =>
-                    state.InitialPods.Contains(pod.Uid)
-                    && pod.Restarted?.Run != state.Run
-                    && !(operation.NoWait && pod.IsDeleting)
-                ),
-                "it ends before every pet was restarted"
-            );
-            foreach (string pet in operation is { Pets: { } pets, NoWait: false } && !scenario.IsDaemonSet ? pets : [])
-            {
-                // Or somebody has evicted it at this moment.
-                Check(
-                    cluster.Now - EvictedAt <= Notice || (cluster.PodNamed(pet) is { } pod && IsGood(pod.Server)),
-                    $"it ends before {pet} is back"
-                );
-            }
+            return;
         }
 
-        if (operation.Kind == OperationKind.Resize)
+        foreach (string serverName in operation.Pets)
         {
+            // Or somebody has evicted it at this moment.
             Check(
-                cluster.Replicas == operation.Replicas && cluster.MinQuorum >= (cluster.Replicas / 2) + 1,
-                "it ends with another size, or a MinQuorum that does not fit it"
-            );
-            Check(
-                cluster.BootstrapExpect == cluster.Replicas,
-                "it ends with a bootstrap_expect that does not fit the size"
-            );
-            Check(
-                !cluster.Servers.Exists(server =>
-                    server.IsInRaft && cluster.PodOf(server) is null && cluster.Now - server.LastGood > 30
-                ),
-                "it ends with a peer that no pod runs"
+                cluster.Now - EvictedAt <= Notice
+                    || (cluster.PodNamed(serverName) is { } pod && WasRecentlyHealthy(pod.Server)),
+                $"the operation ends before {serverName} is back"
             );
         }
     }
 
-    private bool IsDone(SimPod pod) =>
-        cluster.State is not { } state
-        || (
-            state.InitialPods.Count > 0
-                ? !state.InitialPods.Contains(pod.Uid) || IsChangedBy(pod, state)
-                : pod.Revision == cluster.Template
+    private void CheckResizeResult(OperationRequest operation)
+    {
+        Check(
+            cluster.Replicas == operation.Replicas && cluster.MinQuorum >= (cluster.Replicas / 2) + 1,
+            "the operation ends with another size, or a MinQuorum that does not fit it"
         );
+        Check(
+            cluster.BootstrapExpect == cluster.Replicas,
+            "the operation ends with a bootstrap_expect that does not fit the size"
+        );
+        Check(
+            !cluster.Servers.Exists(server =>
+                server.IsInRaft && cluster.PodOf(server) is null && cluster.Now - server.LastGood > 30
+            ),
+            "the operation ends with a peer that no pod runs"
+        );
+    }
+
+    private bool IsDone(SimPod pod)
+    {
+        if (cluster.State is not { } state)
+        {
+            return true;
+        }
+
+        if (state.InitialPods.Count == 0)
+        {
+            return pod.Revision == cluster.Template;
+        }
+
+        return !state.InitialPods.Contains(pod.Uid) || IsChangedBy(pod, state);
+    }
 
     private static bool IsChangedBy(SimPod pod, OperationState state) =>
         pod.Changed is { IsComplete: true } change && change.Run == state.Run;
 
     private bool IsCanary(SimPod pod) => cluster.State?.StoppedAfter == pod.Name;
 
-    private bool IsGood(SimServer server) => cluster.Now - server.LastGood <= Notice;
+    private bool WasRecentlyHealthy(SimServer server) => cluster.Now - server.LastGood <= Notice;
 
-    private int GoodExcept(SimServer except, int notice)
+    private int CountOtherHealthyVoters(SimServer excludedServer, int noticeSeconds)
     {
-        int good = 0;
+        int count = 0;
         foreach (SimServer server in cluster.Servers)
         {
-            good += !ReferenceEquals(server, except) && cluster.Now - server.LastGood <= notice ? 1 : 0;
+            count += !ReferenceEquals(server, excludedServer) && cluster.Now - server.LastGood <= noticeSeconds ? 1 : 0;
         }
 
-        return good;
+        return count;
     }
 
-    private bool Suffices(int votersLeft) =>
+    private bool KeepsQuorum(int votersLeft) =>
         votersLeft * 2 > cluster.Voters || (cluster.Voters == 2 && votersLeft == 1 && scenario.LeavesOnTerminate);
 
-    private static void Check(bool holds, string breach)
+    private static void Check(bool condition, string message)
     {
-        if (!holds)
+        if (!condition)
         {
-            throw new SimBreach(breach);
+            throw new SimBreach(message);
         }
     }
 
-    private static string Say(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string FormatInvariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

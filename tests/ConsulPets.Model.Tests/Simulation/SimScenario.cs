@@ -28,9 +28,10 @@ internal enum SimEventKind
 }
 
 /// <summary>
-/// Kills the command in a phase of a turn. The scenario's next operation follows, or the same command if there is none.
+/// Kills the command in a phase of a server's update. The scenario's next operation follows, or the same command if
+/// there is none.
 /// </summary>
-/// <param name="Moment">How many moments of this phase pass before, over all turns.</param>
+/// <param name="Moment">How often the phase occurs before the interruption, counted over all servers.</param>
 internal sealed record SimInterruption(TurnPhase Phase, int Moment, bool LosesPod);
 
 /// <summary>What is wrong with the template of an update.</summary>
@@ -97,7 +98,9 @@ internal sealed record SimScenario
     /// <summary>Whether rollouts restart servers inside their Pods.</summary>
     public bool InPlace { get; init; }
 
-    /// <summary>The cheapest way that the change allows. One server can still need a new Pod.</summary>
+    /// <summary>
+    /// The least disruptive update method that the change allows. One server can still need a new Pod.
+    /// </summary>
     public ChangeWay Way { get; init; } = ChangeWay.Restart;
 
     public bool ChangesFiles { get; init; }
@@ -105,7 +108,7 @@ internal sealed record SimScenario
     public SimHarm Harm { get; init; }
 
     /// <summary>
-    /// Whether each reload is denied and each resize takes too long, although the trial has succeeded.
+    /// Whether each reload is denied and each resize takes too long, although the dry run has succeeded.
     /// </summary>
     public bool WayFails => Harm != SimHarm.Rejected && Seed % 17 < 3;
 
@@ -149,7 +152,7 @@ internal sealed record SimScenario
     /// <summary>Whether the operator writes without the resource version.</summary>
     public bool WritesBlindly { get; init; }
 
-    /// <summary>The initial leader's place. Null for a random one.</summary>
+    /// <summary>The initial leader's index. Null for a random one.</summary>
     public int? LeaderPlace { get; init; }
 
     /// <summary>The number of servers, from the last, that are initially stuck on a bad template.</summary>
@@ -177,11 +180,17 @@ internal sealed record SimScenario
             random.Percent(20) && !isDaemonSet
                 ? string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + random.Next(size)}")
                 : null;
-        (OperationRequest[] operations, int stuck) = Ask(ref random, isDaemonSet, size, firstOrdinal, canary);
-        var adversary = new SimEvent[random.Next(7)];
-        for (int n = 0; n < adversary.Length; n++)
+        (OperationRequest[] operations, int stuckServers) = DrawOperations(
+            ref random,
+            isDaemonSet,
+            size,
+            firstOrdinal,
+            canary
+        );
+        var failures = new SimEvent[random.Next(7)];
+        for (int eventIndex = 0; eventIndex < failures.Length; eventIndex++)
         {
-            adversary[n] = new SimEvent(
+            failures[eventIndex] = new SimEvent(
                 random.Next(150),
                 Events[random.Next(Events.Length)],
                 random.Next(10),
@@ -197,8 +206,8 @@ internal sealed record SimScenario
         {
             // A server becomes unhealthy, the user restarts it, and the operation continues.
             int index = random.Next(size),
-                at = random.Next(60);
-            OperationRequest cure = Named(
+                failureTime = random.Next(60);
+            OperationRequest restart = WithRandomServers(
                 ref random,
                 request with
                 {
@@ -210,21 +219,21 @@ internal sealed record SimScenario
                 size,
                 firstOrdinal
             );
-            operations = [request, cure with { Pets = [cure.Pets![0]] }, request];
-            SimEventKind sickness = random.Percent(50) ? SimEventKind.HangServer : SimEventKind.KillProcess;
-            adversary =
+            operations = [request, restart with { Pets = [restart.Pets![0]] }, request];
+            SimEventKind failureKind = random.Percent(50) ? SimEventKind.HangServer : SimEventKind.KillProcess;
+            failures =
             [
-                .. adversary,
-                new SimEvent(at, sickness, index, 30),
-                new SimEvent(at + random.Between(1, 20), SimEventKind.NextOperation, 0, 0),
+                .. failures,
+                new SimEvent(failureTime, failureKind, index, 30),
+                new SimEvent(failureTime + random.Between(1, 20), SimEventKind.NextOperation, 0, 0),
             ];
         }
 
         bool inPlace = seed % 3 == 1;
-        bool drawsWay = inPlace && operations[0].TemplateHash == "rev-2";
-        if (drawsWay && operations is [var update] && seed % 11 < 4)
+        bool variesMethod = inPlace && operations[0].TemplateHash == "rev-2";
+        if (variesMethod && operations is [var update] && seed % 11 < 4)
         {
-            // The user turns back, often in the middle of a step.
+            // The user rolls back, often in the middle of a step.
             operations =
             [
                 update,
@@ -236,13 +245,13 @@ internal sealed record SimScenario
                     Canary = false,
                 },
             ];
-            adversary = [.. adversary, new SimEvent((int)(seed % 37), SimEventKind.NextOperation, 0, 0)];
+            failures = [.. failures, new SimEvent((int)(seed % 37), SimEventKind.NextOperation, 0, 0)];
         }
 
-        ChangeWay way = drawsWay ? (ChangeWay)(seed / 3 % 5) : ChangeWay.Restart;
+        ChangeWay method = variesMethod ? (ChangeWay)(seed / 3 % 5) : ChangeWay.Restart;
         SimHarm harm = (seed % 13) switch
         {
-            < 4 when way is ChangeWay.Reload or ChangeWay.Resources => SimHarm.Rejected,
+            < 4 when method is ChangeWay.Reload or ChangeWay.Resources => SimHarm.Rejected,
             > 8 when operations[0].TemplateHash == "rev-2" => SimHarm.RefusesReads,
             _ => SimHarm.None,
         };
@@ -266,50 +275,49 @@ internal sealed record SimScenario
                 _ => (size / 2) + 1,
             },
             StartsOnDelete = random.Percent(10),
-            StuckPets = stuck,
+            StuckPets = stuckServers,
             InPlace = inPlace,
-            Way = way,
+            Way = method,
             Harm = harm,
-            ChangesFiles = drawsWay && (way != ChangeWay.Restart || seed % 2 == 0),
+            ChangesFiles = variesMethod && (method != ChangeWay.Restart || seed % 2 == 0),
             Operations =
             [
-                .. operations.Select(one =>
-                    one with
-                    {
-                        InPlace =
-                            inPlace
-                            && one
-                                is {
-                                    Pets: null,
-                                    Kind: OperationKind.Restart or OperationKind.Update or OperationKind.Undo
-                                },
-                    }
-                ),
+                .. operations.Select(operation => operation with { InPlace = inPlace && IsRollout(operation) }),
             ],
-            Adversary = adversary,
+            Adversary = failures,
         };
     }
 
-    public override string ToString() =>
-        string.Create(
+    public override string ToString()
+    {
+        string kind = IsDaemonSet ? "DaemonSet" : "StatefulSet";
+        string operations = string.Join(" then ", Operations.Select(DescribeRequest));
+        return string.Create(
             CultureInfo.InvariantCulture,
-            $"""
-            seed {Seed}: {(IsDaemonSet ? "DaemonSet" : "StatefulSet")} of {Size} from ordinal {FirstOrdinal}, {string.Join(
-                " then ",
-                Operations.Select(static request =>
-                    $"{request.Kind} {request.TemplateHash}{request.Replicas} "
-                        + $"{request.StopAfter}{string.Join(",", request.Pets ?? [])}{(request.NoWait ? " at once" : string.Empty)} "
-                            + $"{(request.UnhealthyFirst ? "UnhealthyFirst" : string.Empty)}"
-                )
-            )}
-            way {Way}, harm {Harm}, way fails {WayFails}, transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}
-            waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, rejects pods {RejectsPods}
-            gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, stuck pets {StuckPets}
-            drops writes {DropsWrites}, guard {HasGuard}, lacks memory {LacksMemory}, mesh changes {MeshIsChanging}
-            """
+            $"seed {Seed}: {kind} of {Size} from ordinal {FirstOrdinal}, {operations}\n"
+                + $"way {Way}, harm {Harm}, way fails {WayFails}, transfer {CanTransfer}, "
+                + $"graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}\n"
+                + $"waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, "
+                + $"rejects pods {RejectsPods}\n"
+                + $"gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, "
+                + $"stuck pets {StuckPets}\n"
+                + $"drops writes {DropsWrites}, guard {HasGuard}, lacks memory {LacksMemory}, "
+                + $"mesh changes {MeshIsChanging}"
         );
+    }
 
-    private static (OperationRequest[] Operations, int Stuck) Ask(
+    private static string DescribeRequest(OperationRequest request)
+    {
+        string servers = string.Join(",", request.Pets ?? []);
+        string noWait = request.NoWait ? " at once" : string.Empty;
+        string order = request.UnhealthyFirst ? "UnhealthyFirst" : string.Empty;
+        return $"{request.Kind} {request.TemplateHash}{request.Replicas} {request.StopAfter}{servers}{noWait} {order}";
+    }
+
+    private static bool IsRollout(OperationRequest request) =>
+        request is { Pets: null, Kind: OperationKind.Restart or OperationKind.Update or OperationKind.Undo };
+
+    private static (OperationRequest[] Operations, int Stuck) DrawOperations(
         ref SimRandom random,
         bool isDaemonSet,
         int size,
@@ -317,8 +325,8 @@ internal sealed record SimScenario
         string? canary
     )
     {
-        bool sickFirst = random.Percent(30);
-        OperationRequest Make(
+        bool unhealthyFirst = random.Percent(30);
+        OperationRequest CreateRequest(
             OperationKind kind,
             string? template = null,
             int? replicas = null,
@@ -330,61 +338,74 @@ internal sealed record SimScenario
                 Run = "run-0",
                 TemplateHash = template,
                 Replicas = replicas,
-                UnhealthyFirst = sickFirst,
+                UnhealthyFirst = unhealthyFirst,
                 Volumes = volumes,
                 Waivers = new() { Limits = true },
                 StopAfter = kind is OperationKind.Restart or OperationKind.Update ? canary : null,
                 Canary = canary is null && size == 5 && kind == OperationKind.Update,
             };
-        int pick = random.Next(100);
-        if (pick < 22)
+        int percentile = random.Next(100);
+        if (percentile < 22)
         {
-            OperationRequest all = Make(OperationKind.Restart);
+            OperationRequest restartAll = CreateRequest(OperationKind.Restart);
             if (random.Percent(45))
             {
-                return ([all], 0);
+                return ([restartAll], 0);
             }
 
-            OperationRequest named = Named(ref random, all, isDaemonSet, size, firstOrdinal);
-            return (
-                [isDaemonSet || random.Percent(50) ? named : named with { Kind = OperationKind.Reset, NoWait = false }],
-                0
-            );
-        }
-
-        if (pick < 50 || isDaemonSet)
-        {
-            return ([Make(OperationKind.Update, "rev-2")], 0);
-        }
-
-        if (pick < 56)
-        {
+            OperationRequest restartNamed = WithRandomServers(ref random, restartAll, isDaemonSet, size, firstOrdinal);
             return (
                 [
-                    Make(OperationKind.Update, "bad-2"),
-                    Make(random.Percent(50) ? OperationKind.Undo : OperationKind.Update, "rev-1"),
+                    isDaemonSet || random.Percent(50)
+                        ? restartNamed
+                        : restartNamed with
+                        {
+                            Kind = OperationKind.Reset,
+                            NoWait = false,
+                        },
                 ],
                 0
             );
         }
 
-        if (pick < 66)
+        if (percentile < 50 || isDaemonSet)
         {
-            return ([Make(OperationKind.Undo, "rev-1")], random.Between(1, Math.Max(1, (size - 1) / 2)));
+            return ([CreateRequest(OperationKind.Update, "rev-2")], 0);
         }
 
-        if (pick < 88)
+        if (percentile < 56)
         {
-            OperationRequest request = ToSize(ref random, Make(OperationKind.Resize));
-            return (random.Percent(40) ? [request, ToSize(ref random, Make(OperationKind.Resize))] : [request], 0);
+            return (
+                [
+                    CreateRequest(OperationKind.Update, "bad-2"),
+                    CreateRequest(random.Percent(50) ? OperationKind.Undo : OperationKind.Update, "rev-1"),
+                ],
+                0
+            );
         }
 
-        OperationRequest suspend = Make(OperationKind.Suspend),
-            resume = Make(OperationKind.Resume);
+        if (percentile < 66)
+        {
+            return ([CreateRequest(OperationKind.Undo, "rev-1")], random.Between(1, Math.Max(1, (size - 1) / 2)));
+        }
+
+        if (percentile < 88)
+        {
+            OperationRequest request = WithRandomSize(ref random, CreateRequest(OperationKind.Resize));
+            return (
+                random.Percent(40)
+                    ? [request, WithRandomSize(ref random, CreateRequest(OperationKind.Resize))]
+                    : [request],
+                0
+            );
+        }
+
+        OperationRequest suspend = CreateRequest(OperationKind.Suspend),
+            resume = CreateRequest(OperationKind.Resume);
         return (random.Percent(40) ? [suspend, resume, suspend, resume] : [suspend, resume], 0);
     }
 
-    private static OperationRequest ToSize(ref SimRandom random, OperationRequest resize)
+    private static OperationRequest WithRandomSize(ref SimRandom random, OperationRequest resize)
     {
         int[] sizes = [1, 2, 3, 5];
         return resize with
@@ -395,21 +416,21 @@ internal sealed record SimScenario
     }
 
     // One or two servers.
-    private static OperationRequest Named(
+    private static OperationRequest WithRandomServers(
         ref SimRandom random,
-        OperationRequest all,
+        OperationRequest restartAll,
         bool isDaemonSet,
         int size,
         int firstOrdinal
     )
     {
-        int first = random.Next(size);
-        int[] places = random.Percent(40) && size > 1 ? [first, (first + 1) % size] : [first];
-        return all with
+        int firstIndex = random.Next(size);
+        int[] indexes = random.Percent(40) && size > 1 ? [firstIndex, (firstIndex + 1) % size] : [firstIndex];
+        return restartAll with
         {
             Pets =
             [
-                .. places.Select(index =>
+                .. indexes.Select(index =>
                     isDaemonSet
                         ? SimCluster.CattleName(index + 1)
                         : string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + index}")

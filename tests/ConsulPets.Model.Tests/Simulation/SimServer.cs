@@ -61,7 +61,7 @@ internal sealed class SimServer(string name, string id)
     /// <summary>The last moment at which it was a healthy voter whose pod was not stopping.</summary>
     public int LastGood { get; set; } = -1000;
 
-    /// <summary>When it last became one.</summary>
+    /// <summary>When it last became a healthy voter.</summary>
     public int GoodSince { get; set; } = -1000;
 
     public bool Answers => IsAlive && !IsHung;

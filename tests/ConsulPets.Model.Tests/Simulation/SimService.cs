@@ -10,8 +10,15 @@ internal sealed class SimService
 {
     public TemporarySelector? Selector { get; set; }
 
-    public bool Selects(SimPod pod) =>
-        Selector is null || (Selector.OnlyServer is { } only ? pod.Name == only : !pod.IsOutside);
+    public bool Selects(SimPod pod)
+    {
+        if (Selector is null)
+        {
+            return true;
+        }
+
+        return Selector.OnlyServer is null ? !pod.IsOutside : pod.Name == Selector.OnlyServer;
+    }
 
     public void Leave(SimPod pod, OperationStep step, bool isKilledBetween)
     {

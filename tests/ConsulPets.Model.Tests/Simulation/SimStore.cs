@@ -31,10 +31,10 @@ internal sealed record SimFile(
 /// </summary>
 internal sealed class SimStore(SimCluster cluster)
 {
-    private readonly HashSet<string> sent = new(StringComparer.Ordinal);
-    private readonly HashSet<string> canceled = new(StringComparer.Ordinal);
+    private readonly HashSet<string> sentRuns = new(StringComparer.Ordinal);
+    private readonly HashSet<string> canceledRuns = new(StringComparer.Ordinal);
     private Request? request;
-    private int files;
+    private int fileCount;
 
     public SimData Data { get; private set; } = new(new object(), 1);
 
@@ -47,7 +47,7 @@ internal sealed class SimStore(SimCluster cluster)
     /// <summary>
     /// Whether the leader has the restored data, and the other servers do not have it yet. Writes wait.
     /// </summary>
-    public bool IsReplacing => request is { } one && cluster.Now >= one.RestoredAt;
+    public bool IsReplacing => request is { } restore && cluster.Now >= restore.RestoredAt;
 
     public bool IsRestoring => request is not null;
 
@@ -58,10 +58,10 @@ internal sealed class SimStore(SimCluster cluster)
     {
         // If the leader fails, the others continue with the data that they have.
         request = ReferenceEquals(request?.Leader, cluster.Leader) ? request : null;
-        if (request is { } one && cluster.Now >= one.CommittedAt)
+        if (request is { } restore && cluster.Now >= restore.CommittedAt)
         {
             request = null;
-            Replace(one);
+            Replace(restore);
         }
         else if (!AreClientsStopped && State is null)
         {
@@ -78,7 +78,7 @@ internal sealed class SimStore(SimCluster cluster)
 
     public SimFile Save()
     {
-        var content = new SnapshotContent { Index = ++files, Time = SimCluster.At(cluster.Now) };
+        var content = new SnapshotContent { Index = ++fileCount, Time = SimCluster.At(cluster.Now) };
         return new SimFile(
             content,
             Seen,
@@ -87,25 +87,25 @@ internal sealed class SimStore(SimCluster cluster)
         );
     }
 
-    /// <param name="previous">The data that the run has saved.</param>
+    /// <param name="backup">The data that the run has saved.</param>
     /// <param name="seconds">
     /// The time until the leader has restored the snapshot, and then until the others have it.
     /// </param>
-    public void Restore(string run, SimFile file, SimFile? previous, (int Leader, int Others) seconds)
+    public void Restore(string run, SimFile file, SimFile? backup, (int Leader, int Others) seconds)
     {
-        SimBreach.Unless(sent.Add(run), "a snapshot is sent twice");
+        SimBreach.Unless(sentRuns.Add(run), "a snapshot is sent twice");
         int restoredAt = cluster.Now + seconds.Leader;
-        request = new Request(run, file, previous, cluster.Leader!, restoredAt, restoredAt + seconds.Others);
+        request = new Request(run, file, backup, cluster.Leader!, restoredAt, restoredAt + seconds.Others);
     }
 
-    public void Cancel(string run) => canceled.Add(run);
+    public void Cancel(string run) => canceledRuns.Add(run);
 
     private void Replace(Request request)
     {
         cluster.Say($"the data is replaced by {request.Run}");
         SimBreach.Unless(request.Previous?.Data.Clients == Data.Clients, "data is replaced that no file contains");
         SimBreach.Unless(
-            !canceled.Contains(request.Run),
+            !canceledRuns.Contains(request.Run),
             "data is replaced after the command has reported that it was not"
         );
         Data = request.File.Data with

@@ -8,11 +8,11 @@ namespace ConsulPets.Model.Tests.Simulation;
 internal sealed partial class SuggestionHistory
 {
     // A command can be killed, and one server after another can need it.
-    private const int MostRepetitions = 8;
+    private const int MaxRepetitions = 8;
 
     private readonly Dictionary<Suggestion, int> repetitions = new(
         EqualityComparer<Suggestion>.Create(
-            static (suggestion, other) => TextOf(suggestion!) == TextOf(other!),
+            static (suggestion, other) => Describe(suggestion!) == Describe(other!),
             static _ => 0
         )
     );
@@ -21,81 +21,88 @@ internal sealed partial class SuggestionHistory
     public Func<Suggestion, Suggestion> Advise { get; init; } = static suggestion => suggestion;
 
     private bool HasDamage =>
-        cluster.Servers.GroupBy(static server => server.Name).Any(static same => same.Last().IsDamaged);
+        cluster
+            .Servers.GroupBy(static server => server.Name)
+            .Any(static serversWithName => serversWithName.Last().IsDamaged);
 
-    private static string TextOf(Suggestion suggestion) => suggestion.Text(Given.StatefulSet());
+    private static string Describe(Suggestion suggestion) => suggestion.Text(Given.StatefulSet());
 
-    private void Judge(Suggestion[] suggestions)
+    private void CheckSuggestions(Suggestion[] suggestions)
     {
-        OperationObservation now = Observe(null);
+        OperationObservation observation = Observe(null);
         foreach (Suggestion suggestion in suggestions)
         {
             // A command repeats its check for some seconds.
-            if (RequestOf(suggestion) is { } request && OperationPlanner.Decide(request, now).Refusal is { } refusal)
+            if (
+                ToRequest(suggestion) is { } request
+                && OperationPlanner.Decide(request, observation).Refusal is { } refusal
+            )
             {
-                Rule(
-                    WaitRules.CanPassSoon(refusal, now.Set),
-                    $"a suggestion is refused: {TextOf(suggestion)}: {refusal.Message}"
+                Require(
+                    WaitRules.CanPassSoon(refusal, observation.Set),
+                    $"a suggestion is refused: {Describe(suggestion)}: {refusal.Message}"
                 );
             }
 
             if (
-                cluster.Now > Quiet
+                cluster.Now > FailuresEndAt
                 && store.State is null
                 && suggestion == suggestions[0]
                 && suggestion is not (Suggestion.Show or Suggestion.Wait)
             )
             {
                 repetitions[suggestion] = repetitions.GetValueOrDefault(suggestion) + 1;
-                Rule(
-                    repetitions[suggestion] <= MostRepetitions,
-                    $"the suggestions go in a circle: {TextOf(suggestion)}"
+                Require(
+                    repetitions[suggestion] <= MaxRepetitions,
+                    $"the suggestions go in a circle: {Describe(suggestion)}"
                 );
             }
         }
     }
 
-    private OperationRequest? RequestOf(Suggestion suggestion) =>
+    private OperationRequest? ToRequest(Suggestion suggestion) =>
         suggestion switch
         {
-            Suggestion.Restart restart => Request(OperationKind.Restart) with
+            Suggestion.Restart restart => CreateRequest(OperationKind.Restart) with
             {
                 Pets = restart.Servers,
                 NoWait = !restart.Waits,
             },
-            Suggestion.Reset reset => Request(OperationKind.Reset) with { Pets = reset.Servers },
-            Suggestion.Resize resize => Request(OperationKind.Resize) with
+            Suggestion.Reset reset => CreateRequest(OperationKind.Reset) with { Pets = reset.Servers },
+            Suggestion.Resize resize => CreateRequest(OperationKind.Resize) with
             {
                 Replicas = resize.Replicas,
                 Volumes = resize.Volumes,
                 Waivers = new() { Limits = resize.Replicas % 2 == 0 },
             },
-            Suggestion.Resume resume => Request(OperationKind.Resume) with { Replicas = resume.Replicas },
-            Suggestion.Preview preview => RequestOf(preview.Command) is { } forced
-                ? forced with
+            Suggestion.Resume resume => CreateRequest(OperationKind.Resume) with { Replicas = resume.Replicas },
+            Suggestion.Preview preview => ToRequest(preview.Command) is { } request
+                ? request with
                 {
-                    Waivers = Waivers.Of(forced, force: true),
+                    Waivers = Waivers.Of(request, force: true),
                 }
                 : null,
-            Suggestion.Suspend => Request(OperationKind.Suspend),
-            Suggestion.Update update => Request(OperationKind.Update) with
+            Suggestion.Suspend => CreateRequest(OperationKind.Suspend),
+            Suggestion.Update update => CreateRequest(OperationKind.Update) with
             {
                 TemplateHash = update.Image ?? cluster.Template,
                 UnhealthyFirst = update.UnhealthyFirst,
             },
-            Suggestion.Undo => Request(OperationKind.Undo) with { TemplateHash = "rev-1" },
+            Suggestion.Undo => CreateRequest(OperationKind.Undo) with { TemplateHash = "rev-1" },
             _ => null,
         };
 
-    // The others have the data.
-    private void Damage()
+    // Damages a volume only while the other servers have its data.
+    private void MaybeDamageVolume()
     {
+        bool isScalingDown =
+            cluster.State is { TargetReplicas: int targetReplicas } && targetReplicas < cluster.Replicas;
         if (
             random.Percent(5)
             && cluster.Voters > 2
             && IsHealthy()
             && !HasDamage
-            && !(cluster.State?.TargetReplicas < cluster.Replicas)
+            && !isScalingDown
             && cluster.Pods.TrueForAll(static pod => pod.IsReady)
         )
         {
@@ -124,7 +131,7 @@ internal sealed partial class SuggestionHistory
             }
             : pod;
 
-    private Evidence Evidence() =>
+    private Evidence CollectEvidence() =>
         new()
         {
             Logs =

@@ -11,7 +11,7 @@ internal sealed partial class SuggestionHistory
 {
     private readonly List<SimFile> files = [];
     private SimStore store = null!;
-    private SimFile? unfinished;
+    private SimFile? unfinishedFile;
     private int token = 1;
 
     /// <summary>The planner of restores. A test can break one of its rules.</summary>
@@ -33,14 +33,12 @@ internal sealed partial class SuggestionHistory
         if (random.Percent(20))
         {
             SimFile file = store.Save();
-            files.Add(
-                random.Percent(90)
-                    ? file
-                    : file with
-                    {
-                        Content = file.Content with { ConsulVersion = new Version(1, 22, 0) },
-                    }
-            );
+            if (!random.Percent(90))
+            {
+                file = file with { Content = file.Content with { ConsulVersion = new Version(1, 22, 0) } };
+            }
+
+            files.Add(file);
         }
 
         if (random.Percent(5))
@@ -55,7 +53,7 @@ internal sealed partial class SuggestionHistory
         }
     }
 
-    private void Restore(SimFile file, int seconds, bool isAlone = true)
+    private void Restore(SimFile file, int seconds, bool allowsConcurrentRestore = true)
     {
         var request = new RestoreRequest(
             $"{file.Content.Index}.snap",
@@ -71,45 +69,44 @@ internal sealed partial class SuggestionHistory
         var progress = new RestoreProgress { Known = observation.State };
         if (Planner(request, progress, observation).Refusal is { } refusal)
         {
-            Refuse(request, progress, refusal);
+            HandleRefusal(request, progress, refusal);
             return;
         }
 
         // Another command can run while the user reads the plan.
-        string agreed =
+        string confirmedRun =
             observation.State is { } state && state.Snapshot == RestoreState.IdOf(file.Content)
                 ? state.Run
                 : request.Run;
-        cluster.Say(
-            $"{request.Run}: "
-                + $"the user agrees to {(agreed == request.Run ? $"restore {request.File}" : $"finish {agreed}")}"
-        );
-        if (isAlone && random.Percent(10))
+        string action = confirmedRun == request.Run ? $"restore {request.File}" : $"finish {confirmedRun}";
+        cluster.Say($"{request.Run}: the user agrees to {action}");
+        if (allowsConcurrentRestore && random.Percent(10))
         {
-            Restore(files[random.Next(files.Count)], random.Between(1, 100), isAlone: false);
+            Restore(files[random.Next(files.Count)], random.Between(1, 100), allowsConcurrentRestore: false);
         }
 
         store.AreClientsStopped = true;
-        Run(request, progress, file, agreed, cluster.Now + seconds);
+        Run(request, progress, file, confirmedRun, cluster.Now + seconds);
         store.AreClientsStopped = false;
     }
 
-    private void Run(RestoreRequest request, RestoreProgress progress, SimFile file, string agreed, int end)
+    private void Run(RestoreRequest request, RestoreProgress progress, SimFile file, string confirmedRun, int killAt)
     {
-        SimFile? previous = null;
-        while (cluster.Now < end)
+        SimFile? backup = null;
+        while (cluster.Now < killAt)
         {
             RestoreObservation observation = ObserveRestore();
             Decision<RestoreStep> decision = Planner(request, progress, observation);
-            if ((decision.Waiting ?? decision.Step?.ToString()) is { } words && words != lastWords)
+            string? message = decision.Waiting ?? decision.Step?.ToString();
+            if (message is not null && message != lastMessage)
             {
-                lastWords = words;
-                cluster.Say($"{request.Run}: {words}");
+                lastMessage = message;
+                cluster.Say($"{request.Run}: {message}");
             }
 
             if (decision.Refusal is { } refusal)
             {
-                Refuse(request, progress, refusal);
+                HandleRefusal(request, progress, refusal);
                 return;
             }
 
@@ -118,16 +115,16 @@ internal sealed partial class SuggestionHistory
             {
                 if (step == RestoreStep.Save)
                 {
-                    files.Add(previous = store.Save());
+                    backup = store.Save();
+                    files.Add(backup);
                 }
 
                 Restores.Add(step.ToString());
-                progress = Write(step, request, observation, file, previous, agreed)
-                    ? progress with
-                    {
-                        Written = progress.Written.Add(step),
-                    }
-                    : progress;
+                if (TryExecuteStep(step, request, observation, file, backup, confirmedRun))
+                {
+                    progress = progress with { Written = progress.Written.Add(step) };
+                }
+
                 if (random.Percent(3))
                 {
                     break;
@@ -135,18 +132,18 @@ internal sealed partial class SuggestionHistory
             }
             else if (decision.IsDone)
             {
-                Rule(
-                    store.Data.RestoredBy == agreed,
-                    $"the command reports that {agreed} is restored, and the set has other data"
+                Require(
+                    store.Data.RestoredBy == confirmedRun,
+                    $"the command reports that {confirmedRun} is restored, and the set has other data"
                 );
                 Restores.Add("restored");
                 return;
             }
 
-            Pass(random.Between(1, 4));
-            if (cluster.Now < Quiet && random.Percent(5))
+            AdvanceTime(random.Between(1, 4));
+            if (cluster.Now < FailuresEndAt && random.Percent(5))
             {
-                Disturb(cluster.Scenario.Size);
+                InjectFailures(cluster.Scenario.Size);
             }
         }
 
@@ -154,15 +151,15 @@ internal sealed partial class SuggestionHistory
         cluster.Say($"{request.Run} is killed");
     }
 
-    private void Refuse(RestoreRequest request, RestoreProgress progress, PlanRefusal refusal)
+    private void HandleRefusal(RestoreRequest request, RestoreProgress progress, PlanRefusal refusal)
     {
         cluster.Say($"{request.Run}: {refusal.Message}");
         Restores.Add(refusal.ErrorId.ToString());
-        old.AddRange(refusal.Suggestions);
+        pastSuggestions.AddRange(refusal.Suggestions);
         if (refusal.ErrorId == ErrorId.SnapshotNotRestored)
         {
             string run = progress.Known!.Run;
-            Rule(
+            Require(
                 store.Data.RestoredBy != run,
                 $"the command reports that {run} is not restored, and the data is replaced"
             );
@@ -173,22 +170,22 @@ internal sealed partial class SuggestionHistory
     }
 
     // Returns false if the request failed.
-    private bool Write(
+    private bool TryExecuteStep(
         RestoreStep step,
         RestoreRequest request,
         RestoreObservation observation,
         SimFile file,
-        SimFile? previous,
-        string agreed
+        SimFile? backup,
+        string confirmedRun
     )
     {
         switch (step)
         {
             case RestoreStep.Test:
-                Pass(random.Between(5, 20));
+                AdvanceTime(random.Between(5, 20));
                 return true;
             case RestoreStep.Record when store.TryWrite(data => data with { Marker = request.Run }):
-                unfinished = file;
+                unfinishedFile = file;
                 store.State = new RestoreState
                 {
                     Run = request.Run,
@@ -198,22 +195,22 @@ internal sealed partial class SuggestionHistory
                 };
                 return true;
             case RestoreStep.Restore when cluster.Leader is not null:
-                Rule(agreed == request.Run, "the user agreed to finish a restore, and the command starts one");
-                Send(request.Run, file, previous);
+                Require(confirmedRun == request.Run, "the user agreed to finish a restore, and the command starts one");
+                SendSnapshot(request.Run, file, backup);
                 return true;
             case RestoreStep.SetMinQuorum when store.TryWrite(static data => data):
                 cluster.MinQuorum = RaftQuorum.Majority(observation.Set.Consul!.Quorum!.Voters);
                 return true;
             case RestoreStep.CorrectCatalog:
-                string outdated = CatalogRules
+                string outdatedNode = CatalogRules
                     .Decide(observation.Set.Consul!.Members, observation.Nodes)
                     .Outdated!.Name;
-                return store.TryWrite(data => data with { Outdated = data.Outdated.Remove(outdated) });
+                return store.TryWrite(data => data with { Outdated = data.Outdated.Remove(outdatedNode) });
             case RestoreStep.Finish when store.TryWrite(static data => data with { Marker = null }):
                 store.State = null;
                 return true;
             case RestoreStep.Cancel:
-                Wait();
+                WaitForRestore();
                 if (store.Seen.Marker == observation.Marker?.Run && store.TryWrite(static data => data))
                 {
                     store.State = null;
@@ -227,32 +224,34 @@ internal sealed partial class SuggestionHistory
     }
 
     // The response can be lost, and so can the request.
-    private void Send(string run, SimFile file, SimFile? previous)
+    private void SendSnapshot(string run, SimFile file, SimFile? backup)
     {
         if (random.Percent(10))
         {
             return;
         }
 
-        store.Restore(run, file, previous, (random.Percent(20) ? random.Between(3, 20) : 1, random.Between(1, 15)));
+        store.Restore(run, file, backup, (random.Percent(20) ? random.Between(3, 20) : 1, random.Between(1, 15)));
         if (random.Percent(70))
         {
-            for (; store.IsRestoring; Pass(1))
+            while (store.IsRestoring)
             {
                 if (random.Percent(3))
                 {
                     cluster.Depose();
                 }
+
+                AdvanceTime(1);
             }
         }
     }
 
     // A write waits until a restore in progress has ended.
-    private void Wait()
+    private void WaitForRestore()
     {
         while (store.IsReplacing)
         {
-            Pass(1);
+            AdvanceTime(1);
         }
     }
 

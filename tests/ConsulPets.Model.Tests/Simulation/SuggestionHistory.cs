@@ -19,21 +19,21 @@ internal sealed partial class SuggestionHistory(
     List<string>? log = null
 )
 {
-    private const int Quiet = 400;
-    private const int End = 3600;
+    private const int FailuresEndAt = 400;
+    private const int TimeoutSeconds = 3600;
 
-    private readonly Dictionary<string, int> indexes = new(StringComparer.Ordinal);
-    private readonly HashSet<string> followed = new(StringComparer.Ordinal);
-    private readonly List<Suggestion> old = [];
+    private readonly Dictionary<string, int> logIndexes = new(StringComparer.Ordinal);
+    private readonly HashSet<string> followedTypes = new(StringComparer.Ordinal);
+    private readonly List<Suggestion> pastSuggestions = [];
     private SimCluster cluster = null!;
     private SimRandom random = new((seed * 7368787) + 5);
-    private string lastWords = string.Empty;
-    private int committed;
+    private string lastMessage = string.Empty;
+    private int commitIndex;
     private int volumeLostAt;
     private int runs;
 
     /// <summary>The types of the suggestions that were followed.</summary>
-    public IReadOnlyCollection<string> Followed => followed;
+    public IReadOnlyCollection<string> Followed => followedTypes;
 
     public void Run()
     {
@@ -53,7 +53,7 @@ internal sealed partial class SuggestionHistory(
         store = new SimStore(cluster);
         try
         {
-            Live(scenario.Size);
+            RunUntilHealthy(scenario.Size);
         }
         catch (SimBreach breach)
         {
@@ -63,12 +63,12 @@ internal sealed partial class SuggestionHistory(
         }
     }
 
-    private void Live(int size)
+    private void RunUntilHealthy(int size)
     {
-        Pass(20);
+        AdvanceTime(20);
         if (random.Percent(60))
         {
-            Operate(Any(size), random.Between(1, 60));
+            RunCommand(DrawRequest(size), random.Between(1, 60));
         }
 
         if (random.Percent(60))
@@ -76,49 +76,45 @@ internal sealed partial class SuggestionHistory(
             Scale(random.Between(1, size));
         }
 
-        while (cluster.Now < End)
+        while (cluster.Now < TimeoutSeconds)
         {
-            Pass(random.Between(1, 30));
-            if (cluster.Now < Quiet)
+            AdvanceTime(random.Between(1, 30));
+            if (cluster.Now < FailuresEndAt)
             {
-                Disturb(size);
+                InjectFailures(size);
                 UseSnapshots();
             }
 
-            IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = Check();
+            IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = RunChecks();
             Suggestion[] suggestions =
             [
                 .. checks.Select(static check => check.Verdict.Fix).OfType<Suggestion>().Select(Advise),
             ];
-            Judge(suggestions);
-            if (
-                cluster.Now > Quiet
-                && store.State is null
-                && suggestions.All(static suggestion =>
-                    suggestion is Suggestion.Show or Suggestion.Wait or Suggestion.Configure
-                )
-                && IsHealthy()
-            )
+            CheckSuggestions(suggestions);
+            bool needsNoCommand = suggestions.All(static suggestion =>
+                suggestion is Suggestion.Show or Suggestion.Wait or Suggestion.Configure
+            );
+            if (cluster.Now > FailuresEndAt && store.State is null && needsNoCommand && IsHealthy())
             {
                 return;
             }
 
             // People start with the first one, and scripts run all.
-            foreach (Suggestion next in random.Percent(50) ? suggestions.Take(1) : Shuffled(suggestions))
+            foreach (Suggestion suggestion in random.Percent(50) ? suggestions.Take(1) : Shuffle(suggestions))
             {
-                Follow(next);
+                Follow(suggestion);
             }
 
             // The checks say to specify a valid token, and to run an interrupted restore again.
             token = random.Percent(50) ? store.Data.Token : token;
             if (store.State is not null && random.Percent(50))
             {
-                Restore(unfinished!, random.Percent(15) ? random.Between(1, 60) : 300);
+                Restore(unfinishedFile!, random.Percent(15) ? random.Between(1, 60) : 300);
             }
 
-            if (cluster.Now < Quiet && old.Count > 0 && random.Percent(20) && !HasDamage)
+            if (cluster.Now < FailuresEndAt && pastSuggestions.Count > 0 && random.Percent(20) && !HasDamage)
             {
-                Follow(old[random.Next(old.Count)]);
+                Follow(pastSuggestions[random.Next(pastSuggestions.Count)]);
             }
 
             if (random.Percent(15))
@@ -126,39 +122,39 @@ internal sealed partial class SuggestionHistory(
                 DeleteUnusedVolumes();
             }
 
-            old.AddRange(suggestions);
+            pastSuggestions.AddRange(suggestions);
         }
 
         throw new SimBreach("the suggestions do not lead to a healthy set");
     }
 
-    private Suggestion[] Shuffled(Suggestion[] suggestions) =>
+    private Suggestion[] Shuffle(Suggestion[] suggestions) =>
         [
             .. suggestions
-                .Select(suggestion => (suggestion, Place: random.Next(1000)))
-                .OrderBy(static one => one.Place)
-                .Select(static one => one.suggestion),
+                .Select(suggestion => (suggestion, SortKey: random.Next(1000)))
+                .OrderBy(static entry => entry.SortKey)
+                .Select(static entry => entry.suggestion),
         ];
 
     // A command that somebody has started before, and that is killed.
-    private OperationRequest Any(int size) =>
+    private OperationRequest DrawRequest(int size) =>
         random.Next(6) switch
         {
-            0 => Request(OperationKind.Restart),
-            1 => Request(OperationKind.Suspend),
-            2 => Request(OperationKind.Update) with { TemplateHash = random.Percent(50) ? "rev-2" : "bad-2" },
-            3 => Request(OperationKind.Restart) with { Pets = [NameAt(random.Next(size))] },
-            _ => Request(OperationKind.Resize) with { Replicas = new[] { 1, 3, 5 }[random.Next(3)] },
+            0 => CreateRequest(OperationKind.Restart),
+            1 => CreateRequest(OperationKind.Suspend),
+            2 => CreateRequest(OperationKind.Update) with { TemplateHash = random.Percent(50) ? "rev-2" : "bad-2" },
+            3 => CreateRequest(OperationKind.Restart) with { Pets = [GetServerName(random.Next(size))] },
+            _ => CreateRequest(OperationKind.Resize) with { Replicas = new[] { 1, 3, 5 }[random.Next(3)] },
         };
 
-    private void Disturb(int size)
+    private void InjectFailures(int size)
     {
-        if (IsReplacingVolume())
+        if (SimulateVolumeLoss())
         {
             return;
         }
 
-        Damage();
+        MaybeDamageVolume();
         if (HasDamage)
         {
             return;
@@ -183,7 +179,7 @@ internal sealed partial class SuggestionHistory(
     }
 
     // The others have the data. They must not lose it too before the server has got it from them.
-    private bool IsReplacingVolume()
+    private bool SimulateVolumeLoss()
     {
         if (volumeLostAt > 0 && (cluster.Now < volumeLostAt + 10 || !IsHealthy()))
         {
@@ -201,7 +197,7 @@ internal sealed partial class SuggestionHistory(
             SimPod pod = cluster.Pods[random.Next(cluster.Pods.Count)];
             cluster.Say($"{pod.Name} is lost with its volume");
             volumeLostAt = cluster.Now;
-            indexes.Remove(pod.Server.Id);
+            logIndexes.Remove(pod.Server.Id);
             cluster.Write(new OperationStep(OperationStepKind.DeleteClaim, $"data-{pod.Name}", "lose"));
             cluster.DeletePod(pod);
         }
@@ -224,13 +220,13 @@ internal sealed partial class SuggestionHistory(
 
     private void Follow(Suggestion suggestion)
     {
-        followed.Add(suggestion.GetType().Name);
+        followedTypes.Add(suggestion.GetType().Name);
         cluster.Say($"the user follows {suggestion.Text(Given.StatefulSet())}");
         int seconds = random.Percent(15) ? random.Between(1, 60) : 300;
         switch (suggestion)
         {
-            case var _ when RequestOf(suggestion) is { } request:
-                Operate(request, seconds);
+            case var _ when ToRequest(suggestion) is { } request:
+                RunCommand(request, seconds);
                 break;
             case Suggestion.SetMinQuorum autopilot when cluster.Leader is not null:
                 cluster.MinQuorum = autopilot.Number;
@@ -239,43 +235,41 @@ internal sealed partial class SuggestionHistory(
                 RemoveStale();
                 break;
             case Suggestion.Repair:
-                Rule(
+                Require(
                     LeaderDiagnosis.Of(Observe(null).Set)?.Loss != LeaderLoss.MajorityLost,
                     "a repair gives up data, although every voter still has its volume"
                 );
                 cluster.Pods.ForEach(static pod => SimCluster.JoinGossip(pod.Server));
                 break;
             default:
-                Pass(random.Between(1, 30));
+                AdvanceTime(random.Between(1, 30));
                 break;
         }
     }
 
-    private OperationRequest Request(OperationKind kind) =>
+    private OperationRequest CreateRequest(OperationKind kind) =>
         new() { Kind = kind, Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}") };
 
     // Runs a command until it ends, or until it is killed.
-    private void Operate(OperationRequest operation, int seconds)
+    private void RunCommand(OperationRequest operation, int seconds)
     {
-        int end = cluster.Now + seconds;
+        int killAt = cluster.Now + seconds;
         PetSetObservation? earlier = null;
-        while (cluster.Now < end)
+        while (cluster.Now < killAt)
         {
             int version = cluster.ResourceVersion;
             OperationObservation observation = Observe(earlier);
             earlier ??= observation.Set;
-            operation =
-                operation.Pets is null || operation.ConfirmedPods is not null
-                    ? operation
-                    : operation with
-                    {
-                        ConfirmedPods = [.. observation.Set.Pods.Select(static pod => pod.Uid)],
-                    };
-            OperationDecision decision = OperationPlanner.Decide(operation, observation);
-            if (decision.Message != lastWords)
+            if (operation is { Pets: not null, ConfirmedPods: null })
             {
-                lastWords = decision.Message;
-                cluster.Say($"{operation.Kind}: {lastWords}");
+                operation = operation with { ConfirmedPods = [.. observation.Set.Pods.Select(static pod => pod.Uid)] };
+            }
+
+            OperationDecision decision = OperationPlanner.Decide(operation, observation);
+            if (decision.Message != lastMessage)
+            {
+                lastMessage = decision.Message;
+                cluster.Say($"{operation.Kind}: {lastMessage}");
             }
 
             if (
@@ -287,14 +281,14 @@ internal sealed partial class SuggestionHistory(
                 operation = operation with
                 {
                     Waivers = operation.Waivers with { ForeignChanges = true },
-                    Run = Request(operation.Kind).Run,
+                    Run = CreateRequest(operation.Kind).Run,
                 };
                 continue;
             }
 
             if (decision.Refusal is { } refusal)
             {
-                old.AddRange(refusal.Suggestions);
+                pastSuggestions.AddRange(refusal.Suggestions);
                 if (OperationPlanner.Cancellation(operation, observation) is { } cancellation)
                 {
                     cluster.Write(cancellation);
@@ -310,7 +304,7 @@ internal sealed partial class SuggestionHistory(
 
             if (decision.Step is { } step && version == cluster.ResourceVersion)
             {
-                BeforeStep(step);
+                CheckStep(step);
                 cluster.Write(step);
                 if (step.Kind == OperationStepKind.ReleaseOperation)
                 {
@@ -318,12 +312,12 @@ internal sealed partial class SuggestionHistory(
                 }
             }
 
-            Pass(random.Between(1, 4));
+            AdvanceTime(random.Between(1, 4));
             earlier = (observation.Set.Taken - earlier.Taken).TotalSeconds >= 3 ? observation.Set : earlier;
         }
     }
 
-    private void BeforeStep(OperationStep step)
+    private void CheckStep(OperationStep step)
     {
         if (step.Kind == OperationStepKind.DeleteClaim)
         {
@@ -334,7 +328,7 @@ internal sealed partial class SuggestionHistory(
             && cluster.PodNamed(step.Target) is { Server: { Answers: true, IsVoter: true } server }
         )
         {
-            Rule(
+            Require(
                 cluster.Leader is null || cluster.Voters == 1 || CanStop(server),
                 $"{server.Name} is taken down, and the quorum with it"
             );
@@ -344,7 +338,7 @@ internal sealed partial class SuggestionHistory(
     private void RemoveStale()
     {
         PetSetObservation first = Observe(null).Set;
-        Pass(5);
+        AdvanceTime(5);
         PetSetObservation second = Observe(null).Set;
         foreach (
             StalePet stale in StaleRules.Confirm(first, second).Where(static stale => stale.Kind != StalePetKind.Volume)
@@ -365,7 +359,7 @@ internal sealed partial class SuggestionHistory(
     private void DeleteUnusedVolumes()
     {
         PetSetObservation first = Observe(null).Set;
-        Pass(5);
+        AdvanceTime(5);
         foreach (string volume in unusedVolumes(first, Observe(null).Set))
         {
             cluster.Say($"the user deletes {volume}");
@@ -378,36 +372,39 @@ internal sealed partial class SuggestionHistory(
     private void DeleteClaim(string claim)
     {
         SimServer? server = cluster.Servers.FindLast(server => $"data-{server.Name}" == claim);
-        Rule(
-            server is not { IsInRaft: true, IsVoter: true } || (cluster.Leader is not null && CanMiss(server)),
+        Require(
+            server is not { IsInRaft: true, IsVoter: true } || (cluster.Leader is not null && HasQuorumWithout(server)),
             $"{claim} is deleted, although {server?.Name} is a voter and the others have no quorum"
         );
         if (server is not null)
         {
-            indexes.Remove(server.Id);
+            logIndexes.Remove(server.Id);
         }
     }
 
-    private bool CanMiss(SimServer server) => Others(server) * 2 > cluster.Voters;
+    private bool HasQuorumWithout(SimServer server) => CountOtherHealthyVoters(server) * 2 > cluster.Voters;
 
     // One of two voters can only leave.
     private bool CanStop(SimServer server) =>
-        CanMiss(server) || (cluster.Scenario.LeavesOnTerminate && cluster.Voters == 2 && Others(server) == 1);
+        HasQuorumWithout(server)
+        || (cluster.Scenario.LeavesOnTerminate && cluster.Voters == 2 && CountOtherHealthyVoters(server) == 1);
 
-    private int Others(SimServer server) =>
-        cluster.Servers.Count(other => !ReferenceEquals(other, server) && IsGood(other));
+    private int CountOtherHealthyVoters(SimServer server) =>
+        cluster.Servers.Count(other => !ReferenceEquals(other, server) && IsHealthyVoter(other));
 
-    private bool IsGood(SimServer server) =>
+    private bool IsHealthyVoter(SimServer server) =>
         server is { IsInRaft: true, IsVoter: true } && cluster.Now - server.LastGood <= SimRules.Notice;
 
     private bool IsHealthy() =>
         cluster.Leader is not null
         && cluster.Replicas > 0
-        && Enumerable.Range(0, cluster.Replicas).All(index => cluster.PodAt(index) is { } pod && IsGood(pod.Server))
+        && Enumerable
+            .Range(0, cluster.Replicas)
+            .All(index => cluster.PodAt(index) is { } pod && IsHealthyVoter(pod.Server))
         && cluster.Voters == cluster.Replicas;
 
     // Every write reaches the voters that respond. A leader without the last one has lost it.
-    private void Pass(int seconds)
+    private void AdvanceTime(int seconds)
     {
         for (int n = 0; n < seconds; n++)
         {
@@ -418,30 +415,30 @@ internal sealed partial class SuggestionHistory(
                 continue;
             }
 
-            SimServer[] present =
+            SimServer[] respondingPeers =
             [
                 .. cluster.Servers.Where(static server => server is { IsInRaft: true, Answers: true }),
             ];
-            Rule(
-                present.Any(server => indexes.GetValueOrDefault(server.Id) >= committed),
+            Require(
+                respondingPeers.Any(server => logIndexes.GetValueOrDefault(server.Id) >= commitIndex),
                 "an acknowledged write is lost"
             );
-            committed++;
-            foreach (SimServer server in present)
+            commitIndex++;
+            foreach (SimServer server in respondingPeers)
             {
-                indexes[server.Id] = committed;
+                logIndexes[server.Id] = commitIndex;
             }
         }
     }
 
-    private IReadOnlyList<(string Name, CheckVerdict Verdict)> Check()
+    private IReadOnlyList<(string Name, CheckVerdict Verdict)> RunChecks()
     {
         PetSetObservation set = Observe(null).Set;
         CheckInput input = CheckInput
             .Of(set)
             .Bootstrap([cluster.BootstrapExpect], null)
             .MinQuorum(cluster.MinQuorum)
-            .Diagnosed(Evidence());
+            .Diagnosed(CollectEvidence());
         return PetSetChecks.Judge(
             input.Look,
             input.Strategy(cluster.OnDelete ? "OnDelete" : "RollingUpdate", set.Workload.UpdateRevision).Surroundings
@@ -458,7 +455,7 @@ internal sealed partial class SuggestionHistory(
                 .Servers.Where(static server => server is { IsInRaft: true, IsVoter: true })
                 .Select(static server => server.Id),
         ];
-        string[] alive =
+        string[] aliveIds =
         [
             .. (consul?.Members ?? [])
                 .Where(static member => member.Status == ConsulMemberStatus.Alive)
@@ -490,12 +487,12 @@ internal sealed partial class SuggestionHistory(
                         {
                             Pod = pod.Name,
                             Leader = cluster.Leader?.Address,
-                            Peers = indexes.ContainsKey(pod.Server.Id) ? voters.Length : 0,
+                            Peers = logIndexes.ContainsKey(pod.Server.Id) ? voters.Length : 0,
                             Member = consul?.Members.FirstOrDefault(member => member.NodeId == pod.Server.Id),
-                            Log = new RaftLog(1, indexes.GetValueOrDefault(pod.Server.Id)),
-                            Voters = indexes.ContainsKey(pod.Server.Id) ? voters : [],
+                            Log = new RaftLog(1, logIndexes.GetValueOrDefault(pod.Server.Id)),
+                            Voters = logIndexes.ContainsKey(pod.Server.Id) ? voters : [],
                             Members = consul?.Members ?? [],
-                            Alive = [.. alive.Union([pod.Server.Id])],
+                            Alive = [.. aliveIds.Union([pod.Server.Id])],
                         }),
                 ],
             },
@@ -511,7 +508,7 @@ internal sealed partial class SuggestionHistory(
             }
             : member;
 
-    private static string NameAt(int index) => string.Create(CultureInfo.InvariantCulture, $"consul-{index}");
+    private static string GetServerName(int index) => string.Create(CultureInfo.InvariantCulture, $"consul-{index}");
 
-    private static void Rule(bool holds, string breach) => SimBreach.Unless(holds, breach);
+    private static void Require(bool condition, string breach) => SimBreach.Unless(condition, breach);
 }

@@ -14,13 +14,13 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
     [Trait(Tier.Trait, Tier.CI)]
     public void Suggestions_lead_to_a_healthy_set_without_losing_data()
     {
-        (ulong[] broken, IReadOnlyDictionary<string, int> events) = Run(UnusedVolumes);
+        (ulong[] failingSeeds, IReadOnlyDictionary<string, int> events) = Run(ListUnusedVolumes);
         Assert.True(
-            broken.Length == 0,
-            $"{broken.Length} histories break a rule.\n"
-                + $"{string.Join("\n\n", broken.Take(3).Select(seed => Tell(seed, UnusedVolumes)))}"
+            failingSeeds.Length == 0,
+            $"{failingSeeds.Length} histories break a rule.\n"
+                + $"{string.Join("\n\n", failingSeeds.Take(3).Select(seed => DescribeHistory(seed, ListUnusedVolumes)))}"
         );
-        output.WriteLine(string.Join('\n', events.Select(static one => $"{one.Value} {one.Key}").Order()));
+        output.WriteLine(string.Join('\n', events.Select(static entry => $"{entry.Value} {entry.Key}").Order()));
         Assert.Superset(
             new HashSet<string>([
                 .. (string[])
@@ -42,9 +42,9 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
     [Fact]
     public void Some_history_loses_data_if_volumes_of_voters_are_stale()
     {
-        ulong[] broken = Run(NotMounted, stopAtFirst: true).Broken;
-        Assert.NotEmpty(broken);
-        output.WriteLine(Tell(broken[0], NotMounted));
+        ulong[] failingSeeds = Run(ListUnmountedVolumes, stopAtFirst: true).Broken;
+        Assert.NotEmpty(failingSeeds);
+        output.WriteLine(DescribeHistory(failingSeeds[0], ListUnmountedVolumes));
     }
 
     [Theory]
@@ -52,16 +52,28 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
     [InlineData("reset another", "a suggestion is refused")]
     public void Some_history_breaks_a_rule_if_a_damaged_server_gets_the_wrong_advice(string advice, string breach)
     {
-        Suggestion Wrong(Suggestion right) =>
-            right is not Suggestion.Reset reset ? right
-            : advice == "restart" ? new Suggestion.Restart(reset.Servers, Waits: false)
-            : new Suggestion.Reset([reset.Servers[0] == "consul-0" ? "consul-1" : "consul-0"]);
+        Suggestion ToWrongAdvice(Suggestion suggestion)
+        {
+            if (suggestion is not Suggestion.Reset reset)
+            {
+                return suggestion;
+            }
+
+            if (advice == "restart")
+            {
+                return new Suggestion.Restart(reset.Servers, Waits: false);
+            }
+
+            string otherServer = reset.Servers[0] == "consul-0" ? "consul-1" : "consul-0";
+            return new Suggestion.Reset([otherServer]);
+        }
 
         Assert.Contains(Enumerable.Range(1, Histories), seed =>
-            Record
-                .Exception(new SuggestionHistory((ulong)seed, UnusedVolumes) { Advise = Wrong }.Run)
-                ?.Message.StartsWith(breach, StringComparison.Ordinal) == true
-        );
+        {
+            var history = new SuggestionHistory((ulong)seed, ListUnusedVolumes) { Advise = ToWrongAdvice };
+            Exception? error = Record.Exception(history.Run);
+            return error is not null && error.Message.StartsWith(breach, StringComparison.Ordinal);
+        });
     }
 
     [Theory]
@@ -73,7 +85,7 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
     [Trait(Tier.Trait, Tier.CI)]
     public void Some_history_breaks_a_rule_if_a_restore_is_careless(string fault)
     {
-        Decision<RestoreStep> Careless(
+        Decision<RestoreStep> DecideWithFault(
             RestoreRequest request,
             RestoreProgress progress,
             RestoreObservation observation
@@ -82,7 +94,7 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
             {
                 "the previous data is not saved" => RestorePlanner.Decide(
                     request,
-                    With(progress, RestoreStep.Save),
+                    WithWrittenStep(progress, RestoreStep.Save),
                     observation
                 ),
                 "the next run sends the snapshot again"
@@ -107,23 +119,23 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
                     RestorePlanner.Decide(request, progress, observation with { Marker = null }),
                 _ => RestorePlanner.Decide(request, progress, observation),
             };
-        static RestoreProgress With(RestoreProgress progress, RestoreStep step) =>
+        static RestoreProgress WithWrittenStep(RestoreProgress progress, RestoreStep step) =>
             progress with
             {
                 Written = progress.Written.Add(step),
             };
-        ulong[] broken = Run(UnusedVolumes, Careless, stopAtFirst: true).Broken;
-        Assert.NotEmpty(broken);
-        output.WriteLine(Tell(broken[0], UnusedVolumes, Careless));
+        ulong[] failingSeeds = Run(ListUnusedVolumes, DecideWithFault, stopAtFirst: true).Broken;
+        Assert.NotEmpty(failingSeeds);
+        output.WriteLine(DescribeHistory(failingSeeds[0], ListUnusedVolumes, DecideWithFault));
     }
 
-    private static IEnumerable<string> UnusedVolumes(PetSetObservation first, PetSetObservation second) =>
+    private static IEnumerable<string> ListUnusedVolumes(PetSetObservation first, PetSetObservation second) =>
         StaleRules
             .Confirm(first, second)
             .Where(stale => stale.Kind == StalePetKind.Volume && RemoveStalePlanner.Plan(stale, second).Refusal is null)
             .Select(static stale => stale.Name);
 
-    private static IEnumerable<string> NotMounted(PetSetObservation first, PetSetObservation second) =>
+    private static IEnumerable<string> ListUnmountedVolumes(PetSetObservation first, PetSetObservation second) =>
         from claim in second.Claims
         where
             second.Workload.Replicas > 0
@@ -133,21 +145,21 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
 
     private static (ulong[] Broken, IReadOnlyDictionary<string, int> Events) Run(
         Func<PetSetObservation, PetSetObservation, IEnumerable<string>> unusedVolumes,
-        Func<RestoreRequest, RestoreProgress, RestoreObservation, Decision<RestoreStep>>? restores = null,
+        Func<RestoreRequest, RestoreProgress, RestoreObservation, Decision<RestoreStep>>? restorePlanner = null,
         bool stopAtFirst = false
     )
     {
-        var broken = new ConcurrentBag<ulong>();
+        var failingSeeds = new ConcurrentBag<ulong>();
         var events = new ConcurrentDictionary<string, int>();
         Parallel.For(1L, Histories + 1, (seed, loop) =>
         {
             var history = new SuggestionHistory((ulong)seed, unusedVolumes)
             {
-                Planner = restores ?? RestorePlanner.Decide,
+                Planner = restorePlanner ?? RestorePlanner.Decide,
             };
             if (Record.Exception(history.Run) is not null)
             {
-                broken.Add((ulong)seed);
+                failingSeeds.Add((ulong)seed);
                 if (stopAtFirst)
                 {
                     loop.Break();
@@ -159,18 +171,18 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
                 events.AddOrUpdate(name, 1, static (_, count) => count + 1);
             }
         });
-        return ([.. broken.Order()], events);
+        return ([.. failingSeeds.Order()], events);
     }
 
-    private static string Tell(
+    private static string DescribeHistory(
         ulong seed,
         Func<PetSetObservation, PetSetObservation, IEnumerable<string>> unusedVolumes,
-        Func<RestoreRequest, RestoreProgress, RestoreObservation, Decision<RestoreStep>>? restores = null
+        Func<RestoreRequest, RestoreProgress, RestoreObservation, Decision<RestoreStep>>? restorePlanner = null
     )
     {
         var log = new List<string>();
         Record.Exception(
-            new SuggestionHistory(seed, unusedVolumes, log) { Planner = restores ?? RestorePlanner.Decide }.Run
+            new SuggestionHistory(seed, unusedVolumes, log) { Planner = restorePlanner ?? RestorePlanner.Decide }.Run
         );
         return string.Join('\n', log);
     }

@@ -12,13 +12,13 @@ public class TwoOperatorTests
 
     [Fact]
     public void Common_lock_keeps_two_voters_in_every_history() =>
-        Assert.All(Seeds, static seed => Assert.Equal(2, FewestVoters(seed, hasCommonLock: true)));
+        Assert.All(Seeds, static seed => Assert.Equal(2, MeasureMinVoters(seed, hasCommonLock: true)));
 
     [Fact]
     public void Some_history_loses_quorum_without_the_common_lock() =>
-        Assert.Contains(Seeds, static seed => FewestVoters(seed, hasCommonLock: false) < 2);
+        Assert.Contains(Seeds, static seed => MeasureMinVoters(seed, hasCommonLock: false) < 2);
 
-    private static int FewestVoters(int seed, bool hasCommonLock)
+    private static int MeasureMinVoters(int seed, bool hasCommonLock)
     {
         var random = new SimRandom((ulong)seed);
         var cluster = new SimCluster(
@@ -40,48 +40,52 @@ public class TwoOperatorTests
         [
             .. Enumerable
                 .Range(0, 2)
-                .Select(set => new Operator(
-                    set,
+                .Select(setIndex => new Operator(
+                    setIndex,
                     random.Percent(50)
                         ? restart
                         : restart with
                         {
-                            Pets = [set == 0 ? "consul-0" : "consul-2"],
+                            Pets = [setIndex == 0 ? "consul-0" : "consul-2"],
                             NoWait = random.Percent(50),
                         }
                 )),
         ];
-        Operator? holder = null;
-        int fewest = 3;
+        Operator? lockHolder = null;
+        int minVoters = 3;
         while (
-            fewest >= 2 && (!operators.All(static one => one.IsDone) || cluster.Pods.Any(static pod => pod.IsDeleting))
+            minVoters >= 2
+            && (
+                !operators.All(static setOperator => setOperator.IsDone)
+                || cluster.Pods.Any(static pod => pod.IsDeleting)
+            )
         )
         {
             Assert.True(cluster.Now < 1000, "the restarts do not end");
             cluster.Tick();
-            Operator next = operators[random.Next(2)];
+            Operator nextOperator = operators[random.Next(2)];
             if (random.Percent(3))
             {
                 // The command is killed, and its Leases expire.
-                next.Pending = null;
-                holder = holder == next ? null : holder;
+                nextOperator.Pending = null;
+                lockHolder = lockHolder == nextOperator ? null : lockHolder;
             }
-            else if (!next.IsDone && (!hasCommonLock || (holder ??= next) == next))
+            else if (!nextOperator.IsDone && (!hasCommonLock || lockHolder is null || lockHolder == nextOperator))
             {
-                next.Act(cluster);
-                holder = next.IsDone ? null : holder;
+                nextOperator.Act(cluster);
+                lockHolder = hasCommonLock && !nextOperator.IsDone ? nextOperator : null;
             }
 
-            fewest = Math.Min(
-                fewest,
+            minVoters = Math.Min(
+                minVoters,
                 cluster.Servers.Count(static server => server is { IsVoter: true, Answers: true })
             );
         }
 
-        return fewest;
+        return minVoters;
     }
 
-    private sealed class Operator(int set, OperationRequest operation)
+    private sealed class Operator(int setIndex, OperationRequest operation)
     {
         private OperationState? state;
 
@@ -94,26 +98,40 @@ public class TwoOperatorTests
         {
             if (Pending is not { } step)
             {
-                OperationObservation all = cluster.Observe(null, null);
-                (ObservedWorkload workload, IReadOnlyList<ObservedPod> pods) = Part(all.Set, set);
-                PetSetObservation own = all.Set with
+                OperationObservation clusterObservation = cluster.Observe(null, null);
+                (ObservedWorkload workload, IReadOnlyList<ObservedPod> pods) = ExtractSet(
+                    clusterObservation.Set,
+                    setIndex
+                );
+                PetSetObservation setObservation = clusterObservation.Set with
                 {
                     Workload = workload,
                     Pods = pods,
-                    Neighbors = [Part(all.Set, 1 - set)],
+                    Neighbors = [ExtractSet(clusterObservation.Set, 1 - setIndex)],
                 };
-                Pending = OperationPlanner.Decide(operation, all with { Set = own, State = state }).Step;
+                Pending = OperationPlanner
+                    .Decide(operation, clusterObservation with { Set = setObservation, State = state })
+                    .Step;
                 return;
             }
 
-            (Pending, state, IsDone) = (null, step.State ?? state, step.Kind == OperationStepKind.ReleaseOperation);
+            Pending = null;
+            state = step.State ?? state;
+            IsDone = step.Kind == OperationStepKind.ReleaseOperation;
             cluster.Write(step with { State = null });
         }
 
-        private static ObservedNeighbor Part(PetSetObservation all, int number)
+        private static ObservedNeighbor ExtractSet(PetSetObservation clusterObservation, int setIndex)
         {
-            ObservedWorkload workload = all.Workload with { FirstOrdinal = 2 * number, Replicas = 2 - number };
-            return new(workload, [.. all.Pods.Where(pod => workload.Wants(pod.OrdinalIn(workload)!.Value))]);
+            ObservedWorkload workload = clusterObservation.Workload with
+            {
+                FirstOrdinal = 2 * setIndex,
+                Replicas = 2 - setIndex,
+            };
+            return new(
+                workload,
+                [.. clusterObservation.Pods.Where(pod => workload.Wants(pod.OrdinalIn(workload)!.Value))]
+            );
         }
     }
 }

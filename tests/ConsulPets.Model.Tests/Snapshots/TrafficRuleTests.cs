@@ -83,8 +83,10 @@ public sealed class TrafficRuleTests
                     .Keys.Where(key => write.Items.Any(item => item.Name == NameOf(key)))
                     .ToList()
                     .ForEach(key => after[key] = saved[key]);
-                bool opens = Requests.Any(one =>
-                    Allows(after, one, byDefault) && !Allows(saved, one, byDefault) && !Allows(before, one, byDefault)
+                bool opens = Requests.Any(request =>
+                    Allows(after, request, byDefault)
+                    && !Allows(saved, request, byDefault)
+                    && !Allows(before, request, byDefault)
                 );
                 bool isWithheld = rule.OpenedBy(write, access) is not null;
 
@@ -99,7 +101,7 @@ public sealed class TrafficRuleTests
 
             IEnumerable<EntryWrite> Writes(Func<string, bool> isSelected) =>
                 from entry in Entries(saved)
-                let current = Entries(before).FirstOrDefault(one => one.Text("Name") == entry.Text("Name"))
+                let current = Entries(before).FirstOrDefault(candidate => candidate.Text("Name") == entry.Text("Name"))
                 from write in EntryRestoreRules
                     .Plan(new(entry, saved.Keys.Select(NameOf).Where(isSelected).ToHashSet()), current, !hasIds)
                     .Writes
@@ -142,14 +144,14 @@ public sealed class TrafficRuleTests
     }
 
     private static IEnumerable<JsonObject> Entries(Intentions all) =>
-        from one in all
-        let name = one.Key.Source.Split('/') is [var peer, var service]
+        from intention in all
+        let name = intention.Key.Source.Split('/') is [var peer, var service]
             ? $"'Peer':'{peer}','Name':'{service}'"
-            : $"'Name':'{one.Key.Source}'"
-        let effect = one.Value.Split(' ') is [var action, var path]
+            : $"'Name':'{intention.Key.Source}'"
+        let effect = intention.Value.Split(' ') is [var action, var path]
             ? $"'Permissions':[{{'Action':'{action}','HTTP':{{'PathExact':'{path}'}}}}]"
-            : $"'Action':'{one.Value}'"
-        group $"{{{name},{effect}}}" by one.Key.Destination into sources
+            : $"'Action':'{intention.Value}'"
+        group $"{{{name},{effect}}}" by intention.Key.Destination into sources
         select Parse($"{{'Kind':'service-intentions','Name':'{sources.Key}','Sources':[{string.Join(',', sources)}]}}");
 
     private static JsonObject Parse(string json) => JsonNode.Parse(json.Replace('\'', '"'))!.AsObject();
