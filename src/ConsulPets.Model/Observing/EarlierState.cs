@@ -10,7 +10,7 @@ internal static class EarlierState
 {
     // These versions put the purpose of a run into its ID.
     private const string ProtectionPrefix = "protect-";
-    private const string TakeBackSuffix = "-back";
+    private const string RollbackSuffix = "-back";
 
     private static readonly (string Earlier, string Now)[] NamesOfFirstVersion =
     [
@@ -19,7 +19,7 @@ internal static class EarlierState
         ("leavesGracefully", "leavesOnTerminate"),
     ];
 
-    private static readonly (string Earlier, string Now)[] BorrowedNames =
+    private static readonly (string Earlier, string Now)[] OriginalSettingNames =
     [
         ("restoreOnDelete", "onDelete"),
         ("restorePartition", "partition"),
@@ -28,34 +28,47 @@ internal static class EarlierState
     ];
 
     /// <summary>The stored names of <see cref="ChangeWay"/>.</summary>
-    public static JsonNamingPolicy WayNames { get; } = new StoredWayNames();
+    public static JsonNamingPolicy WayNames { get; } = new StoredMethodNames();
 
     /// <summary>Gives a stored state the current form.</summary>
     public static void Read(JsonObject state)
     {
-        if (state["replaced"] is JsonObject replaced)
+        if (state["replaced"] is JsonObject replacedState)
         {
-            Read(replaced);
+            Read(replacedState);
         }
 
-        foreach ((string earlier, string now) in NamesOfFirstVersion.Where(name => state.ContainsKey(name.Earlier)))
+        foreach (
+            (string legacyName, string currentName) in NamesOfFirstVersion.Where(name =>
+                state.ContainsKey(name.Earlier)
+            )
+        )
         {
-            state[now] ??= state[earlier]?.DeepClone();
+            state[currentName] ??= state[legacyName]?.DeepClone();
         }
 
-        state["borrowed"] ??= new JsonObject(
-            BorrowedNames
-                .Where(name => state.ContainsKey(name.Earlier))
-                .Select(name => KeyValuePair.Create(name.Now, state[name.Earlier]?.DeepClone()))
-        );
-
-        string run = $"{state["run"]}";
-        if (run.StartsWith(ProtectionPrefix, StringComparison.Ordinal))
+        if (state["borrowed"] is null)
         {
-            state["run"] = run[ProtectionPrefix.Length..];
+            var originalSettings = new JsonObject();
+            foreach (
+                (string legacyName, string currentName) in OriginalSettingNames.Where(name =>
+                    state.ContainsKey(name.Earlier)
+                )
+            )
+            {
+                originalSettings[currentName] = state[legacyName]?.DeepClone();
+            }
+
+            state["borrowed"] = originalSettings;
+        }
+
+        string runId = $"{state["run"]}";
+        if (runId.StartsWith(ProtectionPrefix, StringComparison.Ordinal))
+        {
+            state["run"] = runId[ProtectionPrefix.Length..];
             state["purpose"] = nameof(RunPurpose.Protection);
         }
-        else if (run.EndsWith(TakeBackSuffix, StringComparison.Ordinal))
+        else if (runId.EndsWith(RollbackSuffix, StringComparison.Ordinal))
         {
             state["purpose"] = nameof(RunPurpose.TakeBack);
         }
@@ -64,14 +77,14 @@ internal static class EarlierState
     /// <summary>Adds what an earlier version needs to complete the operation.</summary>
     public static void Write(JsonObject state)
     {
-        if (state["replaced"] is JsonObject replaced)
+        if (state["replaced"] is JsonObject replacedState)
         {
-            Write(replaced);
+            Write(replacedState);
         }
 
-        foreach ((string earlier, string now) in BorrowedNames)
+        foreach ((string legacyName, string currentName) in OriginalSettingNames)
         {
-            state[earlier] = state["borrowed"]![now]!.DeepClone();
+            state[legacyName] = state["borrowed"]![currentName]!.DeepClone();
         }
 
         if ($"{state["purpose"]}" == nameof(RunPurpose.Protection))
@@ -81,14 +94,19 @@ internal static class EarlierState
     }
 
     /// <summary>Returns a turn that an earlier version has recorded only in the Pod.</summary>
-    public static ServerTurn? Turn(OperationState state, ObservedPod pod, string server) =>
-        pod.Changed is { } change && change.Run == state.Run
-            ? new(server, pod.Uid, change.Way, TurnPhase.Applying)
-            {
-                From = change.From,
-                WasHealthy = change.WasHealthy,
-            }
-            : null;
+    public static ServerTurn? Turn(OperationState state, ObservedPod pod, string server)
+    {
+        if (pod.Changed is not { } change || change.Run != state.Run)
+        {
+            return null;
+        }
+
+        return new ServerTurn(server, pod.Uid, change.Way, TurnPhase.Applying)
+        {
+            From = change.From,
+            WasHealthy = change.WasHealthy,
+        };
+    }
 
     /// <summary>
     /// Returns the recorded turns. An earlier version shows the current turn only by the Pod that is outside the
@@ -106,21 +124,23 @@ internal static class EarlierState
     /// </summary>
     public static bool IsHarmed(OperationState state, PetSetObservation set, ObservedPod pod)
     {
-        if (pod.Changed is not { From: { } from } change || change.Run == state.Run)
+        if (pod.Changed is not { From: { } previousRevision } change || change.Run == state.Run)
         {
             return false;
         }
 
         string? revision = set.Workload.UpdateRevision;
-        bool isHalfTakenBack =
-            !change.IsComplete && change.Run.EndsWith(TakeBackSuffix, StringComparison.Ordinal) && from == revision;
+        bool isPartlyRolledBack =
+            !change.IsComplete
+            && change.Run.EndsWith(RollbackSuffix, StringComparison.Ordinal)
+            && previousRevision == revision;
         bool isNewForOthers =
-            from != revision
-            && set.Pods.Any(other => other.CompleteRevision == from && other.Changed?.From != revision);
-        return isHalfTakenBack || (change.WasHealthy && pod.Revision == revision && isNewForOthers);
+            previousRevision != revision
+            && set.Pods.Any(other => other.CompleteRevision == previousRevision && other.Changed?.From != revision);
+        return isPartlyRolledBack || (change.WasHealthy && pod.Revision == revision && isNewForOthers);
     }
 
-    private sealed class StoredWayNames : JsonNamingPolicy
+    private sealed class StoredMethodNames : JsonNamingPolicy
     {
         public override string ConvertName(string name) => name == nameof(ChangeWay.Resources) ? "Resize" : name;
     }

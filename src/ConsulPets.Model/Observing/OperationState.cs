@@ -39,7 +39,7 @@ internal enum RunPurpose
     /// <summary>It is a stage of Protect-ConsulPetSet, which holds the Lease and cannot be rolled back.</summary>
     Protection,
 
-    /// <summary>A command reverts its own change, because the change has failed.</summary>
+    /// <summary>An automatic rollback: a command reverts its own change, because the change has failed.</summary>
     TakeBack,
 }
 
@@ -101,6 +101,7 @@ internal sealed record OperationState
     public required string Run { get; init; }
 
     /// <summary>The operation's last write.</summary>
+    [JsonPropertyName("written")]
     public required WorkloadShape Written { get; init; }
 
     /// <summary>The requested template. Null if the template does not change.</summary>
@@ -116,12 +117,18 @@ internal sealed record OperationState
 
     public VolumePolicy Volumes { get; init; }
 
+    [JsonPropertyName("borrowed")]
     public Borrowed Borrowed { get; init; } = new();
 
     /// <summary>The turns that have begun. The last one is the current turn.</summary>
     public IReadOnlyList<ServerTurn> Turns { get; init; } = [];
 
+    /// <summary>Null if no turn has begun.</summary>
+    [JsonIgnore]
+    public ServerTurn? CurrentTurn => Turns.Count == 0 ? null : Turns[^1];
+
     /// <summary>The servers that the replaced operations have harmed.</summary>
+    [JsonPropertyName("harmed")]
     public IReadOnlyList<HarmedServer> Harmed { get; init; } = [];
 
     /// <summary>Whether the user asked for new Pods although the template may differ only in its image.</summary>
@@ -143,6 +150,7 @@ internal sealed record OperationState
     public DateTimeOffset? StoppedAt { get; init; }
 
     /// <summary>The UIDs of the claims on which Consul starts, however old their data is.</summary>
+    [JsonPropertyName("accepted")]
     public IReadOnlyList<string> Accepted { get; init; } = [];
 
     /// <summary>
@@ -161,6 +169,7 @@ internal sealed record OperationState
     public IReadOnlyList<string> InitialClaims { get; init; } = [];
 
     /// <summary>The servers that the user named. Null for all.</summary>
+    [JsonPropertyName("pets")]
     public IReadOnlyList<string>? Pets { get; init; }
 
     /// <summary>
@@ -175,6 +184,7 @@ internal sealed record OperationState
     public IReadOnlyDictionary<string, int>? Rejoins { get; init; }
 
     /// <summary>The data with which the servers must return. Null if the operation does not check that.</summary>
+    [JsonPropertyName("kept")]
     public IReadOnlyList<KeptData>? Kept { get; init; }
 
     /// <summary>The <see cref="DataComparison.EntriesIndex"/> before the operation.</summary>
@@ -190,17 +200,21 @@ internal sealed record OperationState
     /// <summary>
     /// The endpoints that each server blocked before its change, by the names in <see cref="MustServe"/>.
     /// </summary>
+    [JsonPropertyName("blocked")]
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? Blocked { get; init; }
 
     /// <summary>The endpoints at which each server accepted writes before its change, by the same names.</summary>
+    [JsonPropertyName("writable")]
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? Writable { get; init; }
 
     /// <summary>
     /// The unfinished update or restart that a reset has replaced. It can continue when the reset is complete.
     /// </summary>
+    [JsonPropertyName("replaced")]
     public OperationState? Replaced { get; init; }
 
     /// <summary>The server for which the update strategy is temporarily OnDelete.</summary>
+    [JsonPropertyName("window")]
     public string? Window { get; init; }
 
     /// <summary>The canary after which a run stopped.</summary>
@@ -220,6 +234,12 @@ internal sealed record OperationState
     /// </summary>
     [JsonIgnore]
     public string? PausedAfter => ContinuedBy is null ? StoppedAfter : null;
+
+    /// <summary>
+    /// Returns whether a server was told to leave the cluster and restart, and has not restarted yet.
+    /// </summary>
+    public bool IsRejoining(ObservedPod pod) =>
+        Rejoins is not null && Rejoins.TryGetValue(pod.Uid, out int restarts) && restarts == pod.Restarts;
 
     public OperationState WithPartition(int partition) =>
         this with

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace ConsulPets.Observing;
 
-/// <summary>How a server gets a change, from the cheapest way to the most expensive one.</summary>
+/// <summary>How a server gets a change, from the cheapest method to the most expensive one.</summary>
 internal enum ChangeWay
 {
     /// <summary>The running server is not affected.</summary>
@@ -26,7 +26,11 @@ internal enum ChangeWay
 /// <param name="Ways">
 /// What the change needs. If it is interrupted, the next change needs the same, because nobody knows how far it got.
 /// </param>
-internal sealed record InPlaceChange(string Run, string By, IReadOnlyList<ChangeWay> Ways)
+internal sealed record InPlaceChange(
+    string Run,
+    [property: JsonPropertyName("by")] string By,
+    [property: JsonPropertyName("ways")] IReadOnlyList<ChangeWay> Ways
+)
 {
     public const string AnnotationName = "consulpets.io/changed-in-place";
 
@@ -42,6 +46,7 @@ internal sealed record InPlaceChange(string Run, string By, IReadOnlyList<Change
     public bool IsComplete { get; init; }
 
     /// <summary>The revision of the Pod before the change.</summary>
+    [JsonPropertyName("from")]
     public string? From { get; init; }
 
     public bool WasHealthy { get; init; }
@@ -56,5 +61,6 @@ internal sealed record InPlaceChange(string Run, string By, IReadOnlyList<Change
     /// <summary>
     /// The last change of the Pod's ConfigMaps that has taken effect. The time comes from the API server.
     /// </summary>
+    [JsonPropertyName("filesOf")]
     public DateTimeOffset? FilesOf { get; init; }
 }

@@ -15,7 +15,7 @@ internal sealed record InPlaceRestart(string Run, DateTimeOffset Time, string Co
     public static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Returns whether it happened lately. Another machine can have written the time, so it can lie in the future.
+    /// Returns whether the restart is recent. Another machine can have written the time, so it can lie in the future.
     /// </summary>
     public bool IsWithin(TimeSpan age, DateTimeOffset now) => (now - Time).Duration() < age;
 }

@@ -2,12 +2,12 @@ using System.Text.Json.Serialization;
 
 namespace ConsulPets.Observing;
 
-/// <summary>How far a server's turn has come. A turn omits the phases that its way does not need.</summary>
+/// <summary>How far a server's turn has come. A turn omits the phases that its update method does not need.</summary>
 internal enum TurnPhase
 {
     Waiting,
 
-    /// <summary>The server leaves the client Service, and hands over leadership.</summary>
+    /// <summary>The server leaves the client Service, and transfers leadership.</summary>
     Leaving,
 
     /// <summary>The Pod gets its new files and resources.</summary>
@@ -33,19 +33,29 @@ internal enum TurnPhase
 /// </summary>
 /// <param name="Server">The name of the Pod. In a DaemonSet, its node.</param>
 /// <param name="Pod">The UID of the Pod.</param>
-internal sealed record ServerTurn(string Server, string Pod, ChangeWay Way, TurnPhase Phase)
+internal sealed record ServerTurn(
+    string Server,
+    string Pod,
+    [property: JsonPropertyName("way")] ChangeWay Way,
+    TurnPhase Phase
+)
 {
     /// <summary>The revision of the Pod before the turn.</summary>
+    [JsonPropertyName("from")]
     public string? From { get; init; }
 
     public bool WasHealthy { get; init; }
 
     [JsonIgnore]
     public bool HasChange => Phase is TurnPhase.Verifying or TurnPhase.Rejoining or TurnPhase.Done;
+
+    /// <summary>Whether a restart in place has begun, and is not verified yet.</summary>
+    [JsonIgnore]
+    public bool IsRestartingInPlace => Way == ChangeWay.Restart && Phase is > TurnPhase.Waiting and < TurnPhase.Done;
 }
 
 /// <summary>
-/// A server that was healthy until it got a change while it ran, and that had not proven the change when another
+/// A server that was healthy until it got a change while it ran, and that was not verified yet when another
 /// operation took over.
 /// </summary>
 /// <param name="Pod">The UID of the Pod.</param>
