@@ -37,8 +37,8 @@ internal sealed record AffectedApplications(
             bool isReplaced = view.Operation.Kind == OperationKind.Suspend || plan.NewPods.Contains(pod.Name);
             if (isRemoved || isReplaced)
             {
-                stops[pod.Name] =
-                    isRemoved || view.ReplacesServers || !pod.KeepsData ? ServerStop.ForGood : ServerStop.NewPod;
+                bool losesData = isRemoved || view.ReplacesServers || !pod.KeepsData;
+                stops[pod.Name] = losesData ? ServerStop.ForGood : ServerStop.NewPod;
             }
             else if (plan.RestartsInPlace.Contains(pod.Name))
             {
@@ -52,23 +52,22 @@ internal sealed record AffectedApplications(
     /// <summary>Returns the lines of the plan.</summary>
     public IEnumerable<string> Notes()
     {
-        foreach (
-            IGrouping<string, ObservedSession> held in Sessions
-                .GroupBy(static session => session.Node)
-                .OrderBy(static one => one.Key, PetNameOrder.Instance)
-        )
+        IEnumerable<IGrouping<string, ObservedSession>> sessionsByServer = Sessions
+            .GroupBy(static session => session.Node)
+            .OrderBy(static group => group.Key, PetNameOrder.Instance);
+        foreach (IGrouping<string, ObservedSession> sessions in sessionsByServer)
         {
-            string ends = held.Count() == 1 ? "It ends" : "They end";
-            string when =
-                Stops[held.Key] == ServerStop.InPlace
+            string ends = sessions.Count() == 1 ? "It ends" : "They end";
+            string condition =
+                Stops[sessions.Key] == ServerStop.InPlace
                     ? "if the server is down for more than about 10 seconds"
                     : "with its Pod";
-            yield return $"{held.Key} holds {ObservedSession.Describe([.. held])}. {ends} {when}.";
+            yield return $"{sessions.Key} holds {ObservedSession.Describe([.. sessions])}. {ends} {condition}.";
         }
 
-        foreach (string lost in LostServices)
+        foreach (string loss in LostServices)
         {
-            yield return $"{lost} Their applications must register them again.";
+            yield return $"{loss} Their applications must register them again.";
         }
     }
 

@@ -1,69 +1,36 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Changes settings for a while, and returns them. A step first records the previous value in <see cref="Borrowed"/>.
-/// The client Service has its own record, the <see cref="TemporarySelector"/>, because its selector must also return if
-/// the operation's annotation is gone.
+/// Changes settings for a while, and restores them. A step first records the previous value in <see cref="Borrowed"/>.
+/// The client Service has its own record, the <see cref="TemporarySelector"/>, because its selector must also be
+/// restored if the operation's annotation is gone.
 /// </summary>
 internal static class Borrowing
 {
-    private const string AsBefore = "as before";
+    private const string RestoreReason = "as before";
 
-    /// <summary>Returns what is borrowed, unless the operation still needs it after the planned decision.</summary>
-    public static OperationDecision? ReturnBefore(OperationDecision planned, OperationView view)
+    /// <summary>
+    /// Restores a temporary setting that the operation no longer needs after the planned decision. Returns null if
+    /// there is none.
+    /// </summary>
+    public static OperationDecision? ReturnBefore(OperationDecision decision, OperationView view)
     {
-        if (planned.Kind == OperationDecisionKind.Refused || !view.Guards(OperationGate.Borrowed))
+        if (decision.Kind == OperationDecisionKind.Refused || !view.Guards(OperationGate.Borrowed))
         {
             return null;
         }
 
-        bool ends = planned.Step?.Kind == OperationStepKind.ReleaseOperation;
-        OperationState? next = planned.Step?.State ?? (ends || view.Observation.State is null ? null : view.State);
-        bool goesOn =
-            !ends
-            && planned.Kind != OperationDecisionKind.Done
-            && OperationContinuation.Continues(view.Operation, view.Observation);
-        ServerTurn? restart =
-            goesOn
-            && next!.Turns is [.., { Way: ChangeWay.Restart, Phase: > TurnPhase.Waiting and < TurnPhase.Done } turn]
-                ? turn
-                : null;
-
-        // While a turn waits for the set, the clients can need its server, and Autopilot can have to remove a dead one.
-        bool waits = planned is { Kind: OperationDecisionKind.Hold, Gate: not OperationGate.Service };
-        string? staysOutside = waits && AnotherServerIsDown(view) ? null : restart?.Pod;
-        bool needsCleanupOff =
-            (restart is not null && !waits) || view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken));
-
-        Borrowed now = view.Observation.State?.Borrowed ?? new();
-        bool forgetsCleanup = now.CleanupDeadServers && (ends || next is not { Borrowed.CleanupDeadServers: true });
-        bool forgetsMigration = now.UpgradeMigration && next is not { Borrowed.UpgradeMigration: true };
-        if (ServiceExit.ReturnBefore(planned, view, staysOutside) is { } service)
-        {
-            return service;
-        }
-
-        return view.Observation.Autopilot switch
-        {
-            null when forgetsCleanup || forgetsMigration => OperationDecision.Hold(
-                OperationGate.Borrowed,
-                "Autopilot did not report its settings"
-            ),
-            _ when !forgetsCleanup && !forgetsMigration && AllowedWriters.IsLockedOutOfAll(view) => null,
-            _ when (forgetsCleanup || !needsCleanupOff) && ResumeCleanup(view) is { } step => OperationDecision.Do(
-                step
-            ),
-            { DisableUpgradeMigration: true } when forgetsMigration => OperationDecision.Do(
-                Migration(view, isOn: true, AsBefore)
-            ),
-            _ when goesOn && waits && !needsCleanupOff => RecordReturnedCleanup(view),
-            _ => null,
-        };
+        // While a turn waits for the set, the clients can need its server.
+        ServerTurn? restart = FindRestartInPlace(decision, view);
+        bool clientsNeedServer = IsWaitingForSet(decision) && IsAnotherServerDown(view);
+        string? excludedPodUid = clientsNeedServer ? null : restart?.Pod;
+        return ServiceExit.ReturnBefore(decision, view, excludedPodUid)
+            ?? RestoreAutopilot(decision, view, isRestarting: restart is not null);
     }
 
     /// <summary>
-    /// Returns the update strategy when all servers are updated. It protects them until then, also in an operation that
-    /// replaces this one.
+    /// Restores the update strategy when all servers are updated. It protects them until then, also in an operation
+    /// that replaces this one.
     /// </summary>
     public static OperationDecision? ReturnStrategy(OperationView view)
     {
@@ -103,21 +70,20 @@ internal static class Borrowing
         // Kubernetes completes a rollout only when all Pods are ready, and one that has stopped no server does not wait
         // for that.
         string command = OperationContinuation.Continuation(view.Workload, state).Text(view.Workload);
-        return
-            state.StopsNoServer
-            && view.Pets.Any(pod =>
-                !pod.Ready && view.Set.Taken - (pod.ReadyChanged ?? pod.Created) >= TurnGates.UnhealthyForLong
-            )
-            ? OperationDecision.Leave(
+        if (state.StopsNoServer && view.Pets.Any(pod => IsUnreadyForLong(view, pod)))
+        {
+            return OperationDecision.Leave(
                 $"All servers of '{view.Workload.Name}' are updated. "
                     + $"To restore its partition when they are ready, run: {command}"
-            )
-            : OperationDecision.Hold(OperationGate.Controller, "the controller has not completed the rollout yet");
+            );
+        }
+
+        return OperationDecision.Hold(OperationGate.Controller, "the controller has not completed the rollout yet");
     }
 
     public static OperationStep? PauseCleanup(OperationView view) =>
         view.Observation.Autopilot is { CleanupDeadServers: true } && !view.IsOnlyServer
-            ? new(OperationStepKind.PauseCleanup, view.Workload.Name, "turn CleanupDeadServers off for")
+            ? new OperationStep(OperationStepKind.PauseCleanup, view.Workload.Name, "turn CleanupDeadServers off for")
             {
                 Reason = "so that Autopilot does not remove a server while it restarts",
                 State = view.State with { Borrowed = view.State.Borrowed with { CleanupDeadServers = true } },
@@ -126,9 +92,9 @@ internal static class Borrowing
 
     public static OperationStep? ResumeCleanup(OperationView view) =>
         view.Observation is { State.Borrowed.CleanupDeadServers: true, Autopilot.CleanupDeadServers: false }
-            ? new(OperationStepKind.ResumeCleanup, view.Workload.Name, "turn CleanupDeadServers on for")
+            ? new OperationStep(OperationStepKind.ResumeCleanup, view.Workload.Name, "turn CleanupDeadServers on for")
             {
-                Reason = AsBefore,
+                Reason = RestoreReason,
             }
             : null;
 
@@ -153,36 +119,118 @@ internal static class Borrowing
     /// </summary>
     public static OperationStep? PauseMigration(OperationView view)
     {
-        bool isNeeded =
-            view is { Operation.Image: { } image, Observation.Autopilot.DisableUpgradeMigration: false }
-            && (view.Operation.TemplateHash != view.State.Written.TemplateHash || view.Pets.Any(view.IsPending))
-            && view.Pets.Any(pod => pod.Image != image)
-            && VersionChange.Of(view.Set, image) is { From.IsEnterprise: true } or { To.IsEnterprise: true };
-        if (!isNeeded)
+        bool isMigrationOn = view.Observation.Autopilot is { DisableUpgradeMigration: false };
+        if (!isMigrationOn || view.Operation.Image is not { } image)
+        {
+            return null;
+        }
+
+        bool hasWorkLeft =
+            view.Operation.TemplateHash != view.State.Written.TemplateHash || view.Pets.Any(view.IsPending);
+        if (!hasWorkLeft || view.Pets.All(pod => pod.Image == image))
+        {
+            return null;
+        }
+
+        bool isEnterprise =
+            VersionChange.Of(view.Set, image) is { From.IsEnterprise: true } or { To.IsEnterprise: true };
+        if (!isEnterprise)
         {
             return null;
         }
 
         OperationState state = view.State with { Borrowed = view.State.Borrowed with { UpgradeMigration = true } };
-        return Migration(view, isOn: false, "so that each updated server votes again") with { State = state };
+        return CreateMigrationStep(view, isOn: false, "so that each updated server votes again") with { State = state };
     }
 
     /// <summary>Returns the step that turns CleanupDeadServers on while a server still accepts that write.</summary>
     public static OperationStep? ResumeCleanupBeforeLockout(OperationView view) =>
         AllowedWriters.ChangeLocksOut(view) && !AllowedWriters.IsLockedOutOfAll(view) ? ResumeCleanup(view) : null;
 
-    private static OperationStep Migration(OperationView view, bool isOn, string reason) =>
-        new(
-            OperationStepKind.SetUpgradeMigration,
-            view.Workload.Name,
-            $"turn the upgrade migration {(isOn ? "on" : "off")} for"
-        )
+    private static OperationDecision? RestoreAutopilot(
+        OperationDecision decision,
+        OperationView view,
+        bool isRestarting
+    )
+    {
+        // A setting must be restored before a step deletes the record of its original value.
+        Borrowed recordedSettings = view.Observation.State?.Borrowed ?? new Borrowed();
+        Borrowed nextSettings = FindNextState(decision, view)?.Borrowed ?? new Borrowed();
+        bool mustRestoreCleanup =
+            recordedSettings.CleanupDeadServers && (EndsOperation(decision) || !nextSettings.CleanupDeadServers);
+        bool mustRestoreMigration = recordedSettings.UpgradeMigration && !nextSettings.UpgradeMigration;
+        bool mustRestore = mustRestoreCleanup || mustRestoreMigration;
+        if (mustRestore && view.Observation.Autopilot is null)
+        {
+            return OperationDecision.Hold(OperationGate.Borrowed, "Autopilot did not report its settings");
+        }
+
+        if (!mustRestore && AllowedWriters.IsLockedOutOfAll(view))
+        {
+            return null;
+        }
+
+        // While a turn waits for the set, Autopilot can have to remove a dead server.
+        bool isWaiting = IsWaitingForSet(decision);
+        bool needsCleanupOff =
+            (isRestarting && !isWaiting) || view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken));
+        bool shouldResumeCleanup = mustRestoreCleanup || !needsCleanupOff;
+        if (shouldResumeCleanup && ResumeCleanup(view) is { } step)
+        {
+            return OperationDecision.Do(step);
+        }
+
+        if (mustRestoreMigration && view.Observation.Autopilot is { DisableUpgradeMigration: true })
+        {
+            return OperationDecision.Do(CreateMigrationStep(view, isOn: true, RestoreReason));
+        }
+
+        bool canClearRecord = ContinuesAfter(decision, view) && isWaiting && !needsCleanupOff;
+        return canClearRecord ? RecordReturnedCleanup(view) : null;
+    }
+
+    private static ServerTurn? FindRestartInPlace(OperationDecision decision, OperationView view)
+    {
+        ServerTurn? turn = ContinuesAfter(decision, view) ? FindNextState(decision, view)!.CurrentTurn : null;
+        return turn is { IsRestartingInPlace: true } ? turn : null;
+    }
+
+    // Returns the state that the workload has after the decision. Null if it then has no operation.
+    private static OperationState? FindNextState(OperationDecision decision, OperationView view)
+    {
+        if (decision.Step?.State is { } state)
+        {
+            return state;
+        }
+
+        return EndsOperation(decision) || view.Observation.State is null ? null : view.State;
+    }
+
+    private static bool EndsOperation(OperationDecision decision) =>
+        decision.Step is { Kind: OperationStepKind.ReleaseOperation };
+
+    private static bool ContinuesAfter(OperationDecision decision, OperationView view) =>
+        !EndsOperation(decision)
+        && decision.Kind != OperationDecisionKind.Done
+        && OperationContinuation.Continues(view.Operation, view.Observation);
+
+    private static bool IsWaitingForSet(OperationDecision decision) =>
+        decision is { Kind: OperationDecisionKind.Hold, Gate: not OperationGate.Service };
+
+    private static bool IsUnreadyForLong(OperationView view, ObservedPod pod) =>
+        !pod.Ready && view.Set.Taken - (pod.ReadyChanged ?? pod.Created) >= TurnGates.UnhealthyForLong;
+
+    private static OperationStep CreateMigrationStep(OperationView view, bool isOn, string reason)
+    {
+        string action = isOn ? "turn the upgrade migration on for" : "turn the upgrade migration off for";
+        return new OperationStep(OperationStepKind.SetUpgradeMigration, view.Workload.Name, action)
         {
             Number = isOn ? 1 : 0,
             Reason = reason,
         };
+    }
 
-    private static bool AnotherServerIsDown(OperationView view) =>
+    private static bool IsAnotherServerDown(OperationView view) =>
         view.Pets.Count != view.Workload.Replicas
         || view.Pets.Any(pod => !pod.Ready && !pod.IsOutsideService && !pod.WasSignaledLately(view.Set.Taken));
 }

@@ -5,7 +5,7 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class DroppedWrites
 {
-    private static readonly TimeSpan LongestShutdown = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it
@@ -13,18 +13,10 @@ internal static class DroppedWrites
     /// </summary>
     public static OperationDecision? ReplaceHanging(OperationView view)
     {
-        ObservedPod? hanging = view.Pets.FirstOrDefault(pod =>
-            view.Observation.State?.Rejoins?.GetValueOrDefault(pod.Uid, -1) == pod.Restarts
-            && pod is { Running: true, Ready: false, Deleting: false }
-            && view.Set.Taken - pod.ReadyChanged >= LongestShutdown
-            && view.Consul is { Leader: not null, Peers: { } peers }
-            && (
-                view.IdOf(pod) is { } id
-                    ? view.Matcher.Peer(id) is null
-                    : peers.All(peer => view.Pets.Any(other => view.IdOf(other) == peer.Id))
-            )
+        ObservedPod? hangingPod = view.Pets.FirstOrDefault(pod =>
+            IsStuckInShutdown(view, pod) && HasLeftRaft(view, pod)
         );
-        if (hanging is null)
+        if (hangingPod is null)
         {
             return null;
         }
@@ -32,26 +24,28 @@ internal static class DroppedWrites
         PlanRefusal? rejection = AdmissionGates.FindPodRejection(view);
         return rejection is not null
             ? OperationDecision.Refuse(rejection)
-            : view.Delete(hanging, "replace the hanging server");
+            : view.Delete(hangingPod, "replace the hanging server");
     }
 
     /// <summary>
     /// Adds a snapshot to a step after which servers can apply their logs before their start is complete.
     /// </summary>
-    public static OperationDecision WithSnapshots(OperationDecision planned, OperationView view)
+    public static OperationDecision WithSnapshots(OperationDecision decision, OperationView view)
     {
-        if (
-            planned.Step is not { } step
-            || view.Observation.Data is not { } data
-            || (data.Obstacle is null && !data.HasMeshData)
-        )
+        if (decision.Step is not { } step || view.Observation.Data is not { } data)
         {
-            return planned;
+            return decision;
+        }
+
+        bool canHaveMeshData = data.HasMeshData || data.Obstacle is not null;
+        if (!canHaveMeshData)
+        {
+            return decision;
         }
 
         // A server that elects itself, or that starts together with all others, cannot be compared with one that kept
         // running.
-        IEnumerable<ObservedPod> stopping = step.Kind switch
+        IEnumerable<ObservedPod> stoppingPods = step.Kind switch
         {
             OperationStepKind.SetReplicas when step.Number == 0 => view.Pets,
             OperationStepKind.RestartInPlace => view.Pets.Where(pod => pod.Name == step.Target),
@@ -61,18 +55,11 @@ internal static class DroppedWrites
             _ => [],
         };
 
-        // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk, unless the
-        // server has differed before.
-        string[] whole =
+        string[] servers =
         [
-            .. from pod in stopping
-            where !(view.IsGuarded(pod) && view.NewPodsHaveGuard) && !data.Differs(pod.Name)
-            where
-                data.Compared.Contains(pod.Name)
-                || (data.Obstacle is not null && view.State.Rejoins?.ContainsKey(pod.Uid) != true)
-            select pod.Name,
+            .. stoppingPods.Where(pod => NeedsSnapshot(view, data, pod)).Select(static pod => pod.Name),
         ];
-        return whole.Length == 0 ? planned : OperationDecision.Do(step with { SnapshotsFirst = whole });
+        return servers.Length == 0 ? decision : OperationDecision.Do(step with { SnapshotsFirst = servers });
     }
 
     /// <summary>Returns the step in which a server leaves the cluster and restarts, to apply its log again.</summary>
@@ -97,5 +84,52 @@ internal static class DroppedWrites
             State = view.State with { Rejoins = rejoins, Turns = [.. otherTurns, turn] },
         };
         return OperationDecision.Do(step);
+    }
+
+    private static bool NeedsSnapshot(OperationView view, DataComparison data, ObservedPod pod)
+    {
+        if (view.IsGuarded(pod) && view.NewPodsHaveGuard)
+        {
+            return false;
+        }
+
+        // A snapshot would make a gap in the data permanent.
+        if (data.Differs(pod.Name))
+        {
+            return false;
+        }
+
+        // If a gap cannot be ruled out, the next start is the greater risk, unless the server has differed before.
+        return data.Compared.Contains(pod.Name) || (data.Obstacle is not null && !HasDifferedBefore(view, pod));
+    }
+
+    private static bool HasDifferedBefore(OperationView view, ObservedPod pod) =>
+        view.State.Rejoins is { } rejoins && rejoins.ContainsKey(pod.Uid);
+
+    private static bool IsStuckInShutdown(OperationView view, ObservedPod pod)
+    {
+        if (view.Observation.State is not { } state || !state.IsRejoining(pod))
+        {
+            return false;
+        }
+
+        bool isOverdue = pod.ReadyChanged is { } unreadySince && view.Set.Taken - unreadySince >= ShutdownTimeout;
+        return pod is { Running: true, Ready: false, Deleting: false } && isOverdue;
+    }
+
+    private static bool HasLeftRaft(OperationView view, ObservedPod pod)
+    {
+        if (view.Consul is not { Leader: not null, Peers: { } peers })
+        {
+            return false;
+        }
+
+        if (view.IdOf(pod) is { } nodeId)
+        {
+            return view.Matcher.Peer(nodeId) is null;
+        }
+
+        // Without an ID, the server has left if each peer belongs to another Pod.
+        return peers.All(peer => view.Pets.Any(other => view.IdOf(other) == peer.Id));
     }
 }

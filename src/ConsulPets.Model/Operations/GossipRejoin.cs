@@ -1,7 +1,7 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Connects servers that run, but that gossip does not find again by itself. One kind is alone: it knows no other
+/// Connects servers that run, but that gossip does not find again by itself. One kind is isolated: it knows no other
 /// server, for example because it joins only its own name when it starts. The other kind is a restarted server that
 /// another agent reports as leaving forever (<see href="https://github.com/hashicorp/consul/issues/13379"/>). An agent
 /// that syncs with one that still has the server as left takes over that message (hashicorp/serf, serf/delegate.go,
@@ -16,32 +16,35 @@ internal static class GossipRejoin
     /// </summary>
     public static OperationDecision? Of(OperationView view)
     {
-        if (view.Earlier is not { } earlier)
+        if (view.Earlier is not { } earlierSet)
         {
             return null;
         }
 
-        ObservedPod[] same = [.. view.Pets.Where(pod => earlier.Pods.Any(before => before.Uid == pod.Uid))];
-        string[] alone =
+        ObservedPod[] unchangedPods =
         [
-            .. Alone(view.Set)
-                .Select(static server => server.Pod)
-                .Intersect(Alone(earlier).Select(static server => server.Pod)),
+            .. view.Pets.Where(pod => earlierSet.Pods.Any(earlierPod => earlierPod.Uid == pod.Uid)),
         ];
-        if (same.FirstOrDefault(pod => alone.Contains(pod.Name)) is { } lonely)
+        IEnumerable<string> earlierServers = Alone(earlierSet).Select(static server => server.Pod);
+        string[] isolatedServers = [.. Alone(view.Set).Select(static server => server.Pod).Intersect(earlierServers)];
+        if (unchangedPods.FirstOrDefault(pod => isolatedServers.Contains(pod.Name)) is { } isolatedPod)
         {
-            return OperationDecision.Do(new OperationStep(OperationStepKind.JoinGossip, lonely.Name, "connect"));
+            return OperationDecision.Do(new OperationStep(OperationStepKind.JoinGossip, isolatedPod.Name, "connect"));
         }
 
-        var before = new ServerMatcher(earlier);
-        ObservedPod? leaving = same.FirstOrDefault(pod =>
+        var earlierMatcher = new ServerMatcher(earlierSet);
+        ObservedPod? leavingPod = unchangedPods.FirstOrDefault(pod =>
             PetSetHealth.IsReportedAsLeaving(pod, view.Set, view.Matcher)
-            && PetSetHealth.IsReportedAsLeaving(earlier.Pods.First(other => other.Uid == pod.Uid), earlier, before)
+            && PetSetHealth.IsReportedAsLeaving(
+                earlierSet.Pods.First(other => other.Uid == pod.Uid),
+                earlierSet,
+                earlierMatcher
+            )
         );
-        return leaving is null
+        return leavingPod is null
             ? null
             : OperationDecision.Do(
-                new OperationStep(OperationStepKind.JoinGossip, leaving.Name, "correct the gossip status of")
+                new OperationStep(OperationStepKind.JoinGossip, leavingPod.Name, "correct the gossip status of")
             );
     }
 
@@ -49,15 +52,17 @@ internal static class GossipRejoin
     /// Returns the servers that run, but know neither a leader nor the member that leads the others. Two clusters must
     /// not meet, because one would lose its data.
     /// </summary>
-    public static IReadOnlyList<ObservedServer> Alone(PetSetObservation set) =>
-        set is { Consul.Leader: { } leader, Servers.Count: > 0 } && LeaderDiagnosis.Of(set) is null
-            ?
-            [
-                .. set.Servers.Where(server =>
-                    server.Leader is null
-                    && server.Alive?.Contains(leader.Id) == false
-                    && !ServerMatcher.HasCopiedId(set, server.Pod)
-                ),
-            ]
-            : [];
+    public static IReadOnlyList<ObservedServer> Alone(PetSetObservation set)
+    {
+        ObservedPeer? leader = set.Consul?.Leader;
+        if (leader is null || set.Servers.Count == 0 || LeaderDiagnosis.Of(set) is not null)
+        {
+            return [];
+        }
+
+        return [.. set.Servers.Where(server => IsIsolated(server) && !ServerMatcher.HasCopiedId(set, server.Pod))];
+
+        bool IsIsolated(ObservedServer server) =>
+            server.Leader is null && server.Alive is not null && !server.Alive.Contains(leader.Id);
+    }
 }

@@ -4,17 +4,17 @@ namespace ConsulPets.Operations;
 internal static class GuardRules
 {
     /// <summary>
-    /// Returns whether an update writes a new template, and replaces all Pods with it anyway. A rescue gets no second
-    /// change.
+    /// Returns whether an update writes a new template, and replaces all Pods with it anyway. An update that repairs an
+    /// unready set gets no second change.
     /// </summary>
     public static bool IsFreeToAdd(OperationView view)
     {
-        OperationRequest whole = view.Operation with { Canary = false, StopAfter = null };
+        OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
         return view.Workload is { HasGuard: false, Tool: null, Controller: null }
-            && whole.TemplateHash != whole.ReplacedTemplate
-            && !OperationContinuation.Continues(whole, view.Observation)
+            && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
+            && !OperationContinuation.Continues(fullRollout, view.Observation)
             && view.Pets.All(static pod => pod.Ready)
-            && OperationPreview.Of(whole, view.Observation).NewPods.Count == view.Workload.Replicas;
+            && OperationPreview.Of(fullRollout, view.Observation).NewPods.Count == view.Workload.Replicas;
     }
 
     /// <summary>
@@ -32,34 +32,38 @@ internal static class GuardRules
     /// <summary>
     /// Returns the warning for those of the unguarded servers that have the guard. Null if there are none.
     /// </summary>
-    public static string? Failure(PetSetObservation set, IEnumerable<string> unguarded)
+    public static string? Failure(PetSetObservation set, IEnumerable<string> unguardedServers)
     {
-        string[] failed =
+        string[] failedServers =
         [
-            .. set.Pods.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(unguarded),
+            .. set.Pods.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(unguardedServers),
         ];
-        return failed.Length == 0
+        return failedServers.Length == 0
             ? null
-            : $"The start guard did not work on {Phrases.List(failed)}. See {ServerStart.Guide}.";
+            : $"The start guard did not work on {Phrases.List(failedServers)}. See {ServerStart.Guide}.";
     }
 
     /// <summary>
-    /// Returns whether an operation can end a copy of the data. The other copies can have gaps from before their guard.
+    /// Returns whether an operation can delete a copy of the data. The other copies can have gaps from before their
+    /// guard.
     /// </summary>
     public static bool EndsCopy(OperationRequest operation, ObservedWorkload workload) =>
         operation.Kind == OperationKind.Reset
-        || operation.Replicas < workload.Replicas
+        || operation.RequestsFewerThan(workload.Replicas)
         || workload.ClaimTemplates.Count == 0;
 
     public static IEnumerable<string> Notes(OperationView view, RolloutChange change)
     {
-        if (Starts(view) is { } starts)
+        if (DescribeGuard(view) is { } guardNote)
         {
-            yield return starts;
+            yield return guardNote;
         }
 
         bool keepsGuard = view.Workload.HasGuard && view.NewPodsHaveGuard;
-        if (!keepsGuard && change.Next.Values.Any(static one => ServerStart.RunsScripts($"{one.Key.Name}={one.Value}")))
+        if (
+            !keepsGuard
+            && change.Next.Values.Any(static setting => ServerStart.RunsScripts($"{setting.Key.Name}={setting.Value}"))
+        )
         {
             yield return ServerStart.NotWithScripts;
         }
@@ -76,7 +80,7 @@ internal static class GuardRules
         }
     }
 
-    private static string? Starts(OperationView view)
+    private static string? DescribeGuard(OperationView view)
     {
         if (view.Operation.HasGuard == true && !view.Workload.HasGuard)
         {

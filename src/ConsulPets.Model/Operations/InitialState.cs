@@ -26,11 +26,11 @@ internal static class InitialState
             [
                 .. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? []),
             ],
-            Rejoins = WithLoss(view)?.Rejoins,
-            EntriesIndex = WithLoss(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
+            Rejoins = FindStateWithLostEntries(view)?.Rejoins,
+            EntriesIndex = FindStateWithLostEntries(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
             ExistingPods = TurnProgress.ExistingPods(view),
             Kept = EmptyReturn.Record(view),
-            Canary = KeptCanary(view),
+            Canary = FindPreviousCanary(view),
             MustServe = ServingBaseline.Expected(view),
             Blocked = BlockedEndpoints.Record(view, view.Pets),
             Writable = WriteGate.Record(view, view.Pets),
@@ -38,20 +38,20 @@ internal static class InitialState
 
     public static Borrowed ChosenStrategy(OperationView view)
     {
-        int? beforePause = view.Observation.PartitionBeforePause;
-        bool isOnDelete = view.Observation.OnDelete && beforePause is null;
-        int partition = beforePause ?? view.Observation.Shape.Partition;
-        return new(isOnDelete, view.Workload.Tool is null ? 0 : partition);
+        int? partitionBeforePause = view.Observation.PartitionBeforePause;
+        bool isOnDelete = view.Observation.OnDelete && partitionBeforePause is null;
+        int partition = partitionBeforePause ?? view.Observation.Shape.Partition;
+        return new Borrowed(isOnDelete, view.Workload.Tool is null ? 0 : partition);
     }
 
     // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.
-    private static OperationState? WithLoss(OperationView view) =>
+    private static OperationState? FindStateWithLostEntries(OperationView view) =>
         view.Operation.TemplateHash is not null && view.Observation.State is not null && SameData.HasLostEntries(view)
             ? view.State
             : null;
 
     // An operation starts again when -Force accepts the change of another client. Its canary stays the same.
-    private static string? KeptCanary(OperationView view) =>
+    private static string? FindPreviousCanary(OperationView view) =>
         view.Operation.Canary && OperationContinuation.Continues(view.Operation, view.Observation)
             ? view.State.Canary ?? view.State.StoppedAfter
             : null;

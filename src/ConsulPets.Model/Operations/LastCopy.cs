@@ -3,24 +3,27 @@ using static System.FormattableString;
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Keeps an operation from ending the last copy of the data. It judges each step that deletes Pods, so it also notices
-/// a claim that is marked for deletion after the prompt. -Force does not skip it.
+/// Keeps an operation from deleting the last copy of the data. It checks each step that deletes Pods, so it also
+/// notices a claim that is marked for deletion after the prompt. -Force does not skip it.
 /// </summary>
 internal static class LastCopy
 {
     /// <summary>Returns the refusal that replaces a planned decision. Null if the data is safe.</summary>
-    public static OperationDecision? Before(OperationDecision planned, OperationView view)
+    public static OperationDecision? Before(OperationDecision decision, OperationView view)
     {
-        PlanRefusal? refusal = (view.Operation.Kind, planned.Step) switch
+        if (decision.Step is not { } step)
         {
-            (_, null) => null,
-            (OperationKind.Resume, _) => IsGone(view) && !view.Operation.Waivers.Limits
-                ? OfResume(view.Workload, view.Operation.Replicas)
-                : null,
-            (OperationKind.Suspend, { } step) => OfSuspend(view, step),
-            (_, { } step) => Deleted(view, step)
-                .Select(pod => OfNewPod(view, pod))
-                .FirstOrDefault(static found => found is not null),
+            return null;
+        }
+
+        PlanRefusal? refusal = view.Operation.Kind switch
+        {
+            OperationKind.Resume => CheckResume(view),
+            OperationKind.Suspend => CheckSuspend(view, step),
+            _ => Deleted(view, step)
+                .Select(pod => CheckPodReplacement(view, pod))
+                .OfType<PlanRefusal>()
+                .FirstOrDefault(),
         };
         return refusal is null ? null : OperationDecision.Refuse(refusal);
     }
@@ -28,9 +31,9 @@ internal static class LastCopy
     /// <summary>Returns what the user must know about a loss that is not refused.</summary>
     public static RolloutFinding Finding(OperationView view)
     {
-        if (view.Operation.Kind == OperationKind.Resume && IsGone(view))
+        if (view.Operation.Kind == OperationKind.Resume && WouldResumeWithoutData(view))
         {
-            return new()
+            return new RolloutFinding
             {
                 Risks =
                 [
@@ -40,16 +43,16 @@ internal static class LastCopy
             };
         }
 
-        return view is { IsOnlyServer: true, Pets: [{ KeepsData: false }], Operation.Kind: not OperationKind.Resize }
-            ? new()
-            {
-                Notes =
-                [
-                    "The only server has no volume. If it gets a new Pod, all data is lost. "
-                        + "To keep a copy, run Save-ConsulSnapshot first.",
-                ],
-            }
-            : RolloutFinding.None;
+        bool isOnlyServerWithoutVolume = view.IsOnlyServer && view.Pets is [{ KeepsData: false }];
+        if (!isOnlyServerWithoutVolume || view.Operation.Kind == OperationKind.Resize)
+        {
+            return RolloutFinding.None;
+        }
+
+        const string Note =
+            "The only server has no volume. If it gets a new Pod, all data is lost. "
+            + "To keep a copy, run Save-ConsulSnapshot first.";
+        return new RolloutFinding { Notes = [Note] };
     }
 
     /// <summary>Returns whether a server has a claim that stays, and does not report that the claim is empty.</summary>
@@ -66,12 +69,12 @@ internal static class LastCopy
         && !set.Claims.Any(claim => claim.Ordinal is { } ordinal && HasData(set, ordinal));
 
     /// <summary>Refuses a start that deletes the last copy of the data, if the Pod template shows that.</summary>
-    public static OperationDecision? RefuseWipingStart(OperationDecision planned, OperationView view)
+    public static OperationDecision? RefuseWipingStart(OperationDecision decision, OperationView view)
     {
         if (
             EmptyReturn.EmptiedBy(view) is not { } container
             || view.Operation.Waivers.Harm
-            || planned.Step is not { } step
+            || decision.Step is not { } step
         )
         {
             return null;
@@ -82,20 +85,29 @@ internal static class LastCopy
             Deleted(view, step).Any()
             || (step.Kind == OperationStepKind.RestartInPlace && container == view.Pets[0].Container);
         bool resumes = view.Operation.Kind == OperationKind.Resume && view.Workload.Replicas == 0;
-        return resumes || (restarts && view.IsOnlyServer && view.Pets.Any(static pod => pod.Running))
-            ? OperationDecision.Refuse(
-                ErrorId.DataWouldBeLost,
-                $"The next start would delete all data of '{view.Workload.Name}'. {EmptyReturn.Describe(container)}",
-                (resumes ? null : "Save a snapshot with Save-ConsulSnapshot. ")
-                    + "Remove that command from the Pod template. If you intend the loss, add -Force."
-            )
-            : null;
+        bool restartsOnlyServer = restarts && view.IsOnlyServer && view.Pets.Any(static pod => pod.Running);
+        if (!resumes && !restartsOnlyServer)
+        {
+            return null;
+        }
+
+        string snapshotAdvice = resumes ? string.Empty : "Save a snapshot with Save-ConsulSnapshot. ";
+        return OperationDecision.Refuse(
+            ErrorId.DataWouldBeLost,
+            $"The next start would delete all data of '{view.Workload.Name}'. {EmptyReturn.Describe(container)}",
+            snapshotAdvice + "Remove that command from the Pod template. If you intend the loss, add -Force."
+        );
     }
 
-    private static bool IsGone(OperationView view) =>
-        view.Workload.Replicas < ResizeGoal.Of(view)?.Target && HasLostVolumes(view.Set);
+    private static bool WouldResumeWithoutData(OperationView view) =>
+        ResizeGoal.Of(view) is { } goal && view.Workload.Replicas < goal.Target && HasLostVolumes(view.Set);
 
-    private static PlanRefusal OfResume(ObservedWorkload workload, int? replicas) =>
+    private static PlanRefusal? CheckResume(OperationView view) =>
+        WouldResumeWithoutData(view) && !view.Operation.Waivers.Limits
+            ? CreateVolumesLostRefusal(view.Workload, view.Operation.Replicas)
+            : null;
+
+    private static PlanRefusal CreateVolumesLostRefusal(ObservedWorkload workload, int? replicas) =>
         new(
             ErrorId.VolumesLost,
             $"The volumes of '{workload.Name}' are gone, so its servers would start without data.",
@@ -105,40 +117,44 @@ internal static class LastCopy
             )
         );
 
-    private static PlanRefusal? OfSuspend(OperationView view, OperationStep step)
+    private static PlanRefusal? CheckSuspend(OperationView view, OperationStep step)
     {
-        if (
-            step is not ({ Kind: OperationStepKind.AnnotateOperation } or { Kind: OperationStepKind.SetReplicas })
-            || step.Number > view.Workload.Replicas
-        )
+        bool startsOrScales = step.Kind is OperationStepKind.AnnotateOperation or OperationStepKind.SetReplicas;
+        bool addsServers = step.Number is { } replicas && replicas > view.Workload.Replicas;
+        if (!startsOrScales || addsServers)
         {
             return null;
         }
 
-        var bound = PodBoundData.Of(view.Set);
+        var ephemeralData = PodBoundData.Of(view.Set);
 
         // Servers that leave stop one at a time, so only the first one has the last writes. Otherwise, a majority must
         // return with its data.
         bool canResume = step.State!.LeavesOnTerminate
-            ? bound.Pods.All(pod => view.Place(pod) > 0)
-            : bound.Pods.Count == 0 || MajorityKeepsData(view, bound);
-        return ResizeRefusals.OfVolumes(view, 0)
-            ?? (
-                canResume || OtherSetsKeepQuorum(view, step.State)
-                    ? null
-                    : bound.Refusal(view.Workload, $"Suspending '{view.Workload.Name}'")
-            );
+            ? ephemeralData.Pods.All(pod => view.Place(pod) > 0)
+            : ephemeralData.Pods.Count == 0 || MajorityKeepsData(view, ephemeralData);
+        if (ResizeRefusals.OfVolumes(view, 0) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (canResume || OtherSetsKeepQuorum(view, step.State))
+        {
+            return null;
+        }
+
+        return ephemeralData.Refusal(view.Workload, $"Suspending '{view.Workload.Name}'");
     }
 
     private static bool OtherSetsKeepQuorum(OperationView view, OperationState state)
     {
-        int others = (view.Consul?.Peers ?? []).Count(peer =>
+        int otherVoters = (view.Consul?.Peers ?? []).Count(peer =>
             peer.IsVoter
             && view.Consul!.IsHealthy(peer.Id)
             && !state.InitialServers.Contains(peer.Id)
             && PetName.Ordinal(peer.Name, view.Workload.Name) is null
         );
-        return others > 0 && (state.LeavesOnTerminate || others >= RaftQuorum.Majority(view.Quorum!.Voters));
+        return otherVoters > 0 && (state.LeavesOnTerminate || otherVoters >= RaftQuorum.Majority(view.Quorum!.Voters));
     }
 
     /// <summary>
@@ -157,27 +173,30 @@ internal static class LastCopy
         };
 
     // The quorum gate does not ask about the only server, or about one that cannot start.
-    private static PlanRefusal? OfNewPod(OperationView view, ObservedPod pod)
+    private static PlanRefusal? CheckPodReplacement(OperationView view, ObservedPod pod)
     {
         if (view.Consul is { HasLeader: true } && view.HealthyVotersWithout(pod) > 0)
         {
             return null;
         }
 
-        var bound = PodBoundData.Of(view.Set);
-        if (!bound.Pods.Contains(pod) || BootstrapRules.HasNothingToLose(view.Set))
+        var ephemeralData = PodBoundData.Of(view.Set);
+        if (!ephemeralData.Pods.Contains(pod) || BootstrapRules.HasNothingToLose(view.Set))
         {
             return null;
         }
 
-        return MajorityKeepsData(view, bound)
+        return MajorityKeepsData(view, ephemeralData)
             ? null
-            : bound.Refusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
+            : ephemeralData.Refusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
     }
 
     // Each committed entry is on at least one server of any majority.
-    private static bool MajorityKeepsData(OperationView view, PodBoundData bound) =>
-        view.Pets.Except(bound.Pods)
-            .Count(other => other.OrdinalIn(view.Workload) is { } ordinal && HasData(view.Set, ordinal))
-        >= RaftQuorum.Majority(view.Workload.Replicas);
+    private static bool MajorityKeepsData(OperationView view, PodBoundData ephemeralData)
+    {
+        int durableCopies = view
+            .Pets.Except(ephemeralData.Pods)
+            .Count(pod => pod.OrdinalIn(view.Workload) is { } ordinal && HasData(view.Set, ordinal));
+        return durableCopies >= RaftQuorum.Majority(view.Workload.Replicas);
+    }
 }

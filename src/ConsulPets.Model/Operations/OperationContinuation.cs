@@ -14,10 +14,7 @@ internal static class OperationContinuation
             OperationKind.Update or OperationKind.Undo => operation.TemplateHash == state.TemplateHash,
             OperationKind.Resize => operation.Replicas == state.TargetReplicas && operation.Volumes == state.Volumes,
             OperationKind.Resume => operation.Replicas is null || operation.Replicas == state.TargetReplicas,
-            OperationKind.Restart or OperationKind.Reset => new HashSet<string>(
-                operation.Pets ?? [],
-                StringComparer.OrdinalIgnoreCase
-            ).SetEquals(state.Pets ?? []),
+            OperationKind.Restart or OperationKind.Reset => NamesSameServers(operation, state),
             _ => true,
         };
 
@@ -39,14 +36,17 @@ internal static class OperationContinuation
             OperationKind.Resume => ("stop the servers again instead", new Suggestion.Suspend()),
             _ => null,
         };
+        List<(string, Suggestion)> suggestions = [("complete it", Continuation(workload, state))];
+        if (alternative is not null)
+        {
+            suggestions.Add(alternative.Value);
+        }
+
         return PlanRefusal.Suggest(
             workload,
             ErrorId.OperationInProgress,
             $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.DescribeWithPause(state)}.",
-            [
-                ("complete it", Continuation(workload, state)),
-                .. alternative is { } other ? [other] : Array.Empty<(string, Suggestion)>(),
-            ]
+            [.. suggestions]
         );
     }
 
@@ -64,4 +64,10 @@ internal static class OperationContinuation
             OperationKind.Suspend => new Suggestion.Suspend(),
             _ => new Suggestion.Resume(),
         };
+
+    private static bool NamesSameServers(OperationRequest operation, OperationState state)
+    {
+        var requestedServers = new HashSet<string>(operation.Pets ?? [], StringComparer.OrdinalIgnoreCase);
+        return requestedServers.SetEquals(state.Pets ?? []);
+    }
 }

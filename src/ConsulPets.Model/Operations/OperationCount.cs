@@ -4,7 +4,7 @@ namespace ConsulPets.Operations;
 internal static class OperationCount
 {
     /// <param name="plan">The steps that are left. A server that is being replaced has none anymore.</param>
-    /// <returns>Null if it is unknown, because the plan cannot continue from a passing state.</returns>
+    /// <returns>Null if it is unknown, because the plan cannot continue from a transient state.</returns>
     public static int? Left(ConsulPetPlan plan, PetSetObservation set)
     {
         // Until the controller has seen a new template, all Pods look updated.
@@ -13,13 +13,13 @@ internal static class OperationCount
             return null;
         }
 
-        HashSet<string> planned = [.. plan.Steps.Select(static step => step.Server).OfType<string>()];
-        int starting = set.Pods.Count(pod =>
+        HashSet<string> plannedServers = [.. plan.Steps.Select(static step => step.Server).OfType<string>()];
+        int startingCount = set.Pods.Count(pod =>
             (pod is { Ready: false } or { Deleting: true } || pod.Restarted?.Container == pod.ContainerId)
-            && !planned.Contains(pod.Name)
+            && !plannedServers.Contains(pod.Name)
         );
-        int missing =
+        int missingCount =
             set.Workload.Kind == PetSetKind.StatefulSet ? Math.Max(0, set.Workload.Replicas - set.Pods.Count) : 0;
-        return plan.Steps.Count(static step => step.Server is not null) + starting + missing;
+        return plan.Steps.Count(static step => step.Server is not null) + startingCount + missingCount;
     }
 }

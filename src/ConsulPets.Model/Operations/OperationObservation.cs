@@ -40,7 +40,7 @@ internal sealed record OperationObservation
     /// </summary>
     public IReadOnlyDictionary<string, ServerUpdate>? Updates { get; init; }
 
-    /// <summary>The steps that this run has written, and those whose failure the planner answers.</summary>
+    /// <summary>The steps that this run has written, and those whose failure the planner handles.</summary>
     public IReadOnlyList<StepOutcome> Outcomes { get; init; } = [];
 
     /// <summary>
@@ -87,14 +87,17 @@ internal sealed record OperationObservation
     public bool? CanTransferLeadership { get; init; }
 
     /// <summary>The part of the specification that an operation writes.</summary>
-    public WorkloadShape Shape =>
-        new(
-            Set.Workload.Kind == PetSetKind.StatefulSet ? Set.Workload.Replicas : 0,
-            OnDelete || Set.Workload.Kind == PetSetKind.DaemonSet ? 0 : Set.Workload.Partition,
-            OnDelete,
-            TemplateHash
-        )
+    public WorkloadShape Shape
+    {
+        get
         {
-            FirstOrdinal = Set.Workload.FirstOrdinal,
-        };
+            ObservedWorkload workload = Set.Workload;
+            int replicas = workload.Kind == PetSetKind.StatefulSet ? workload.Replicas : 0;
+            int partition = OnDelete || workload.Kind == PetSetKind.DaemonSet ? 0 : workload.Partition;
+            return new WorkloadShape(replicas, partition, OnDelete, TemplateHash)
+            {
+                FirstOrdinal = workload.FirstOrdinal,
+            };
+        }
+    }
 }

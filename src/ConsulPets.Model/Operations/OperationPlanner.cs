@@ -10,28 +10,30 @@ namespace ConsulPets.Operations;
 internal static class OperationPlanner
 {
     /// <summary>Decides the next step.</summary>
-    /// <param name="open">A gate that the model check disables: some history must then fail.</param>
+    /// <param name="disabledGate">A gate that the model check disables: some history must then fail.</param>
     public static OperationDecision Decide(
         OperationRequest operation,
         OperationObservation observation,
-        OperationGate? open = null
+        OperationGate? disabledGate = null
     )
     {
-        var view = new OperationView(operation, observation, open);
-        OperationDecision planned = Decide(view);
-        if (
-            planned.Kind == OperationDecisionKind.Hold
-            && (DroppedWrites.ReplaceHanging(view) ?? GossipRejoin.Of(view)) is { } cure
-        )
+        var view = new OperationView(operation, observation, disabledGate);
+        OperationDecision decision = Decide(view);
+        if (decision.Kind == OperationDecisionKind.Hold)
         {
-            return cure;
+            OperationDecision? remedy = DroppedWrites.ReplaceHanging(view) ?? GossipRejoin.Of(view);
+            if (remedy is not null)
+            {
+                return remedy;
+            }
         }
 
-        return LastCopy.Before(planned, view)
-            ?? LastCopy.RefuseWipingStart(planned, view)
-            ?? StoppedVolumes.Before(planned, view)
-            ?? Borrowing.ReturnBefore(planned, view)
-            ?? DroppedWrites.WithSnapshots(planned, view);
+        // Each rule can replace the decision with a refusal, or with a step that must come first.
+        return LastCopy.Before(decision, view)
+            ?? LastCopy.RefuseWipingStart(decision, view)
+            ?? StoppedVolumes.Before(decision, view)
+            ?? Borrowing.ReturnBefore(decision, view)
+            ?? DroppedWrites.WithSnapshots(decision, view);
     }
 
     /// <summary>
@@ -51,38 +53,43 @@ internal static class OperationPlanner
             return ServerRestart.Cancellation(view);
         }
 
-        bool canLower =
+        OperationStep? step = ServiceExit.Return(view)?.Step ?? Borrowing.ResumeCleanup(view);
+        if (step is not null)
+        {
+            return step;
+        }
+
+        bool canLowerPartition =
             !view.State.StopsNoServer && observation.Shape == view.State.Written && view.Workload.ControllerIsCurrent;
-        return ServiceExit.Return(view)?.Step
-            ?? Borrowing.ResumeCleanup(view)
-            ?? (canLower ? RolloutPlanner.LowerPartition(view)?.Step : null)
-            ?? ServiceExit.Restore(view)?.Step
-            ?? Borrowing.RecordReturnedCleanup(view)?.Step;
+        if (canLowerPartition && RolloutPlanner.LowerPartition(view)?.Step is { } partitionStep)
+        {
+            return partitionStep;
+        }
+
+        return ServiceExit.Restore(view)?.Step ?? Borrowing.RecordReturnedCleanup(view)?.Step;
     }
 
     private static OperationDecision Decide(OperationView view)
     {
         (OperationRequest operation, OperationObservation observation) = (view.Operation, view.Observation);
-        string set = view.Workload.Name;
+        string setName = view.Workload.Name;
         if (view.Workload.Deleting)
         {
             return OperationDecision.Refuse(
                 ErrorId.PetSetIsDeleting,
-                $"'{set}' is being deleted.",
-                Advice.Run("To check its status", $"Get-ConsulPetSet {set}")
+                $"'{setName}' is being deleted.",
+                Advice.Run("To check its status", $"Get-ConsulPetSet {setName}")
             );
         }
 
-        if (
-            view.Workload.Repaired is { } repaired
-            && operation.Pets?.Contains(repaired, StringComparer.OrdinalIgnoreCase) != false
-        )
+        if (view.Workload.Repaired is { } repairedServer && operation.Includes(repairedServer))
         {
             return OperationDecision.Refuse(
                 PlanRefusal.Suggest(
                     view.Workload,
                     ErrorId.OperationInProgress,
-                    $"A repair of '{set}' is not complete. {repaired} can form its own cluster when it restarts.",
+                    $"A repair of '{setName}' is not complete. "
+                        + $"{repairedServer} can form its own cluster when it restarts.",
                     ("complete the repair", new Suggestion.Repair())
                 )
             );
@@ -95,33 +102,29 @@ internal static class OperationPlanner
         {
             return OperationDecision.Refuse(
                 ErrorId.DaemonSetHasNoSize,
-                $"'{set}' is a DaemonSet. It runs one server on each matching node, so it has no size.",
+                $"'{setName}' is a DaemonSet. It runs one server on each matching node, so it has no size.",
                 Advice.Run(
                     "To change where it runs, label or taint one node at a time. After each node",
-                    new Suggestion.Wait(WaitCondition.Stable).For(set)
+                    new Suggestion.Wait(WaitCondition.Stable).For(setName)
                 )
             );
         }
 
-        return observation.State is { } state && !Replaces(view, state)
+        return observation.State is { } state && !ReplacesOperation(view, state)
             ? Continue(view, state)
             : OperationStart.Decide(view);
     }
 
     // Some operations replace an unfinished one: an update or undo replaces a rollout, and another size replaces a
     // resize. An operation that waits for a server with a damaged volume would never end, so a reset replaces it too.
-    private static bool Replaces(OperationView view, OperationState state) =>
+    private static bool ReplacesOperation(OperationView view, OperationState state) =>
         !OperationContinuation.IsSame(view.Operation, state)
-        && (UnfinishedOperation.IsVoid(view.Workload, state) || ReplacesKind(view, state));
+        && (UnfinishedOperation.IsVoid(view.Workload, state) || CanReplaceKind(view, state));
 
-    private static bool ReplacesKind(OperationView view, OperationState state) =>
+    private static bool CanReplaceKind(OperationView view, OperationState state) =>
         view.Operation.Kind switch
         {
-            OperationKind.Update or OperationKind.Undo => state.Kind
-                is OperationKind.Update
-                    or OperationKind.Undo
-                    or OperationKind.Restart
-                || IsGrowing(state),
+            OperationKind.Update or OperationKind.Undo => IsRollout(state) || IsGrowing(state),
             OperationKind.Resize => state.Kind == OperationKind.Resize || NeedsMoreServers(view, state),
             OperationKind.Resume => state.Kind is OperationKind.Suspend or OperationKind.Resume,
             OperationKind.Suspend => state.Kind == OperationKind.Resume,
@@ -132,16 +135,25 @@ internal static class OperationPlanner
 
     // Somebody can have scaled the set down meanwhile. Without a leader, no operation continues, and one of two voters
     // cannot restart. Neither can an only server whose data ends with its Pod.
-    private static bool NeedsMoreServers(OperationView view, OperationState state) =>
-        view.Operation.Replicas > view.Workload.Replicas
-        && (
-            ResizeGoal.SizeWithVoters(view, view.Operation.Replicas.Value) is not null
-            || (
-                view.Workload.Replicas == 2
-                && state.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo
-            )
-            || (view.IsOnlyServer && state.Kind != OperationKind.Suspend && PodBoundData.Of(view.Set).Pods.Count > 0)
-        );
+    private static bool NeedsMoreServers(OperationView view, OperationState state)
+    {
+        if (view.Operation.Replicas is not { } replicas || replicas <= view.Workload.Replicas)
+        {
+            return false;
+        }
+
+        bool restoresQuorum = ResizeGoal.SizeWithVoters(view, replicas) is not null;
+        bool restartsOneOfTwo = view.Workload.Replicas == 2 && IsRollout(state);
+        if (restoresQuorum || restartsOneOfTwo)
+        {
+            return true;
+        }
+
+        return view.IsOnlyServer && state.Kind != OperationKind.Suspend && PodBoundData.Of(view.Set).Pods.Count > 0;
+    }
+
+    private static bool IsRollout(OperationState state) =>
+        state.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo;
 
     // New servers can be unable to start until they get another template.
     private static bool IsGrowing(OperationState state) =>
@@ -154,9 +166,12 @@ internal static class OperationPlanner
         if (!OperationContinuation.IsSame(view.Operation, state))
         {
             OperationDecision? repair = ServerRestart.Repair(view);
-            return repair is not null && isEdited && !view.Operation.Waivers.ForeignChanges
-                ? RefuseEdit(view)
-                : repair ?? OperationDecision.Refuse(OperationContinuation.RefuseOther(view.Workload, state));
+            if (repair is null)
+            {
+                return OperationDecision.Refuse(OperationContinuation.RefuseOther(view.Workload, state));
+            }
+
+            return isEdited && !view.Operation.Waivers.ForeignChanges ? RefuseEdit(view) : repair;
         }
 
         if (isEdited)
@@ -173,43 +188,46 @@ internal static class OperationPlanner
 
     private static OperationDecision RefuseEdit(OperationView view)
     {
-        (WorkloadShape written, WorkloadShape found) = (view.State.Written, view.Observation.Shape);
+        (WorkloadShape writtenShape, WorkloadShape currentShape) = (view.State.Written, view.Observation.Shape);
         var changes = new List<string>();
-        Compare("replicas", written.Replicas, found.Replicas);
-        Compare("partition", written.Partition, found.Partition);
-        Compare("update strategy", Strategy(written), Strategy(found));
-        Compare("first ordinal", written.FirstOrdinal, found.FirstOrdinal);
-        if (written.TemplateHash != found.TemplateHash)
+        Compare("replicas", writtenShape.Replicas, currentShape.Replicas);
+        Compare("partition", writtenShape.Partition, currentShape.Partition);
+        Compare("update strategy", DescribeStrategy(writtenShape), DescribeStrategy(currentShape));
+        Compare("first ordinal", writtenShape.FirstOrdinal, currentShape.FirstOrdinal);
+        if (writtenShape.TemplateHash != currentShape.TemplateHash)
         {
             changes.Add("the Pod template");
         }
 
         GitOpsController? controller = view.Workload.Controller;
-        string cause = controller is null
+        string causeAdvice = controller is null
             ? "Find out who changed the set."
             : $"Check the last sync of the controller. The steps are in {GitOpsRules.Runbook}.";
         bool isNewCommit =
             controller is not null
             && view.State.Kind == OperationKind.Update
-            && found.OnDelete
-            && written.Replicas == found.Replicas;
-        return OperationDecision.Refuse(
-            ErrorId.PetSetChanged,
-            $"'{view.Workload.Name}' was changed during the operation: {string.Join(", ", changes)}."
-                + (controller is null ? null : $" {controller.Title} applies it from Git."),
-            isNewCommit && written.TemplateHash != found.TemplateHash
-                ? $"To roll out what Git has now, run: {new Suggestion.Update().Text(view.Workload)}"
-                : $"{cause} To continue with the current specification, run the command again with -Force."
-        );
-
-        void Compare<T>(string name, T before, T now)
+            && currentShape.OnDelete
+            && writtenShape.Replicas == currentShape.Replicas
+            && writtenShape.TemplateHash != currentShape.TemplateHash;
+        string message = $"'{view.Workload.Name}' was changed during the operation: {string.Join(", ", changes)}.";
+        if (controller is not null)
         {
-            if (!Equals(before, now))
+            message += $" {controller.Title} applies it from Git.";
+        }
+
+        string advice = isNewCommit
+            ? $"To roll out what Git has now, run: {new Suggestion.Update().Text(view.Workload)}"
+            : $"{causeAdvice} To continue with the current specification, run the command again with -Force.";
+        return OperationDecision.Refuse(ErrorId.PetSetChanged, message, advice);
+
+        void Compare<T>(string name, T writtenValue, T currentValue)
+        {
+            if (!Equals(writtenValue, currentValue))
             {
-                changes.Add(Invariant($"{name} {now} instead of {before}"));
+                changes.Add(Invariant($"{name} {currentValue} instead of {writtenValue}"));
             }
         }
     }
 
-    private static string Strategy(WorkloadShape shape) => shape.OnDelete ? "OnDelete" : "RollingUpdate";
+    private static string DescribeStrategy(WorkloadShape shape) => shape.OnDelete ? "OnDelete" : "RollingUpdate";
 }

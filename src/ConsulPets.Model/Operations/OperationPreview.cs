@@ -6,13 +6,13 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal sealed class OperationPreview(OperationRequest operation, PredictedSet set)
 {
-    private const int MostSteps = 1000;
+    private const int MaxSteps = 1000;
 
     private readonly List<ConsulPetStep> steps = [];
     private readonly List<OperationStepKind> kinds = [];
-    private readonly List<(string Server, string Way)> ways = [];
+    private readonly List<(string Server, string Text)> methodNotes = [];
     private readonly List<OperationStep> stops = [];
-    private string? order;
+    private string? nextPrecondition;
     private string? pausedAfter;
 
     /// <summary>Returns the plan. It contains a refusal if the operation would stop halfway.</summary>
@@ -20,22 +20,22 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     /// <param name="updatedRevision">
     /// The revision of Pods that already have the requested template. Null if there are none.
     /// </param>
-    /// <param name="backups">The CronJob of the backups. Null if it does not change.</param>
+    /// <param name="backupCronJob">The CronJob of the backups. Null if it does not change.</param>
     public static ConsulPetPlan Of(
         OperationRequest operation,
         OperationObservation observation,
         string changes = "",
         string? updatedRevision = null,
         bool addsRecoveryToken = false,
-        string? backups = null
+        string? backupCronJob = null
     )
     {
         var set = new PredictedSet(operation, observation, updatedRevision);
         var preview = new OperationPreview(operation, set);
-        if (backups is not null)
+        if (backupCronJob is not null)
         {
-            preview.Add(
-                new OperationStep(OperationStepKind.AnnotateOperation, backups, "update the CronJob"),
+            preview.AddStep(
+                new OperationStep(OperationStepKind.AnnotateOperation, backupCronJob, "update the CronJob"),
                 "it tests backups with the same image",
                 (null, null),
                 0
@@ -45,18 +45,23 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         if (addsRecoveryToken)
         {
             // Consul accepts no other token from a server that restarts without a leader.
-            var token = new OperationStep(
+            var tokenStep = new OperationStep(
                 OperationStepKind.AnnotateOperation,
                 observation.Set.Workload.Name,
                 "add a recovery token to"
             );
-            preview.Add(token, "servers accept this token even after a restart without a leader", set.Quorum, 0);
+            preview.AddStep(
+                tokenStep,
+                "servers accept this token even after a restart without a leader",
+                set.Quorum,
+                0
+            );
         }
 
         PlanRefusal? refusal = preview.Run(changes.Length > 0 ? changes : "the one that the servers run");
         return new ConsulPetPlan(observation.Set.Workload.FullName, preview.steps, refusal)
         {
-            Writes = [.. preview.kinds.Select(Written).OfType<string>().Distinct()],
+            Writes = [.. preview.kinds.Select(FindWrittenField).OfType<string>().Distinct()],
             PausedAfter = preview.pausedAfter,
             NewPods =
             [
@@ -73,8 +78,8 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             Ways =
             [
                 .. preview
-                    .ways.GroupBy(static one => one.Way, static one => one.Server)
-                    .Select(static same => $"{string.Join(", ", same)}: {same.Key}."),
+                    .methodNotes.GroupBy(static note => note.Text, static note => note.Server)
+                    .Select(static servers => $"{string.Join(", ", servers)}: {servers.Key}."),
             ],
         };
     }
@@ -82,35 +87,12 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     private PlanRefusal? Run(string changes)
     {
         bool hasRecovered = false;
-        for (int count = 0; count < MostSteps; count++)
+        for (int count = 0; count < MaxSteps; count++)
         {
             OperationDecision decision = OperationPlanner.Decide(operation, set.Now);
             if (decision.Step is { } step)
             {
-                (int? Voters, int? Tolerance) before = set.Quorum;
-                ObservedPod? stopped = Stopped(step);
-                int lost =
-                    step.Kind == OperationStepKind.Rejoin || (stopped is not null && set.View.IsHealthyVoter(stopped))
-                        ? 1
-                        : 0;
-                bool isVisible = IsVisible(step);
-                string reason = step.Kind switch
-                {
-                    OperationStepKind.WriteTemplate => changes,
-
-                    // The line below the plan gives the reason once for all servers.
-                    OperationStepKind.UpdateRunning when operation is { InPlace: true, TemplateHash: not null } =>
-                        "without a restart",
-                    _ => step.Reason ?? Reason(stopped) + Way(step, stopped),
-                };
-                NoteWay(step, stopped);
-                set.Apply(step, stopped);
-                kinds.Add(step.Kind);
-                stops.AddRange(stopped is null ? [] : [step]);
-                if (isVisible)
-                {
-                    Add(step, reason, before, lost);
-                }
+                Simulate(step, changes);
 
                 hasRecovered = false;
                 if (step.Kind == OperationStepKind.ReleaseOperation)
@@ -120,7 +102,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             }
             else if (decision.Kind == OperationDecisionKind.Hold && !hasRecovered)
             {
-                set.Recover((replacement, before) => Add(replacement, "in progress", before, 0));
+                set.Recover((replacement, quorumBefore) => AddStep(replacement, "in progress", quorumBefore, 0));
                 hasRecovered = true;
             }
             else
@@ -133,7 +115,37 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         return null;
     }
 
-    private static string? Written(OperationStepKind kind) =>
+    private void Simulate(OperationStep step, string changes)
+    {
+        (int? Voters, int? Tolerance) quorumBefore = set.Quorum;
+        ObservedPod? stoppedPod = FindStoppedPod(step);
+        bool stopsVoter =
+            step.Kind == OperationStepKind.Rejoin || (stoppedPod is not null && set.View.IsHealthyVoter(stoppedPod));
+        bool isVisible = IsVisible(step);
+        string reason = step.Kind switch
+        {
+            OperationStepKind.WriteTemplate => changes,
+
+            // The line below the plan gives the reason once for all servers.
+            OperationStepKind.UpdateRunning when operation is { InPlace: true, TemplateHash: not null } =>
+                "without a restart",
+            _ => step.Reason ?? (DescribeOrder(stoppedPod) + DescribeMethod(step, stoppedPod)),
+        };
+        AddMethodNotes(step, stoppedPod);
+        set.Apply(step, stoppedPod);
+        kinds.Add(step.Kind);
+        if (stoppedPod is not null)
+        {
+            stops.Add(step);
+        }
+
+        if (isVisible)
+        {
+            AddStep(step, reason, quorumBefore, lostVotes: stopsVoter ? 1 : 0);
+        }
+    }
+
+    private static string? FindWrittenField(OperationStepKind kind) =>
         kind switch
         {
             OperationStepKind.WriteTemplate => GitOpsRules.Template,
@@ -147,74 +159,73 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         };
 
     // Writes that only the planner needs are not shown.
-    private bool IsVisible(OperationStep step)
-    {
-        bool isPreparation =
-            step is { Kind: OperationStepKind.SetOnDelete, State.Window: not null }
-            || set.Now.State?.Window is not null && step.Kind == OperationStepKind.SetPartition;
-        return !isPreparation
-            && step.Kind is not (OperationStepKind.PrepareRestart or OperationStepKind.LeaveService)
-            && !(step.Kind == OperationStepKind.ReturnToService && set.Now.State is not null)
-            && step.Kind
-                is not (
-                    OperationStepKind.AnnotateOperation
-                    or OperationStepKind.LowerPartition
-                    or OperationStepKind.ReleaseOperation
-                );
-    }
+    private bool IsVisible(OperationStep step) =>
+        step.Kind switch
+        {
+            OperationStepKind.SetOnDelete => step.State?.Window is null,
+            OperationStepKind.SetPartition => set.Now.State?.Window is null,
+            OperationStepKind.ReturnToService => set.Now.State is null,
+            OperationStepKind.PrepareRestart
+            or OperationStepKind.LeaveService
+            or OperationStepKind.AnnotateOperation
+            or OperationStepKind.LowerPartition
+            or OperationStepKind.ReleaseOperation => false,
+            _ => true,
+        };
 
     // The Pod that a step replaces.
-    private ObservedPod? Stopped(OperationStep step) =>
+    private ObservedPod? FindStoppedPod(OperationStep step) =>
         step.Kind is OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.RestartInPlace
             ? set.Now.Set.Pods.FirstOrDefault(pod => pod.Name == step.Target)
             : null;
 
-    private string Reason(ObservedPod? stopped)
+    private string DescribeOrder(ObservedPod? stoppedPod)
     {
-        if (stopped is not null && set.View.IsOnlyServer)
+        if (stoppedPod is not null && set.View.IsOnlyServer)
         {
             return "the only server, so Consul is unavailable until it restarts";
         }
 
-        return order
-            ?? (
-                stopped is not null && !set.View.IsHealthyInRole(stopped)
-                    ? "it is not healthy"
-                    : "after all servers are healthy"
-            );
+        if (nextPrecondition is not null)
+        {
+            return nextPrecondition;
+        }
+
+        bool isUnhealthy = stoppedPod is not null && !set.View.IsHealthyInRole(stoppedPod);
+        return isUnhealthy ? "it is not healthy" : "after all servers are healthy";
     }
 
-    private string Way(OperationStep step, ObservedPod? stopped)
+    private string DescribeMethod(OperationStep step, ObservedPod? stoppedPod)
     {
-        if (stopped is null || !operation.InPlace)
+        if (stoppedPod is null || !operation.InPlace)
         {
             return string.Empty;
         }
 
         if (step.Kind != OperationStepKind.RestartInPlace)
         {
-            return InPlaceRules.Obstacle(set.View, stopped) is { } obstacle
+            return InPlaceRules.Obstacle(set.View, stoppedPod) is { } obstacle
                 ? $", in a new Pod because {obstacle}"
                 : string.Empty;
         }
 
-        ServerUpdate update = set.View.UpdateOf(stopped)!;
+        ServerUpdate update = set.View.UpdateOf(stoppedPod)!;
         return operation.TemplateHash is null || update.ChangesImage ? string.Empty : $", because {update.Reason}";
     }
 
-    private void NoteWay(OperationStep step, ObservedPod? stopped)
+    private void AddMethodNotes(OperationStep step, ObservedPod? stoppedPod)
     {
         if (step.Kind == OperationStepKind.Rejoin)
         {
-            ways.Add((step.Target, step.Reason!));
+            methodNotes.Add((step.Target, step.Reason!));
         }
         else if (
             step.Kind == OperationStepKind.RestartInPlace
             && set.Now.Data is { HasMeshData: true }
-            && !set.View.IsGuarded(stopped!)
+            && !set.View.IsGuarded(stoppedPod!)
         )
         {
-            ways.Add(
+            methodNotes.Add(
                 (
                     step.Target,
                     "if a server misses a write while it starts, it restarts a second time to catch up. "
@@ -230,7 +241,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
         if (step.Kind == OperationStepKind.UpdateRunning)
         {
-            ways.Add(
+            methodNotes.Add(
                 (
                     step.Target,
                     $"{step.Reason}. A rejected or harmful change stops at the first server. "
@@ -240,24 +251,29 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         }
         else if (step.Kind == OperationStepKind.RestartInPlace)
         {
-            ways.Add((step.Target, $"with a restart inside the Pod, because {set.View.UpdateOf(stopped!)!.Reason}"));
+            methodNotes.Add(
+                (step.Target, $"with a restart inside the Pod, because {set.View.UpdateOf(stoppedPod!)!.Reason}")
+            );
         }
-        else if (stopped is not null && InPlaceRules.Obstacle(set.View, stopped) is { } obstacle)
+        else if (stoppedPod is not null && InPlaceRules.Obstacle(set.View, stoppedPod) is { } obstacle)
         {
-            ways.Add((step.Target, $"with a new Pod, because {obstacle}"));
+            methodNotes.Add((step.Target, $"with a new Pod, because {obstacle}"));
         }
     }
 
-    private void Add(OperationStep step, string reason, (int? Voters, int? Tolerance) before, int lost)
+    private void AddStep(OperationStep step, string reason, (int? Voters, int? Tolerance) quorumBefore, int lostVotes)
     {
-        (int? Voters, int? Tolerance) after = set.Quorum;
+        (int? Voters, int? Tolerance) quorumAfter = set.Quorum;
         bool isRestart =
             step.Kind is OperationStepKind.DeletePod or OperationStepKind.RestartInPlace or OperationStepKind.Rejoin
             || (step.Kind == OperationStepKind.SetPartition && step.Reason is null);
         if (isRestart || step.Kind == OperationStepKind.SetReplicas)
         {
-            order =
-                after.Voters < before.Voters ? $"after {step.Target} has left Raft" : $"after {step.Target} is healthy";
+            bool removesVoter =
+                quorumBefore.Voters is { } votersBefore
+                && quorumAfter.Voters is { } votersAfter
+                && votersAfter < votersBefore;
+            nextPrecondition = removesVoter ? $"after {step.Target} has left Raft" : $"after {step.Target} is healthy";
         }
 
         bool changesServer = isRestart || step.Kind is OperationStepKind.SetReplicas or OperationStepKind.UpdateRunning;
@@ -265,10 +281,10 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             new ConsulPetStep(step.Action, step.Target, reason)
             {
                 Server = changesServer && step.Target != set.Now.Set.Workload.Name ? step.Target : null,
-                VotersBefore = before.Voters,
-                VotersAfter = isRestart ? before.Voters : after.Voters,
-                ToleranceBefore = before.Tolerance,
-                ToleranceAfter = isRestart ? before.Tolerance - lost : after.Tolerance,
+                VotersBefore = quorumBefore.Voters,
+                VotersAfter = isRestart ? quorumBefore.Voters : quorumAfter.Voters,
+                ToleranceBefore = quorumBefore.Tolerance,
+                ToleranceAfter = isRestart ? quorumBefore.Tolerance - lostVotes : quorumAfter.Tolerance,
             }
         );
     }

@@ -73,7 +73,7 @@ internal sealed record OperationRequest
     public bool LimitsConnections { get; init; }
 
     /// <summary>
-    /// Whether a memory limit gets higher. That is often the cure for the trouble, so a timeout does not take it back.
+    /// Whether a memory limit gets higher. That often fixes an unhealthy server, so a timeout does not roll it back.
     /// </summary>
     public bool RaisesMemory { get; init; }
 
@@ -85,4 +85,13 @@ internal sealed record OperationRequest
 
     /// <summary>The server at which a change has failed, for the purpose <see cref="RunPurpose.TakeBack"/>.</summary>
     public string? TakesBackFrom { get; init; }
+
+    /// <summary>Returns whether the request applies to all servers, or names this server.</summary>
+    public bool Includes(string server) => Pets is null || Pets.Contains(server, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Returns whether the request specifies a size, and that size is larger.</summary>
+    public bool RequestsMoreThan(int replicas) => Replicas is not null && Replicas.Value > replicas;
+
+    /// <summary>Returns whether the request specifies a size, and that size is smaller.</summary>
+    public bool RequestsFewerThan(int replicas) => Replicas is not null && Replicas.Value < replicas;
 }

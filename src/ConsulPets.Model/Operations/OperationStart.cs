@@ -13,53 +13,38 @@ internal static class OperationStart
         {
             OperationKind.Restart or OperationKind.Reset => view.Operation.Pets is { Count: > 0 } servers
                 ? ServerRestart.Start(view, servers)
-                : Restart(view),
-            OperationKind.Update or OperationKind.Undo => Update(view),
-            _ => Resize(view),
+                : StartRestart(view),
+            OperationKind.Update or OperationKind.Undo => StartUpdate(view),
+            _ => StartResize(view),
         };
 
-    private static OperationDecision Restart(OperationView view) =>
-        IsSuspended(view)
-        ?? CanaryIsMissing(view)
-        ?? IsUpdatedByKubernetes(view)
-        ?? ConsulIsUnknown(view)
-        ?? HealthGates.ControllerIsCurrent(view)?.ToDecision(view)
-        ?? view.Write(
-            OperationStepKind.AnnotateOperation,
-            "record the restart in",
-            InitialState.Create(view, view.Observation.Shape) with
-            {
-                InitialPods = view.PodUids,
-            }
-        );
-
-    private static OperationDecision Update(OperationView view)
+    private static OperationDecision StartRestart(OperationView view)
     {
-        WorkloadShape shape = view.Observation.Shape;
-        if (
-            (Refused(ConfirmedPlan.TemplateRefusal(view)) ?? HealthGates.ControllerIsCurrent(view)?.ToDecision(view)) is
-            { } obstacle
-        )
+        OperationDecision? obstacle = CheckNotSuspended(view)
+            ?? CheckCanaryExists(view)
+            ?? CheckNotUpdating(view)
+            ?? CheckConsulIsKnown(view)
+            ?? WaitForController(view);
+        if (obstacle is not null)
         {
             return obstacle;
         }
 
-        bool isWritten = shape.TemplateHash == view.Operation.TemplateHash;
-        bool isOpen =
-            !view.IsStatefulSet
-            || view.Observation.OnDelete
-            || shape.Partition == 0
-            || view.Workload is { Tool: not null, IsRolledOut: true };
-        if (
-            isWritten
-            && isOpen
-            && view.Observation.State is null
-            && view.Workload.Replicas == view.Pets.Count
-            && view.Pets.All(pod =>
-                PetSetHealth.IsUpToDate(view.Workload, pod) == true
-                && !view.Operation.OutdatedSettings.Contains(pod.Uid)
-            )
-        )
+        OperationState state = InitialState.Create(view, view.Observation.Shape) with { InitialPods = view.PodUids };
+        return view.Write(OperationStepKind.AnnotateOperation, "record the restart in", state);
+    }
+
+    private static OperationDecision StartUpdate(OperationView view)
+    {
+        WorkloadShape shape = view.Observation.Shape;
+        OperationDecision? obstacle = RefuseIfAny(ConfirmedPlan.TemplateRefusal(view)) ?? WaitForController(view);
+        if (obstacle is not null)
+        {
+            return obstacle;
+        }
+
+        bool isTemplateWritten = shape.TemplateHash == view.Operation.TemplateHash;
+        if (isTemplateWritten && IsRolloutComplete(view))
         {
             return OperationDecision.Done($"'{view.Workload.Name}' is up to date.");
         }
@@ -70,27 +55,27 @@ internal static class OperationStart
             view.Operation.Kind == OperationKind.Undo
             || view.Pets.Any(OperationView.IsStuck)
             || RunningUpdate.IsEnough(view);
-        if (
-            (IsSuspended(view) ?? CanaryIsMissing(view) ?? (isWritten || isRepair ? null : ConsulIsUnknown(view))) is
-            { } refusal
-        )
+        OperationDecision? refusal = CheckNotSuspended(view) ?? CheckCanaryExists(view);
+        if (refusal is null && !isTemplateWritten && !isRepair)
+        {
+            refusal = CheckConsulIsKnown(view);
+        }
+
+        if (refusal is not null)
         {
             return refusal;
         }
 
         // The webhook changes the template in the same write that pauses the rollout.
-        if (view.Operation.MutatedTemplate is { } mutated && shape.TemplateHash == view.Operation.ReplacedTemplate)
+        if (view.Operation.MutatedTemplate is { } mutatedHash && shape.TemplateHash == view.Operation.ReplacedTemplate)
         {
-            shape = shape with { TemplateHash = mutated };
-            isWritten = mutated == view.Operation.TemplateHash;
+            shape = shape with { TemplateHash = mutatedHash };
+            isTemplateWritten = mutatedHash == view.Operation.TemplateHash;
         }
 
         // The strategy stays, unless an interrupted operation has set it for a moment.
-        if (
-            isWritten
-            && InitialState.ChosenStrategy(view).OnDelete
-            && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true }
-        )
+        bool isTemporarilyOnDelete = view.Observation.State is { Borrowed.OnDelete: false, Written.OnDelete: true };
+        if (isTemplateWritten && InitialState.ChosenStrategy(view).OnDelete && !isTemporarilyOnDelete)
         {
             OperationState state = InitialState.Create(view, shape);
             state = state with
@@ -101,12 +86,31 @@ internal static class OperationStart
             return view.Write(OperationStepKind.AnnotateOperation, "record the update in", state);
         }
 
-        return Pause(view, shape);
+        return PauseRollout(view, shape);
+    }
+
+    private static bool IsRolloutComplete(OperationView view)
+    {
+        bool hasPartition = view.IsStatefulSet && !view.Observation.OnDelete && view.Observation.Shape.Partition != 0;
+        bool toolKeepsPartition = view.Workload is { Tool: not null, IsRolledOut: true };
+        if (hasPartition && !toolKeepsPartition)
+        {
+            return false;
+        }
+
+        if (view.Observation.State is not null || view.Workload.Replicas != view.Pets.Count)
+        {
+            return false;
+        }
+
+        return view.Pets.All(pod =>
+            PetSetHealth.IsUpToDate(view.Workload, pod) is true && !view.Operation.OutdatedSettings.Contains(pod.Uid)
+        );
     }
 
     // Kubernetes creates a lost Pod from the latest template unless its ordinal is below the partition, so the
     // partition covers all. A DaemonSet has no partition.
-    private static OperationDecision Pause(OperationView view, WorkloadShape shape)
+    private static OperationDecision PauseRollout(OperationView view, WorkloadShape shape)
     {
         OperationState state = InitialState.Create(view, shape) with
         {
@@ -127,15 +131,15 @@ internal static class OperationStart
         );
     }
 
-    private static OperationDecision Resize(OperationView view)
+    private static OperationDecision StartResize(OperationView view)
     {
-        string set = view.Workload.Name;
+        string setName = view.Workload.Name;
         if (ResizeGoal.Of(view) is not { } goal)
         {
             return OperationDecision.Refuse(
                 ErrorId.SizeNotRecorded,
-                $"'{set}' has no servers, and its previous size is not recorded.",
-                Advice.Run("Specify the size. For example", new Suggestion.Resume(3).For(set))
+                $"'{setName}' has no servers, and its previous size is not recorded.",
+                Advice.Run("Specify the size. For example", new Suggestion.Resume(3).For(setName))
             );
         }
 
@@ -144,52 +148,71 @@ internal static class OperationStart
             return OperationDecision.Refuse(refusal);
         }
 
-        int now = view.Workload.Replicas;
-        if (view.Observation.State is null && IsReached(view, goal.Target))
+        int currentSize = view.Workload.Replicas;
+        if (view.Observation.State is null && IsSizeReached(view, goal.Target))
         {
             return OperationDecision.Done(
                 view.Operation.Kind == OperationKind.Resume
-                    ? $"'{set}' is not suspended."
-                    : $"'{set}' already has {Phrases.Count(now, "server")}."
+                    ? $"'{setName}' is not suspended."
+                    : $"'{setName}' already has {Phrases.Count(currentSize, "server")}."
             );
         }
 
         OperationState state = InitialState.Create(view, view.Observation.Shape);
-        return IsNotReady(view, goal.Target)
-            ?? Refused(ResizeRefusals.OfLeaving(view, goal))
-            ?? view.Write(
-                OperationStepKind.AnnotateOperation,
-                Invariant($"record the resize from {Phrases.Count(now, "server")} to {goal.Target} in"),
-                state with
-                {
-                    FromReplicas = goal.From,
-                    TargetReplicas = goal.Target,
-                    LeavesOnTerminate = goal.LeavesOnTerminate == true,
-                    StoppedAt = StoppedVolumes.Since(view),
-                    InitialServers = [.. state.InitialServers.Union(VotersBeyond(view, goal.Target))],
-                }
-            );
+        OperationDecision? obstacle = CheckReadyToResize(view, goal.Target)
+            ?? RefuseIfAny(ResizeRefusals.OfLeaving(view, goal));
+        if (obstacle is not null)
+        {
+            return obstacle;
+        }
+
+        return view.Write(
+            OperationStepKind.AnnotateOperation,
+            Invariant($"record the resize from {Phrases.Count(currentSize, "server")} to {goal.Target} in"),
+            state with
+            {
+                FromReplicas = goal.From,
+                TargetReplicas = goal.Target,
+                LeavesOnTerminate = goal.LeavesOnTerminate == true,
+                StoppedAt = StoppedVolumes.Since(view),
+                InitialServers = [.. state.InitialServers.Union(FindVotersBeyondSize(view, goal.Target))],
+            }
+        );
     }
 
-    // Some voters that were scaled away can be enough for a leader. The smaller set then removes the others from Raft.
-    private static IEnumerable<string> VotersBeyond(OperationView view, int target) =>
-        ResizeGoal.SizeWithVoters(view, target) is not null && new Survivors(view.Set).Newest is { } newest
-            ? newest.Voters.Where(id =>
-                newest.Members.FirstOrDefault(member => member.NodeId == id) is { } member
-                && PetName.Ordinal(member.Name, view.Workload.Name) >= view.Workload.FirstOrdinal + target
-            )
-            : [];
-
-    private static bool IsReached(OperationView view, int target)
+    // After somebody has scaled the set down, starting only some of the stopped voters can be enough for a leader. The
+    // smaller set then removes the others from Raft.
+    private static IEnumerable<string> FindVotersBeyondSize(OperationView view, int targetSize)
     {
-        int now = view.Workload.Replicas;
+        if (
+            ResizeGoal.SizeWithVoters(view, targetSize) is null
+            || new Survivors(view.Set).Newest is not { } newestServer
+        )
+        {
+            yield break;
+        }
+
+        foreach (string voterId in newestServer.Voters)
+        {
+            ObservedMember? voter = newestServer.Members.FirstOrDefault(member => member.NodeId == voterId);
+            int? ordinal = voter is null ? null : PetName.Ordinal(voter.Name, view.Workload.Name);
+            if (ordinal is not null && ordinal.Value >= view.Workload.FirstOrdinal + targetSize)
+            {
+                yield return voterId;
+            }
+        }
+    }
+
+    private static bool IsSizeReached(OperationView view, int targetSize)
+    {
+        int currentSize = view.Workload.Replicas;
         return view.Operation.Kind switch
         {
-            OperationKind.Suspend => now == 0 && view.Set.Pods.Count == 0,
-            OperationKind.Resume => now == target,
-            _ => now == target
-                && MinQuorumFits(view, target)
-                && view.Observation.Bootstrap.Configured.All(value => value == view.ServersWith(now)),
+            OperationKind.Suspend => currentSize == 0 && view.Set.Pods.Count == 0,
+            OperationKind.Resume => currentSize == targetSize,
+            _ => currentSize == targetSize
+                && MinQuorumFits(view, targetSize)
+                && view.Observation.Bootstrap.Configured.All(value => value == view.ServersWith(currentSize)),
         };
     }
 
@@ -199,32 +222,40 @@ internal static class OperationStart
 
     // An operation that waits for an unhealthy set would block the commands that repair it. So it does not start before
     // the set is healthy.
-    private static OperationDecision? IsNotReady(OperationView view, int target)
+    private static OperationDecision? CheckReadyToResize(OperationView view, int targetSize)
     {
-        int now = view.Workload.Replicas;
-        if (ResizeGoal.SizeWithVoters(view, target) is not null)
+        int currentSize = view.Workload.Replicas;
+        if (ResizeGoal.SizeWithVoters(view, targetSize) is not null)
         {
-            return HealthGates.ControllerIsCurrent(view)?.ToDecision(view);
+            return WaitForController(view);
         }
 
-        bool hasServers = now > 0 && view.Operation.Kind != OperationKind.Resume;
-        OperationDecision? closed = (now > 0 ? IsUpdatedByKubernetes(view) : null)
-            ?? (hasServers ? ConsulIsUnknown(view) : null)
-            ?? HealthGates.ControllerIsCurrent(view)?.ToDecision(view);
-        if (closed is not null || !hasServers || target == now)
+        if (currentSize > 0 && CheckNotUpdating(view) is { } updateRefusal)
         {
-            return closed;
+            return updateRefusal;
         }
 
-        return view.Operation.Kind == OperationKind.Resize && target < now
+        bool hasServers = currentSize > 0 && view.Operation.Kind != OperationKind.Resume;
+        if (!hasServers)
+        {
+            return WaitForController(view);
+        }
+
+        OperationDecision? obstacle = CheckConsulIsKnown(view) ?? WaitForController(view);
+        if (obstacle is not null || targetSize == currentSize)
+        {
+            return obstacle;
+        }
+
+        return view.Operation.Kind == OperationKind.Resize && targetSize < currentSize
             ? OperationGates.Check(view, ServerChange.StartRemoval, view.LastPet)?.ToDecision(view)
             : OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view);
     }
 
-    private static OperationDecision? IsSuspended(OperationView view) => Refused(ResizeRefusals.OfZero(view));
+    private static OperationDecision? CheckNotSuspended(OperationView view) => RefuseIfAny(ResizeRefusals.OfZero(view));
 
     // A server of a StatefulSet can be missing for a moment and still be a valid canary.
-    private static OperationDecision? CanaryIsMissing(OperationView view)
+    private static OperationDecision? CheckCanaryExists(OperationView view)
     {
         if (view.Operation.StopAfter is not { } canary)
         {
@@ -239,42 +270,49 @@ internal static class OperationStart
 
     // Kubernetes replaces Pods as soon as the previous one is ready, without regard to Raft. During a pause, a restart
     // would apply nothing.
-    private static OperationDecision? IsUpdatedByKubernetes(OperationView view)
+    private static OperationDecision? CheckNotUpdating(OperationView view)
     {
-        string set = view.Workload.Name;
-        bool isUpdating = view.IsStatefulSet
-            ? view.Pets.Any(pod =>
-                PetSetHealth.IsUpToDate(view.Workload, pod) == false
-                && (
-                    view.Observation.OnDelete
-                    || view.Operation.Kind == OperationKind.Restart
-                    || view.Place(pod) >= view.Workload.Partition
-                )
-            )
-            : PetSetHealth.IsUpdating(view.Set);
-        bool lacksImage = view.Pets.Any(pod =>
-            PetSetHealth.IsUpToDate(view.Workload, pod) != false
-            && pod.Waiting.Any(waiting => waiting.IsImageProblem && waiting.Image == pod.Image)
+        if (!view.Workload.ControllerIsCurrent || !IsUpdating(view))
+        {
+            return null;
+        }
+
+        string setName = view.Workload.Name;
+        bool lacksImage = view
+            .Pets.Where(pod => !IsKnownToBeOutdated(view, pod))
+            .Any(pod => pod.Waiting.Any(container => container.IsImageProblem && container.Image == pod.Image));
+        string message = lacksImage
+            ? $"'{setName}' is being updated to an image that no node can get."
+            : $"'{setName}' is being updated.";
+        (string, Suggestion) suggestion = lacksImage
+            ? ("return to the previous revision", new Suggestion.Undo())
+            : ("complete the update", new Suggestion.Update());
+        return OperationDecision.Refuse(
+            PlanRefusal.Suggest(view.Workload, ErrorId.PetSetIsUpdating, message, suggestion)
         );
-        return view.Workload.ControllerIsCurrent && isUpdating
-            ? OperationDecision.Refuse(
-                PlanRefusal.Suggest(
-                    view.Workload,
-                    ErrorId.PetSetIsUpdating,
-                    lacksImage
-                        ? $"'{set}' is being updated to an image that no node can get."
-                        : $"'{set}' is being updated.",
-                    lacksImage
-                        ? ("return to the previous revision", new Suggestion.Undo())
-                        : ("complete the update", new Suggestion.Update())
-                )
-            )
-            : null;
     }
 
-    private static OperationDecision? ConsulIsUnknown(OperationView view) =>
-        view.Guards(OperationGate.KnownState) ? Refused(ConsulPreconditions.Refusal(view.Set)) : null;
+    private static bool IsUpdating(OperationView view)
+    {
+        if (!view.IsStatefulSet)
+        {
+            return PetSetHealth.IsUpdating(view.Set);
+        }
 
-    private static OperationDecision? Refused(PlanRefusal? refusal) =>
+        bool ignoresPartition = view.Observation.OnDelete || view.Operation.Kind == OperationKind.Restart;
+        IEnumerable<ObservedPod> outdatedPods = view.Pets.Where(pod => IsKnownToBeOutdated(view, pod));
+        return outdatedPods.Any(pod => ignoresPartition || view.Place(pod) >= view.Workload.Partition);
+    }
+
+    private static bool IsKnownToBeOutdated(OperationView view, ObservedPod pod) =>
+        PetSetHealth.IsUpToDate(view.Workload, pod) is false;
+
+    private static OperationDecision? WaitForController(OperationView view) =>
+        HealthGates.ControllerIsCurrent(view)?.ToDecision(view);
+
+    private static OperationDecision? CheckConsulIsKnown(OperationView view) =>
+        view.Guards(OperationGate.KnownState) ? RefuseIfAny(ConsulPreconditions.Refusal(view.Set)) : null;
+
+    private static OperationDecision? RefuseIfAny(PlanRefusal? refusal) =>
         refusal is null ? null : OperationDecision.Refuse(refusal);
 }

@@ -9,14 +9,18 @@ internal sealed class OperationView
     /// <summary>The minimum time between two observations that prove that something is dead.</summary>
     public static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(3);
 
-    private readonly OperationGate? open;
+    private readonly OperationGate? disabledGate;
     private readonly Dictionary<string, ServerTurn> turns = [];
-    private OperationState? confirmed;
+    private OperationState? confirmedState;
 
-    /// <param name="open">A gate that the model check disables to prove that it is needed.</param>
-    public OperationView(OperationRequest operation, OperationObservation observation, OperationGate? open = null)
+    /// <param name="disabledGate">A gate that the model check disables to prove that it is needed.</param>
+    public OperationView(
+        OperationRequest operation,
+        OperationObservation observation,
+        OperationGate? disabledGate = null
+    )
     {
-        this.open = open;
+        this.disabledGate = disabledGate;
         Operation = operation;
         Observation = observation;
         Matcher = new ServerMatcher(observation.Set);
@@ -24,9 +28,7 @@ internal sealed class OperationView
         Pets =
         [
             .. observation
-                .Set.Pods.Where(pod =>
-                    !IsStatefulSet || (pod.OrdinalIn(Workload) is { } ordinal && Workload.Wants(ordinal))
-                )
+                .Set.Pods.Where(IsWithinReplicas)
                 .OrderByDescending(Place)
                 .ThenBy(static pod => pod.Name, StringComparer.Ordinal),
         ];
@@ -63,11 +65,7 @@ internal sealed class OperationView
     /// The state of the current operation, with its turns as the Pods confirm them. Only valid if there is an
     /// operation.
     /// </summary>
-    public OperationState State =>
-        confirmed ??= Observation.State! with
-        {
-            Turns = [.. EarlierState.Turns(Observation.State, Pets).Select(Confirmed)],
-        };
+    public OperationState State => confirmedState ??= ConfirmTurns(Observation.State!);
 
     /// <summary>The earlier observation, if it is old enough to confirm what this one shows.</summary>
     public PetSetObservation? Earlier =>
@@ -92,7 +90,8 @@ internal sealed class OperationView
     public bool DeletesPods =>
         !IsStatefulSet || State is { TemplateHash: null } or { Written.OnDelete: true, Window: null };
 
-    public bool Guards(OperationGate gate) => open != gate;
+    /// <summary>Returns true, except in a test that disables the gate.</summary>
+    public bool Guards(OperationGate gate) => disabledGate != gate;
 
     /// <summary>
     /// Returns the number of servers in the cluster if this set has a given size. Other sets and virtual machines can
@@ -100,12 +99,17 @@ internal sealed class OperationView
     /// </summary>
     public int ServersWith(int size)
     {
-        int replicas = Pets.Count(Set.IsReadReplica);
+        int readReplicas = Pets.Count(Set.IsReadReplica);
         int standbys = Consul?.Standbys ?? 0;
-        return replicas > 0 && Quorum is not null && !Pets.Any(IsHealthyVoter)
-            ? Quorum.Voters + standbys
-            : Math.Max(size - replicas, Math.Min(size, 1))
-                + Math.Max(0, (Quorum?.HealthyVoters ?? 0) + standbys + replicas - Workload.Replicas);
+        if (readReplicas > 0 && Quorum is not null && !Pets.Any(IsHealthyVoter))
+        {
+            return Quorum.Voters + standbys;
+        }
+
+        int healthyVoters = Quorum?.HealthyVoters ?? 0;
+        int serversInSet = Math.Max(size - readReplicas, Math.Min(size, 1));
+        int serversOutsideSet = Math.Max(0, healthyVoters + standbys + readReplicas - Workload.Replicas);
+        return serversInSet + serversOutsideSet;
     }
 
     /// <summary>
@@ -113,13 +117,17 @@ internal sealed class OperationView
     /// it has.
     /// </summary>
     public int VotersWith(int size) =>
-        Consul?.Standbys > 0 ? Math.Min(ServersWith(size), Quorum!.Voters) : ServersWith(size);
+        Consul is { Standbys: > 0 } ? Math.Min(ServersWith(size), Quorum!.Voters) : ServersWith(size);
 
     /// <summary>
     /// Returns a Pod's position from the first ordinal. Kubernetes counts the partition in the same way
     /// (kubernetes, pkg/controller/statefulset, newVersionedStatefulSetPod).
     /// </summary>
-    public int Place(ObservedPod pod) => (pod.OrdinalIn(Workload) ?? 0) - (IsStatefulSet ? Workload.FirstOrdinal : 0);
+    public int Place(ObservedPod pod)
+    {
+        int ordinal = pod.OrdinalIn(Workload) ?? 0;
+        return IsStatefulSet ? ordinal - Workload.FirstOrdinal : ordinal;
+    }
 
     /// <summary>The Pods of other sets in the same Consul cluster.</summary>
     public IEnumerable<ObservedPod> NeighborPods => Set.Neighbors.SelectMany(static neighbor => neighbor.Pods);
@@ -145,13 +153,13 @@ internal sealed class OperationView
     public bool NewPodsHaveGuard => Operation.HasGuard ?? Workload.HasGuard;
 
     /// <summary>Returns whether the start guard has protected the last start of a server.</summary>
-    public bool IsGuarded(ObservedPod pod) => Observation.Data?.Guarded.Contains(pod.Name) == true;
+    public bool IsGuarded(ObservedPod pod) => Observation.Data is { } data && data.Guarded.Contains(pod.Name);
 
     /// <summary>Returns whether a server is known to lack data that another server has.</summary>
-    public bool LacksData(ObservedPod pod) => Observation.Data?.Incomplete.Contains(pod.Name) == true;
+    public bool LacksData(ObservedPod pod) => Observation.Data is { } data && data.Incomplete.Contains(pod.Name);
 
     /// <summary>
-    /// Returns whether a Pod cannot start for a reason that does not pass: a missing image, a crash loop, no node.
+    /// Returns whether a Pod cannot start for a lasting reason: a missing image, a crash loop, no node.
     /// </summary>
     public static bool IsStuck(ObservedPod pod) =>
         pod is { Running: false, Ready: false, Deleting: false, PhaseDetail: not null };
@@ -161,65 +169,77 @@ internal sealed class OperationView
     /// reason for the lost quorum. Without the user's request, it stays: the next restart of its container can bring
     /// the vote back. In a set that has never started, there are no votes.
     /// </summary>
-    public bool CostsNothing(ObservedPod pod) =>
-        IsStuck(pod)
-        && !IsHealthyVoter(pod)
-        && (
-            Operation.UnhealthyFirst
-            || Operation.Kind == OperationKind.Undo
-            || Workload.Replicas == 1
-            || BootstrapRules.HasNothingToLose(Set)
-        );
+    public bool CostsNothing(ObservedPod pod)
+    {
+        if (!IsStuck(pod) || IsHealthyVoter(pod))
+        {
+            return false;
+        }
+
+        bool isRequested = Operation.UnhealthyFirst || Operation.Kind == OperationKind.Undo;
+        return isRequested || Workload.Replicas == 1 || BootstrapRules.HasNothingToLose(Set);
+    }
 
     /// <summary>
     /// Returns the name under which an operation records a server. The Pod of a DaemonSet returns under another name.
     /// </summary>
     public string NameOf(ObservedPod pod) => IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
 
-    public ServerTurn TurnOf(ObservedPod pod) =>
-        turns.GetValueOrDefault(pod.Uid) ?? (turns[pod.Uid] = TurnProgress.Confirm(this, Observation.State!, pod));
+    public ServerTurn TurnOf(ObservedPod pod)
+    {
+        if (!turns.TryGetValue(pod.Uid, out ServerTurn? turn))
+        {
+            turn = TurnProgress.Confirm(this, Observation.State!, pod);
+            turns[pod.Uid] = turn;
+        }
+
+        return turn;
+    }
 
     /// <summary>Returns whether the operation still has to change a server.</summary>
     public bool IsPending(ObservedPod pod) => TurnOf(pod).Phase < TurnPhase.Verifying;
 
     /// <summary>Returns when this run last wrote a step for a Pod. Null if it has not.</summary>
-    public DateTimeOffset? Written(OperationStepKind kind, ObservedPod pod) =>
-        Observation
-            .Outcomes.LastOrDefault(outcome =>
-                outcome.Error is null && outcome.Step.Kind == kind && outcome.Step.Uid == pod.Uid
-            )
-            ?.Time;
+    public DateTimeOffset? Written(OperationStepKind kind, ObservedPod pod)
+    {
+        StepOutcome? lastSuccess = Observation.Outcomes.LastOrDefault(outcome =>
+            outcome.Error is null && outcome.Step.Kind == kind && outcome.Step.Uid == pod.Uid
+        );
+        return lastSuccess?.Time;
+    }
 
     /// <summary>
     /// Returns what a server needs for the operation. Null if that is unknown, because the server does not run or
     /// respond.
     /// </summary>
-    public ServerUpdate? UpdateOf(ObservedPod pod) =>
-        pod.Running && Observation.Updates?.GetValueOrDefault(pod.Uid) is { } found
-            ? CheapestWay.Available(this, pod, found)
-            : null;
-
-    private ServerTurn Confirmed(ServerTurn turn) =>
-        (Pets.FirstOrDefault(pod => pod.Uid == turn.Pod) ?? Pets.FirstOrDefault(pod => NameOf(pod) == turn.Server))
-            is { } found
-            ? TurnOf(found)
-            : turn;
+    public ServerUpdate? UpdateOf(ObservedPod pod)
+    {
+        ServerUpdate? update = Observation.Updates?.GetValueOrDefault(pod.Uid);
+        return pod.Running && update is not null ? CheapestWay.Available(this, pod, update) : null;
+    }
 
     /// <summary>
     /// Returns whether a lasting cause affects a server that the operation has started, so that the operation cannot
     /// succeed.
     /// </summary>
-    public bool IsPreventedBy(Cause cause) =>
-        Observation.State is { } state
-        && state.TargetReplicas >= state.FromReplicas
-        && Workload.ControllerIsCurrent
-        && (state.TemplateHash is null || state.TemplateHash == state.Written.TemplateHash)
-        && Pets.Any(pod =>
-            cause.Servers.Contains(pod.Name)
-            && !IsPending(pod)
-            && Operation.Pets?.Contains(pod.Name) != false
-            && (!state.StopsNoServer || TurnOf(pod).WasHealthy)
-        );
+    public bool IsPreventedBy(Cause cause)
+    {
+        if (Observation.State is not { } state || !Workload.ControllerIsCurrent)
+        {
+            return false;
+        }
+
+        bool isShrinking = state.TargetReplicas < state.FromReplicas;
+        bool awaitsTemplate = state.TemplateHash is not null && state.TemplateHash != state.Written.TemplateHash;
+        if (isShrinking || awaitsTemplate)
+        {
+            return false;
+        }
+
+        return Pets.Where(pod => cause.Servers.Contains(pod.Name) && !IsPending(pod))
+            .Where(pod => Operation.Pets is null || Operation.Pets.Contains(pod.Name))
+            .Any(pod => !state.StopsNoServer || TurnOf(pod).WasHealthy);
+    }
 
     /// <summary>Returns the volume of a Pod if a reset still has to delete it.</summary>
     public ObservedClaim? ClaimToReplace(ObservedPod pod) =>
@@ -247,19 +267,20 @@ internal sealed class OperationView
             return 0;
         }
 
-        HashSet<string> healthy =
+        HashSet<string> healthyIds =
         [
             .. peers.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id)).Select(static peer => peer.Id),
         ];
-        healthy.ExceptWith(
-            Set.Pods.Where(pod => pod.Name == server.Name || pod.Deleting || !pod.Running).Select(IdOf).OfType<string>()
+        IEnumerable<ObservedPod> stoppedPods = Set.Pods.Where(pod =>
+            pod.Name == server.Name || pod.Deleting || !pod.Running
         );
-        healthy.ExceptWith(
-            NeighborPods.Where(static pod => pod.Deleting || !pod.Running).Select(NeighborId).OfType<string>()
-        );
-        bool isUnknownVoter =
-            server.Running && IdOf(server) is null && healthy.Any(id => !Set.Pods.Any(pod => IdOf(pod) == id));
-        return healthy.Count - (isUnknownVoter ? 1 : 0);
+        IEnumerable<ObservedPod> stoppedNeighbors = NeighborPods.Where(static pod => pod.Deleting || !pod.Running);
+        healthyIds.ExceptWith(stoppedPods.Select(IdOf).OfType<string>());
+        healthyIds.ExceptWith(stoppedNeighbors.Select(NeighborId).OfType<string>());
+
+        bool isUnidentified = server.Running && IdOf(server) is null;
+        bool canBeVoter = isUnidentified && healthyIds.Any(id => !Set.Pods.Any(pod => IdOf(pod) == id));
+        return canBeVoter ? healthyIds.Count - 1 : healthyIds.Count;
     }
 
     /// <summary>Returns a step that writes the workload together with the operation's new state.</summary>
@@ -280,34 +301,32 @@ internal sealed class OperationView
             }
         );
 
-    public OperationDecision Delete(ObservedPod pod, string action) =>
-        OperationDecision.Do(
-            new OperationStep(OperationStepKind.DeletePod, pod.Name, action)
-            {
-                Uid = pod.Uid,
-                Id = IdOf(pod),
-                // With one server, the budget of HashiCorp's Helm chart forbids every eviction. The user has confirmed
-                // the outage. Without ready Pods, a budget forbids them too, but a server that refuses its data serves
-                // nobody.
-                IgnoresDisruptionBudget =
-                    IsOnlyServer
-                    || StoppedVolumes.AreRefused(pod)
-                    || Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Waivers.Limits: true },
-            }
-        );
+    public OperationDecision Delete(ObservedPod pod, string action)
+    {
+        // With one server, the budget of HashiCorp's Helm chart forbids every eviction. The user has confirmed
+        // the outage. Without ready Pods, a budget forbids them too, but a server that refuses its data serves
+        // nobody.
+        bool isForced = Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Waivers.Limits: true };
+        bool ignoresBudget = IsOnlyServer || StoppedVolumes.AreRefused(pod) || isForced;
+        var step = new OperationStep(OperationStepKind.DeletePod, pod.Name, action)
+        {
+            Uid = pod.Uid,
+            Id = IdOf(pod),
+            IgnoresDisruptionBudget = ignoresBudget,
+        };
+        return OperationDecision.Do(step);
+    }
 
-    public OperationDecision SetMinQuorum(int number, string reason) =>
-        OperationDecision.Do(
-            new OperationStep(
-                OperationStepKind.SetMinQuorum,
-                Workload.Name,
-                Invariant($"set MinQuorum to {number} for")
-            )
-            {
-                Number = number,
-                Reason = reason,
-            }
-        );
+    public OperationDecision SetMinQuorum(int number, string reason)
+    {
+        string action = Invariant($"set MinQuorum to {number} for");
+        var step = new OperationStep(OperationStepKind.SetMinQuorum, Workload.Name, action)
+        {
+            Number = number,
+            Reason = reason,
+        };
+        return OperationDecision.Do(step);
+    }
 
     /// <summary>Returns the step that ends the operation. An operation that it replaced can continue.</summary>
     /// <param name="result">The message for the user.</param>
@@ -319,4 +338,23 @@ internal sealed class OperationView
                 State = Observation.State?.Replaced,
             }
         );
+
+    private bool IsWithinReplicas(ObservedPod pod) =>
+        !IsStatefulSet || (pod.OrdinalIn(Workload) is { } ordinal && Workload.Wants(ordinal));
+
+    private OperationState ConfirmTurns(OperationState state)
+    {
+        List<ServerTurn> confirmedTurns = [];
+        foreach (ServerTurn turn in EarlierState.Turns(state, Pets))
+        {
+            ObservedPod? currentPod = Pets.FirstOrDefault(pod => pod.Uid == turn.Pod)
+                ?? Pets.FirstOrDefault(pod => NameOf(pod) == turn.Server);
+            confirmedTurns.Add(currentPod is null ? turn : TurnOf(currentPod));
+        }
+
+        return state with
+        {
+            Turns = confirmedTurns,
+        };
+    }
 }

@@ -14,6 +14,7 @@ internal sealed class PredictedSet
         this.operation = operation;
         this.updatedRevision = updatedRevision ?? "updated";
         hasNeighbors = observation.Set.NeighborServers > 0;
+        bool areAllRunning = observation.Set.Pods.All(static pod => pod is { Running: true, Deleting: false });
         Now = observation with
         {
             Earlier = null,
@@ -27,8 +28,7 @@ internal sealed class PredictedSet
             CanTransferLeadership = new OperationView(operation, observation).CanTransfer,
 
             // A server that is down cannot report this. The operation asks again when it has recovered.
-            LeavesOnTerminate = observation.LeavesOnTerminate
-                ?? (observation.Set.Pods.All(static pod => pod is { Running: true, Deleting: false }) ? null : true),
+            LeavesOnTerminate = observation.LeavesOnTerminate ?? (areAllRunning ? null : true),
         };
     }
 
@@ -40,22 +40,22 @@ internal sealed class PredictedSet
     public (int? Voters, int? Tolerance) Quorum =>
         Now.Set.Pods.Count == 0 && !hasNeighbors ? (0, 0) : (View.Quorum?.Voters, View.Quorum?.Tolerance);
 
-    public void Apply(OperationStep step, ObservedPod? stopped)
+    public void Apply(OperationStep step, ObservedPod? stoppedPod)
     {
         Now = Now with { Outcomes = [.. Now.Outcomes, new StepOutcome(step)] };
         if (step.State is { } state)
         {
-            Write(state);
+            WriteWorkload(state);
         }
 
         switch (step.Kind)
         {
             case OperationStepKind.TransferLeadership:
-                Lead(step.Id);
+                SetLeader(step.Id);
                 break;
             case OperationStepKind.RestartInPlace:
-                Run(
-                    stopped! with
+                StartServer(
+                    stoppedPod! with
                     {
                         Image = Now.Set.Workload.Image,
                         Revision = Now.Set.Workload.UpdateRevision,
@@ -65,12 +65,12 @@ internal sealed class PredictedSet
                 );
                 return;
             case OperationStepKind.Rejoin:
-                ObservedPod rejoined = Now.Set.Pods.First(pod => pod.Uid == step.Uid);
-                Run(rejoined with { Restarts = rejoined.Restarts + 1 });
-                Cure(rejoined);
+                ObservedPod rejoinedPod = Now.Set.Pods.First(pod => pod.Uid == step.Uid);
+                StartServer(rejoinedPod with { Restarts = rejoinedPod.Restarts + 1 });
+                ClearDataGaps(rejoinedPod);
                 break;
             case OperationStepKind.UpdateRunning:
-                Change(step, pod =>
+                UpdatePod(step, pod =>
                     pod with
                     {
                         Revision = Now.Set.Workload.UpdateRevision,
@@ -80,7 +80,7 @@ internal sealed class PredictedSet
                 break;
             case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
                 bool leaves = step.Kind == OperationStepKind.LeaveService;
-                Change(step, pod => pod with { IsOutsideService = leaves });
+                UpdatePod(step, pod => pod with { IsOutsideService = leaves });
                 Now = Now with { Selector = null };
                 break;
             case OperationStepKind.RestoreSelector:
@@ -113,20 +113,20 @@ internal sealed class PredictedSet
                 break;
         }
 
-        if (stopped is not null)
+        if (stoppedPod is not null)
         {
-            Replace(stopped);
+            ReplacePod(stoppedPod);
         }
     }
 
-    private void Change(OperationStep step, Func<ObservedPod, ObservedPod> change) =>
+    private void UpdatePod(OperationStep step, Func<ObservedPod, ObservedPod> change) =>
         Now = Now with
         {
             Set = Now.Set with { Pods = [.. Now.Set.Pods.Select(pod => pod.Uid == step.Uid ? change(pod) : pod)] },
         };
 
     // The controller adds and removes Pods.
-    private void Write(OperationState state)
+    private void WriteWorkload(OperationState state)
     {
         ObservedWorkload workload = Now.Set.Workload;
         bool isUpdated = state.Written.TemplateHash != Now.TemplateHash;
@@ -152,20 +152,19 @@ internal sealed class PredictedSet
             TemplateHash = state.Written.TemplateHash,
             Set = Now.Set with { Workload = workload },
         };
-        RemoveUnwanted();
-        Create();
+        RemoveSurplusPods();
+        CreateMissingPods();
     }
 
-    private void RemoveUnwanted()
+    private void RemoveSurplusPods()
     {
         ObservedWorkload workload = Now.Set.Workload;
-        foreach (
-            ObservedPod pod in Now.Set.Pods.Where(pod =>
-                pod.OrdinalIn(workload) is { } ordinal && !workload.Wants(ordinal)
-            )
-        )
+        IEnumerable<ObservedPod> surplusPods = Now.Set.Pods.Where(pod =>
+            pod.OrdinalIn(workload) is { } ordinal && !workload.Wants(ordinal)
+        );
+        foreach (ObservedPod pod in surplusPods)
         {
-            Remove(pod);
+            RemoveServer(pod);
         }
     }
 
@@ -192,86 +191,88 @@ internal sealed class PredictedSet
                 },
             },
         };
-        RemoveUnwanted();
+        RemoveSurplusPods();
         foreach (ObservedPod pod in Now.Set.Pods)
         {
-            if (IsReplaced(pod))
+            if (IsBeingReplaced(pod))
             {
                 bool isPlanned = OperationContinuation.Continues(operation, Now) && View.IsPending(pod);
-                (int? Voters, int? Tolerance) before = Quorum;
-                Replace(pod);
+                (int? Voters, int? Tolerance) quorumBefore = Quorum;
+                ReplacePod(pod);
                 if (isPlanned)
                 {
                     string action = Now.State!.TemplateHash is null ? "restart" : "replace";
-                    onReplaced(new OperationStep(OperationStepKind.DeletePod, pod.Name, action), before);
+                    onReplaced(new OperationStep(OperationStepKind.DeletePod, pod.Name, action), quorumBefore);
                 }
             }
             else
             {
-                Run(pod);
+                StartServer(pod);
             }
         }
 
-        Create();
-        if (Now.Set.Consul is { } consul)
+        CreateMissingPods();
+        RemoveDeadServers();
+    }
+
+    private void RemoveDeadServers()
+    {
+        if (Now.Set.Consul is not { } consul)
         {
-            HashSet<string> healthy =
-            [
-                .. (consul.Peers ?? [])
-                    .Select(static peer => peer.Id)
-                    .Where(id => consul.IsHealthy(id) || IsOutside(id, consul)),
-            ];
-            SetConsul(
-                consul with
-                {
-                    Members =
-                    [
-                        .. consul.Members.Where(member => member.NodeId is null || healthy.Contains(member.NodeId)),
-                    ],
-                    Peers = [.. (consul.Peers ?? []).Where(peer => healthy.Contains(peer.Id))],
-                    Health =
-                    [
-                        .. healthy.Select(static id => new ObservedServerHealth(
-                            id,
-                            true,
-                            true,
-                            DateTimeOffset.MinValue
-                        )),
-                    ],
-                }
-            );
+            return;
         }
+
+        IReadOnlyList<ObservedPeer> peers = consul.Peers ?? [];
+        HashSet<string> healthyIds =
+        [
+            .. peers.Select(static peer => peer.Id).Where(id => consul.IsHealthy(id) || IsInAnotherSet(id, consul)),
+        ];
+        SetConsul(
+            consul with
+            {
+                Members =
+                [
+                    .. consul.Members.Where(member => member.NodeId is null || healthyIds.Contains(member.NodeId)),
+                ],
+                Peers = [.. peers.Where(peer => healthyIds.Contains(peer.Id))],
+                Health = [.. healthyIds.Select(CreateStableHealth)],
+            }
+        );
     }
 
     // The server belongs to another set in the same Consul cluster.
-    private bool IsOutside(string id, ObservedConsul consul) =>
+    private bool IsInAnotherSet(string id, ObservedConsul consul) =>
         Now.Set.Workload is { Kind: PetSetKind.StatefulSet } workload
         && consul.Members.Any(member => member.NodeId == id && PetName.Ordinal(member.Name, workload.Name) is null);
 
     // The Pod is stopping, or the controller was told to replace it.
-    private bool IsReplaced(ObservedPod pod) =>
-        pod.Deleting
-        || (
-            Now
-                is {
-                    Set.Workload.Kind: PetSetKind.StatefulSet,
-                    State: { TemplateHash: not null, Written: { OnDelete: false } written }
-                }
-            && View.IsPending(pod)
-            && View.Place(pod) >= written.Partition
-        );
+    private bool IsBeingReplaced(ObservedPod pod)
+    {
+        if (pod.Deleting)
+        {
+            return true;
+        }
 
-    private void Create()
+        if (Now.Set.Workload.Kind != PetSetKind.StatefulSet || Now.State is not { } state)
+        {
+            return false;
+        }
+
+        bool usesPartition = state.TemplateHash is not null && !state.Written.OnDelete;
+        return usesPartition && View.IsPending(pod) && View.Place(pod) >= state.Written.Partition;
+    }
+
+    private void CreateMissingPods()
     {
         ObservedWorkload workload = Now.Set.Workload;
-        foreach (
-            int ordinal in workload.WantedOrdinals.Where(ordinal =>
-                !Now.Set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal)
-            )
-        )
+        foreach (int ordinal in workload.WantedOrdinals)
         {
+            if (Now.Set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal))
+            {
+                continue;
+            }
             string name = Invariant($"{workload.Name}-{ordinal}");
-            Run(
+            StartServer(
                 new ObservedPod
                 {
                     Name = name,
@@ -289,11 +290,11 @@ internal sealed class PredictedSet
     }
 
     // A DaemonSet's Pod returns under another name.
-    private void Replace(ObservedPod pod)
+    private void ReplacePod(ObservedPod pod)
     {
         ObservedWorkload workload = Now.Set.Workload;
         bool isLeader = View.IsLeader(pod);
-        Cure(pod);
+        ClearDataGaps(pod);
         if (Now.Data is { } data && View.NewPodsHaveGuard && !pod.HasGuard)
         {
             Now = Now with { Data = data with { Guarded = [.. data.Guarded, pod.Name] } };
@@ -302,10 +303,10 @@ internal sealed class PredictedSet
         SetClaims(Now.Set.Claims.Where(claim => !claim.Deleting || claim.Name != pod.DataClaim));
         if (workload.Kind == PetSetKind.DaemonSet || !Now.Set.NeedsNoVote(pod))
         {
-            Remove(pod);
+            RemoveServer(pod);
         }
 
-        Run(
+        StartServer(
             pod with
             {
                 Name = workload.Kind == PetSetKind.StatefulSet ? pod.Name : $"the replacement of {pod.Name}",
@@ -319,11 +320,11 @@ internal sealed class PredictedSet
         );
         if (isLeader)
         {
-            Lead(Now.Set.Consul!.Peers![0].Id);
+            SetLeader(Now.Set.Consul!.Peers![0].Id);
         }
     }
 
-    private void Remove(ObservedPod pod)
+    private void RemoveServer(ObservedPod pod)
     {
         string? id = View.IdOf(pod);
         Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name)] } };
@@ -340,7 +341,7 @@ internal sealed class PredictedSet
     }
 
     // Adds or changes a Pod so that its server is a healthy voter.
-    private void Run(ObservedPod pod)
+    private void StartServer(ObservedPod pod)
     {
         // Until gossip notices a restart, the member has the address of the previous Pod.
         ObservedMember? member = View.Matcher.Member(pod)
@@ -354,7 +355,7 @@ internal sealed class PredictedSet
             new Dictionary<string, string> { ["id"] = id, ["role"] = "consul" },
             2
         );
-        ObservedPod running = pod with
+        ObservedPod runningPod = pod with
         {
             Ready = true,
             Running = true,
@@ -368,10 +369,17 @@ internal sealed class PredictedSet
         };
         Now = Now with
         {
-            Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name), running] },
+            Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name), runningPod] },
         };
+        JoinCluster(pod, member, id);
+    }
+
+    private void JoinCluster(ObservedPod pod, ObservedMember member, string id)
+    {
         ObservedConsul consul = Now.Set.Consul ?? new ObservedConsul { AnsweredBy = pod.Name, Members = [] };
-        bool isLeader = consul.Peers?.Any(peer => peer.IsLeader && peer.Id != id) != true;
+        ObservedPeer[] otherPeers = [.. (consul.Peers ?? []).Where(peer => peer.Id != id)];
+        bool isLeader = !otherPeers.Any(static peer => peer.IsLeader);
+        bool isVoter = isLeader || !consul.NeedsNoVote(id);
         SetConsul(
             consul with
             {
@@ -385,37 +393,23 @@ internal sealed class PredictedSet
                         Status = ConsulMemberStatus.Alive,
                     },
                 ],
-                Peers =
-                [
-                    .. (consul.Peers ?? []).Where(peer => peer.Id != id),
-                    new ObservedPeer(
-                        id,
-                        pod.Name,
-                        string.Empty,
-                        isLeader,
-                        isLeader || !consul.NeedsNoVote(id),
-                        "3",
-                        null
-                    ),
-                ],
-                Health =
-                [
-                    .. (consul.Health ?? []).Where(health => health.Id != id),
-                    new ObservedServerHealth(id, true, true, DateTimeOffset.MinValue),
-                ],
+                Peers = [.. otherPeers, new ObservedPeer(id, pod.Name, string.Empty, isLeader, isVoter, "3", null)],
+                Health = [.. (consul.Health ?? []).Where(health => health.Id != id), CreateStableHealth(id)],
             }
         );
     }
 
-    private void Cure(ObservedPod pod) =>
-        Now = Now.Data is { } data
-            ? Now with
-            {
-                Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] },
-            }
-            : Now;
+    private static ObservedServerHealth CreateStableHealth(string id) => new(id, true, true, DateTimeOffset.MinValue);
 
-    private void Lead(string? id) =>
+    private void ClearDataGaps(ObservedPod pod)
+    {
+        if (Now.Data is { } data)
+        {
+            Now = Now with { Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] } };
+        }
+    }
+
+    private void SetLeader(string? id) =>
         SetConsul(
             Now.Set.Consul! with
             {

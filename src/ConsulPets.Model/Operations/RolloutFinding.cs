@@ -22,7 +22,8 @@ internal sealed record RolloutFinding
 
     public static RolloutFinding Refuse(PlanRefusal? refusal) => new() { Refusal = refusal };
 
-    public static RolloutFinding Warn(string? warning) => warning is null ? None : new() { Warnings = [warning] };
+    public static RolloutFinding Warn(string? warning) =>
+        warning is null ? None : new RolloutFinding { Warnings = [warning] };
 
     public RolloutFinding And(RolloutFinding other) =>
         new()

@@ -7,34 +7,50 @@ namespace ConsulPets.Operations;
 internal static class StoppedVolumes
 {
     // Consul accepts no limit below 6 hours, and a running server updates the time in its data every hour.
-    private static readonly TimeSpan Harmless = TimeSpan.FromHours(4);
+    private static readonly TimeSpan MaxSafeDowntime = TimeSpan.FromHours(4);
 
     // Consul repeats the reason in its log for a minute before it exits (hashicorp/consul, agent/agent.go,
     // checkServerLastSeen).
-    private static readonly (TimeSpan Shortest, TimeSpan Longest) Refusal = (
-        TimeSpan.FromSeconds(60),
-        TimeSpan.FromSeconds(75)
-    );
+    private static readonly TimeSpan MinTimeToExit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxTimeToExit = TimeSpan.FromSeconds(75);
 
-    private static readonly Version FirstLimit = new(1, 15, 3);
+    private static readonly Version FirstVersionWithAgeLimit = new(1, 15, 3);
 
     /// <summary>
     /// Returns whether a server exits as Consul does on old data. Its log, which advises to delete the data, is not
     /// readable with the rights of the commands.
     /// </summary>
-    public static bool AreRefused(ObservedPod pod) =>
-        pod is { Ready: false, Deleting: false, DataClaim: not null, LastExit: { Code: 1, After: var time } }
+    public static bool AreRefused(ObservedPod pod)
+    {
+        if (pod.Ready || pod.Deleting || pod.DataClaim is null)
+        {
+            return false;
+        }
+
+        if (pod.LastExit is not { Code: 1 } exit)
+        {
+            return false;
+        }
+
         // Consul also exits with code 1 on SIGINT.
-        && !(pod.Restarts <= pod.Restarted?.Restarts + 1)
-        && time >= Refusal.Shortest
-        && time <= Refusal.Longest
-        && !(ImageReference.Parse(pod.Image) is { IsConsul: true, Version: { } version } && version < FirstLimit);
+        bool wasSignaled = pod.Restarted is { } restart && pod.Restarts <= restart.Restarts + 1;
+        bool exitedAfterOneMinute = exit.After >= MinTimeToExit && exit.After <= MaxTimeToExit;
+        if (wasSignaled || !exitedAfterOneMinute)
+        {
+            return false;
+        }
+
+        bool acceptsAnyAge =
+            ImageReference.Parse(pod.Image) is { IsConsul: true, Version: { } version }
+            && version < FirstVersionWithAgeLimit;
+        return !acceptsAnyAge;
+    }
 
     /// <summary>
     /// Returns the step that lets Consul start on old volumes, before the planned step starts their servers, or while
     /// the operation waits for servers that crash. Null if there are no such volumes.
     /// </summary>
-    public static OperationDecision? Before(OperationDecision planned, OperationView view)
+    public static OperationDecision? Before(OperationDecision decision, OperationView view)
     {
         if (view.Observation.State is not { } state)
         {
@@ -43,62 +59,73 @@ internal static class StoppedVolumes
 
         ObservedClaim[] claims =
         [
-            .. OfCrashingServers(planned, view)
-                .Concat(OfStartingServers(planned.Step, view, state))
+            .. GetClaimsOfCrashingServers(decision, view)
+                .Concat(GetClaimsOfStartingServers(decision.Step, view, state))
                 .Where(claim => claim is { Phase: "Bound", Deleting: false } && !state.Accepted.Contains(claim.Uid)),
         ];
-        return claims.Length == 0
-            ? null
-            : view.Write(
-                OperationStepKind.AcceptVolumes,
-                "let Consul start on",
-                state with
-                {
-                    // If one volume is older than recorded, the others can be too.
-                    StoppedAt = null,
-                    Accepted = [.. state.Accepted, .. claims.Select(static claim => claim.Uid)],
-                },
-                target: string.Join(", ", claims.Select(static claim => claim.Name)),
-                reason: "it refuses data that is older than 7 days"
-            );
+        if (claims.Length == 0)
+        {
+            return null;
+        }
+
+        return view.Write(
+            OperationStepKind.AcceptVolumes,
+            "let Consul start on",
+            state with
+            {
+                // If one volume is older than recorded, the others can be too.
+                StoppedAt = null,
+                Accepted = [.. state.Accepted, .. claims.Select(static claim => claim.Uid)],
+            },
+            target: string.Join(", ", claims.Select(static claim => claim.Name)),
+            reason: "it refuses data that is older than 7 days"
+        );
     }
 
-    private static IEnumerable<ObservedClaim> OfStartingServers(
+    private static IEnumerable<ObservedClaim> GetClaimsOfStartingServers(
         OperationStep? step,
         OperationView view,
         OperationState state
     )
     {
         if (
-            step is not { Kind: OperationStepKind.SetReplicas, Number: { } size, State: { } next }
+            step is not { Kind: OperationStepKind.SetReplicas, Number: { } size, State: { } nextState }
             || size <= view.Workload.Replicas
         )
         {
             return [];
         }
 
-        bool hasJustStopped = next.StartedAgain != state.StartedAgain || view.Set.Taken - state.StoppedAt < Harmless;
-        int first = view.Workload.FirstOrdinal + view.Workload.Replicas;
-        int end = view.Workload.FirstOrdinal + Math.Max(size, state.TargetReplicas);
-        return hasJustStopped ? [] : view.Set.Claims.Where(claim => claim.Ordinal >= first && claim.Ordinal < end);
+        bool wasSuspendedRecently = state.StoppedAt is { } stopTime && view.Set.Taken - stopTime < MaxSafeDowntime;
+        bool hasJustStopped = nextState.StartedAgain != state.StartedAgain || wasSuspendedRecently;
+        if (hasJustStopped)
+        {
+            return [];
+        }
+        int firstOrdinal = view.Workload.FirstOrdinal + view.Workload.Replicas;
+        int endOrdinal = view.Workload.FirstOrdinal + Math.Max(size, state.TargetReplicas);
+        return view.Set.Claims.Where(claim =>
+            claim.Ordinal is { } ordinal && ordinal >= firstOrdinal && ordinal < endOrdinal
+        );
     }
 
     // Somebody can have started them without this module. Consul 1.15 runs for a minute before it exits.
-    private static IEnumerable<ObservedClaim> OfCrashingServers(OperationDecision planned, OperationView view) =>
-        view
-            .Pets.Where(pod =>
-                planned.Kind == OperationDecisionKind.Hold
-                    ? AreRefused(pod)
-                        || (
-                            pod is { Running: false, Phase: "CrashLoopBackOff" }
-                            && !pod.WasSignaledLately(view.Set.Taken)
-                        )
-                    : planned.Step is { Kind: OperationStepKind.DeletePod } step
-                        && step.Target == pod.Name
-                        && pod is { Ready: false, Restarts: > 0 }
-            )
-            .Select(view.DataClaim)
-            .OfType<ObservedClaim>();
+    private static IEnumerable<ObservedClaim> GetClaimsOfCrashingServers(
+        OperationDecision decision,
+        OperationView view
+    ) => view.Pets.Where(pod => IsCrashing(decision, view, pod)).Select(view.DataClaim).OfType<ObservedClaim>();
+
+    private static bool IsCrashing(OperationDecision decision, OperationView view, ObservedPod pod)
+    {
+        if (decision.Kind == OperationDecisionKind.Hold)
+        {
+            bool isInCrashLoop = pod is { Running: false, Phase: "CrashLoopBackOff" };
+            return AreRefused(pod) || (isInCrashLoop && !pod.WasSignaledLately(view.Set.Taken));
+        }
+
+        bool isDeletedNext = decision.Step is { Kind: OperationStepKind.DeletePod } step && step.Target == pod.Name;
+        return isDeletedNext && !pod.Ready && pod.Restarts > 0;
+    }
 
     /// <summary>
     /// Returns the time to record when an operation starts. Null if the servers to start can have been stopped at any

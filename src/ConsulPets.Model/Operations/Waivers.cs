@@ -9,7 +9,7 @@ internal sealed record Waivers
     public static Waivers None { get; } = new();
 
     /// <summary>
-    /// For a command that takes its own change back. The servers have run with the previous template.
+    /// For an automatic rollback. The servers have run with the previous template.
     /// </summary>
     public static Waivers OfTakeBack { get; } = new() { Controller = true, Trial = true };
 

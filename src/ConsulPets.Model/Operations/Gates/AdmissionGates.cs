@@ -14,19 +14,35 @@ internal static class AdmissionGates
         view.Guards(OperationGate.Admission) ? view.Observation.PodRefusal : null;
 
     /// <summary>Refuses to add a server that Kubernetes would reject, or that could not join the others.</summary>
-    public static Blocker? NewServerIsAccepted(OperationView view) =>
-        PodIsAccepted(view)
-        ?? (
-            view.Guards(OperationGate.GossipKey) && view.Operation.Kind == OperationKind.Resize
-                ? Blocker.FromRefusal(
-                    NewServerKey.Refusal(view.Workload, view.Observation.GossipKeys, isRequired: false)
-                )
-                : null
-        );
+    public static Blocker? NewServerIsAccepted(OperationView view)
+    {
+        if (PodIsAccepted(view) is { } blocker)
+        {
+            return blocker;
+        }
+
+        if (!view.Guards(OperationGate.GossipKey) || view.Operation.Kind != OperationKind.Resize)
+        {
+            return null;
+        }
+
+        PlanRefusal? refusal = NewServerKey.Refusal(view.Workload, view.Observation.GossipKeys, isRequired: false);
+        return Blocker.FromRefusal(refusal);
+    }
 
     /// <summary>Refuses to restart a server without its data if it could not join the others again.</summary>
-    public static PlanRefusal? EmptyServerRefusal(OperationView view, ObservedPod server) =>
-        view.Guards(OperationGate.GossipKey) && (view.Operation.Kind == OperationKind.Reset || !server.KeepsData)
-            ? NewServerKey.Refusal(view.Workload, view.Observation.GossipKeys, isRequired: view.IsHealthyInRole(server))
-            : null;
+    public static PlanRefusal? EmptyServerRefusal(OperationView view, ObservedPod server)
+    {
+        bool losesData = view.Operation.Kind == OperationKind.Reset || !server.KeepsData;
+        if (!view.Guards(OperationGate.GossipKey) || !losesData)
+        {
+            return null;
+        }
+
+        return NewServerKey.Refusal(
+            view.Workload,
+            view.Observation.GossipKeys,
+            isRequired: view.IsHealthyInRole(server)
+        );
+    }
 }

@@ -9,35 +9,39 @@ internal static class BlockedEndpoints
         IEnumerable<ObservedPod> pods
     )
     {
-        var known = view.Observation.State?.Blocked?.ToDictionary() ?? [];
+        var baseline = view.Observation.State?.Blocked?.ToDictionary() ?? [];
         foreach (ObservedPod pod in pods)
         {
-            if (BlockedBy(view, pod) is { } blocked)
+            if (FindBlockedEndpoints(view, pod) is { } blockedEndpoints)
             {
-                known.TryAdd(view.NameOf(pod), blocked);
+                baseline.TryAdd(view.NameOf(pod), blockedEndpoints);
             }
         }
 
-        return known.Count == 0 ? null : known;
+        return baseline.Count == 0 ? null : baseline;
     }
 
     /// <param name="pod">A server that has the change.</param>
     public static Blocker? Check(OperationView view, ObservedPod pod)
     {
-        if (
-            BlockedBy(view, pod) is not [_, ..] blocked
-            || Record(view, view.Pets.Where(view.IsPending)) is not { } known
-        )
+        IReadOnlyList<string>? blockedEndpoints = FindBlockedEndpoints(view, pod);
+        if (blockedEndpoints is null || blockedEndpoints.Count == 0)
+        {
+            return null;
+        }
+
+        IEnumerable<ObservedPod> pendingPods = view.Pets.Where(view.IsPending);
+        if (Record(view, pendingPods) is not { } baseline)
         {
             return null;
         }
 
         // A server has no record if it was down, or if an earlier version started the operation. It can then block what
         // the others do.
-        IEnumerable<string> before = known.GetValueOrDefault(view.NameOf(pod))
-            ?? known.Values.SelectMany(static endpoints => endpoints);
-        string[] added = [.. blocked.Except(before)];
-        if (added.Length == 0)
+        IEnumerable<string> previousEndpoints = baseline.GetValueOrDefault(view.NameOf(pod))
+            ?? baseline.Values.SelectMany(static endpoints => endpoints);
+        string[] addedEndpoints = [.. blockedEndpoints.Except(previousEndpoints)];
+        if (addedEndpoints.Length == 0)
         {
             return null;
         }
@@ -45,10 +49,14 @@ internal static class BlockedEndpoints
         // The answer can still be from the process that is stopping.
         return pod.Restarted?.Container == pod.ContainerId
             ? Blocker.Wait(OperationGate.Serving, $"{pod.Name} has not restarted yet")
-            : ServingFailure.Stop(view, pod, $"the setting 'http_config.block_endpoints' blocks {Phrases.List(added)}");
+            : ServingFailure.Stop(
+                view,
+                pod,
+                $"the setting 'http_config.block_endpoints' blocks {Phrases.List(addedEndpoints)}"
+            );
     }
 
-    private static IReadOnlyList<string>? BlockedBy(OperationView view, ObservedPod pod) =>
+    private static IReadOnlyList<string>? FindBlockedEndpoints(OperationView view, ObservedPod pod) =>
         view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: not ReadResult.Silent } reads
             ? reads.Blocked
             : null;

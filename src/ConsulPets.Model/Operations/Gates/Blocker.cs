@@ -17,7 +17,7 @@ internal abstract record Blocker
 
     public static Blocker? FromRefusal(PlanRefusal? refusal) => refusal is null ? null : Refuse(refusal);
 
-    /// <summary>A condition that can pass by itself.</summary>
+    /// <summary>A condition that can resolve by itself.</summary>
     public sealed record Waiting(OperationGate Gate, string Reason) : Blocker;
 
     /// <summary>A condition that only the user can change.</summary>

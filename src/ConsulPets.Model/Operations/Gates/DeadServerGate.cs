@@ -8,36 +8,39 @@ internal static class DeadServerGate
     /// <summary>Returns the next server that is safe to remove, or a reason to wait. Null if none is left.</summary>
     public static Blocker? Check(OperationView view)
     {
-        StalePet? stale = DeadServers(view).FirstOrDefault();
-        if (stale is null && (!view.Guards(OperationGate.DeadServer) || Remaining(view) is not { }))
+        StalePet? deadServer = FindDeadServers(view).FirstOrDefault();
+        string? remainingServer = view.Guards(OperationGate.DeadServer) ? FindRemainingServer(view) : null;
+        if (deadServer is null && remainingServer is null)
         {
             return null;
         }
 
-        if (HealthGates.ConsulIsKnown(view) is { } unknown)
+        if (HealthGates.ConsulIsKnown(view) is { } blocker)
         {
-            return unknown;
+            return blocker;
         }
 
-        if (stale is null)
+        if (deadServer is null)
         {
-            return Blocker.Wait(OperationGate.DeadServer, $"waiting for {Remaining(view)} to leave Raft and gossip");
+            return Blocker.Wait(OperationGate.DeadServer, $"waiting for {remainingServer} to leave Raft and gossip");
         }
 
-        if (
-            view.Guards(OperationGate.Quorum)
-            && ConsulPreconditions.RemovalRefusal(stale.Name, RemoveStalePlanner.Peer(stale, view.Set), view.Set)
-                is { } refusal
-        )
+        if (view.Guards(OperationGate.Quorum))
         {
-            return Blocker.Wait(OperationGate.Quorum, refusal.Message);
+            var peer = RemoveStalePlanner.Peer(deadServer, view.Set);
+            PlanRefusal? refusal = ConsulPreconditions.RemovalRefusal(deadServer.Name, peer, view.Set);
+            if (refusal is not null)
+            {
+                return Blocker.Wait(OperationGate.Quorum, refusal.Message);
+            }
         }
 
-        return new Blocker.DeadServer(stale);
+        return new Blocker.DeadServer(deadServer);
     }
 
-    // Without a Pod of the same name or ID, and failed, left, or unknown in gossip, in two observations.
-    private static IEnumerable<StalePet> DeadServers(OperationView view)
+    // A server is dead if, in two observations, no Pod has its name or ID, and it is failed, left, or unknown in
+    // gossip.
+    private static IEnumerable<StalePet> FindDeadServers(OperationView view)
     {
         if (view.Consul is not { Peers: not null } consul)
         {
@@ -61,21 +64,28 @@ internal static class DeadServerGate
                 });
         }
 
-        IReadOnlyList<StalePet> dead = view.Earlier is { } earlier
+        IReadOnlyList<StalePet> staleServers = view.Earlier is { } earlier
             ? StaleRules.Confirm(earlier, view.Set, view.State.InitialServers)
             : [];
-        return dead.Where(stale =>
-            stale.Kind is StalePetKind.Member or StalePetKind.RaftPeer && WasInSet(stale.NodeId)
+        return staleServers.Where(server =>
+            server.Kind is StalePetKind.Member or StalePetKind.RaftPeer && WasInSet(server.NodeId)
         );
     }
 
-    private static string? Remaining(OperationView view)
+    // Returns the name of a server that has no Pod anymore, but is still in gossip or Raft.
+    private static string? FindRemainingServer(OperationView view)
     {
-        HashSet<string> removed =
-        [
-            .. view.State.InitialServers.Except(view.Set.Pods.Select(view.IdOf).OfType<string>()),
-        ];
-        return view.Consul?.Members.FirstOrDefault(member => member.NodeId is { } id && removed.Contains(id))?.Name
-            ?? view.Consul?.Peers?.FirstOrDefault(peer => removed.Contains(peer.Id))?.Name;
+        IEnumerable<string> currentIds = view.Set.Pods.Select(view.IdOf).OfType<string>();
+        HashSet<string> removedIds = [.. view.State.InitialServers.Except(currentIds)];
+        if (view.Consul is not { } consul)
+        {
+            return null;
+        }
+
+        ObservedMember? remainingMember = consul.Members.FirstOrDefault(member =>
+            member.NodeId is { } id && removedIds.Contains(id)
+        );
+        ObservedPeer? remainingPeer = consul.Peers?.FirstOrDefault(peer => removedIds.Contains(peer.Id));
+        return remainingMember?.Name ?? remainingPeer?.Name;
     }
 }

@@ -6,7 +6,7 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class EmptyReturn
 {
-    private const string Find =
+    private const string FindCauseAdvice =
         "Find out what empties the data folder at the start: the command, an init container, "
         + "the image, or the storage.";
 
@@ -23,77 +23,86 @@ internal static class EmptyReturn
             .. from pod in view.Pets
             where pod is { Running: true, HasTemporaryFolder: false } && view.IsHealthyInRole(pod)
             join claim in view.Set.Claims on pod.DataClaim equals claim.Name
-            select new KeptData(
-                pod.Name,
-                claim.Uid,
-                view.Workload.ChoosesNodeId ? null : view.IdOf(pod),
-                view.IsOnlyServer ? view.Matcher.Health(view.IdOf(pod))?.LastIndex : null
-            ),
+            let nodeId = view.Workload.ChoosesNodeId ? null : view.IdOf(pod)
+            let lastIndex = view.IsOnlyServer ? view.Matcher.Health(view.IdOf(pod))?.LastIndex : null
+            select new KeptData(pod.Name, claim.Uid, nodeId, lastIndex),
         ];
     }
 
     public static Blocker? Check(OperationView view)
     {
-        if (EmptiedServers(view) is not [var empty, ..] || IsAccepted(view))
+        string[] wipedServers = EmptiedServers(view);
+        if (wipedServers.Length == 0 || IsLossAccepted(view))
         {
             return null;
         }
 
+        string problem = $"{wipedServers[0]} has restarted without its data, although it has the same volume.";
+        if (view.IsOnlyServer)
+        {
+            return Blocker.Refuse(
+                ErrorId.ServerReturnedEmpty,
+                $"{problem} It was the only server, so the data is lost.",
+                $"{FindCauseAdvice} To end this operation, run the command again with -Force. "
+                    + "After the correction, restore a backup with Restore-ConsulSnapshot."
+            );
+        }
+
         return Blocker.Refuse(
             ErrorId.ServerReturnedEmpty,
-            $"{empty} has restarted without its data, although it has the same volume. "
-                + (
-                    view.IsOnlyServer
-                        ? "It was the only server, so the data is lost."
-                        : "The rollout has stopped there, and the other servers have the data."
-                ),
-            view.IsOnlyServer
-                ? $"{Find} To end this operation, run the command again with -Force. "
-                    + "After the correction, restore a backup with Restore-ConsulSnapshot."
-                : "Save a snapshot with Save-ConsulSnapshot. "
-                    + $"{Find} Then roll out the correction with Update-ConsulPetSet. To continue anyway, add -Force."
+            $"{problem} The rollout has stopped there, and the other servers have the data.",
+            $"Save a snapshot with Save-ConsulSnapshot. {FindCauseAdvice} Then roll out the correction with "
+                + $"Update-ConsulPetSet. To continue anyway, add -Force."
         );
     }
 
     /// <summary>Returns the servers that have lost their data in the set's current operation.</summary>
     public static string[] EmptiedServers(OperationView view)
     {
-        IReadOnlyList<KeptData> kept = view.Observation.State?.Kept ?? [];
-        return [.. view.Pets.Where(IsEmptied).Select(pod => pod.Name)];
+        IReadOnlyList<KeptData> baselines = view.Observation.State?.Kept ?? [];
+        return [.. view.Pets.Where(IsWiped).Select(pod => pod.Name)];
 
-        bool IsEmptied(ObservedPod pod) => kept.Any(data => data.Server == pod.Name && HasLost(view, pod, data));
+        bool IsWiped(ObservedPod pod) =>
+            baselines.Any(baseline => baseline.Server == pod.Name && HasLostData(view, pod, baseline));
     }
 
     /// <summary>Returns the warning for a run in which -Force has accepted empty servers. Null if it has not.</summary>
-    /// <param name="first">
-    /// The run's first view. Earlier losses do not count, because -Force is also how a user continues after the cure.
+    /// <param name="firstView">
+    /// The run's first view. Earlier losses do not count, because -Force is also how a user continues after the fix.
     /// </param>
-    /// <param name="last">The run's last view.</param>
-    public static string? Warning(OperationView first, OperationView last)
+    /// <param name="lastView">The run's last view.</param>
+    public static string? Warning(OperationView firstView, OperationView lastView)
     {
-        bool isContinued = OperationContinuation.Continues(first.Operation, first.Observation);
+        bool isContinued = OperationContinuation.Continues(firstView.Operation, firstView.Observation);
 
         // The first view can still show the previous node ID of a server that an earlier run has emptied.
-        IEnumerable<ObservedPod> restarted = first.Pets.Where(pod => isContinued && first.TurnOf(pod).HasChange);
-        string[] earlier = [.. restarted.Select(pod => pod.Name)];
-        string[] emptied = [.. EmptiedServers(last).Except(earlier).Order(StringComparer.Ordinal)];
-        if (emptied.Length == 0 || !last.Operation.Waivers.Harm)
+        IEnumerable<ObservedPod> restartedPods = firstView.Pets.Where(pod =>
+            isContinued && firstView.TurnOf(pod).HasChange
+        );
+        string[] earlierServers = [.. restartedPods.Select(pod => pod.Name)];
+        string[] wipedServers = [.. EmptiedServers(lastView).Except(earlierServers).Order(StringComparer.Ordinal)];
+        if (wipedServers.Length == 0 || !lastView.Operation.Waivers.Harm)
         {
             return null;
         }
 
         return "These servers have restarted without their data, although they have the same volumes: "
-            + $"{string.Join(", ", emptied)}. The set can lose all data if its servers restart together. "
-            + $"Save a snapshot with Save-ConsulSnapshot. {Find}";
+            + $"{string.Join(", ", wipedServers)}. The set can lose all data if its servers restart together. "
+            + $"Save a snapshot with Save-ConsulSnapshot. {FindCauseAdvice}";
     }
 
     /// <summary>Names the loss in the prompt, because -Force can have another reason.</summary>
-    public static RolloutFinding Finding(OperationView view) =>
-        view.Operation.Waivers.Harm
-        && (view.IsOnlyServer || view.Operation.Kind == OperationKind.Resume)
-        && EmptiedBy(view) is { } container
-            ? new() { Notes = [$"{Describe(container)} With -Force, that deletes all data."] }
-            : RolloutFinding.None;
+    public static RolloutFinding Finding(OperationView view)
+    {
+        bool startsAllServers = view.IsOnlyServer || view.Operation.Kind == OperationKind.Resume;
+        string? container = EmptiedBy(view);
+        if (!view.Operation.Waivers.Harm || !startsAllServers || container is null)
+        {
+            return RolloutFinding.None;
+        }
+
+        return new RolloutFinding { Notes = [$"{Describe(container)} With -Force, that deletes all data."] };
+    }
 
     public static string Describe(string container) =>
         $"The command of the container '{container}' empties the data folder each time it starts.";
@@ -102,38 +111,50 @@ internal static class EmptyReturn
         view.Operation.TemplateHash is null ? view.Workload.EmptiedBy : view.Operation.EmptiedBy;
 
     // With -Force, the run that has lost the only copy still fails.
-    private static bool IsAccepted(OperationView view)
+    private static bool IsLossAccepted(OperationView view)
     {
-        bool hasStopped = view.Observation.Outcomes.Any(static outcome =>
+        bool hasStoppedServer = view.Observation.Outcomes.Any(static outcome =>
             outcome.Step.Kind
                 is OperationStepKind.DeletePod
                     or OperationStepKind.SetPartition
                     or OperationStepKind.RestartInPlace
         );
-        return view.Operation.Waivers.Harm
-            && !(view.IsOnlyServer && (hasStopped || view.State.Run == view.Operation.Run));
+        bool wasCausedByThisRun = hasStoppedServer || view.State.Run == view.Operation.Run;
+        bool hasLostOnlyCopy = view.IsOnlyServer && wasCausedByThisRun;
+        return view.Operation.Waivers.Harm && !hasLostOnlyCopy;
     }
 
-    private static bool HasLost(OperationView view, ObservedPod pod, KeptData data)
+    private static bool HasLostData(OperationView view, ObservedPod pod, KeptData baseline)
     {
+        bool hasSameVolume = view.Set.Claims.Any(claim => claim.Uid == baseline.Claim && claim.Name == pod.DataClaim);
+        if (!hasSameVolume || !pod.Running || !view.TurnOf(pod).HasChange)
+        {
+            return false;
+        }
+
         // The ID is empty while the agent does not respond.
-        bool hasSameVolume = view.Set.Claims.Any(claim => claim.Uid == data.Claim && claim.Name == pod.DataClaim);
-        if (
-            !hasSameVolume
-            || !pod.Running
-            || !view.TurnOf(pod).HasChange
-            || (pod.AgentNodeId ?? view.IdOf(pod)) is not [_, ..] id
-        )
+        string? nodeId = pod.AgentNodeId ?? view.IdOf(pod);
+        if (string.IsNullOrEmpty(nodeId))
         {
             return false;
         }
 
         // Consul keeps its node ID in the data folder.
-        bool hasOtherId = !view.Workload.ChoosesNodeId && id != (data.NodeId ?? id);
-        bool hasShorterLog = view.Matcher.Health(id)?.LastIndex is > 0 and var index && index < data.Index;
-        bool ranCommand =
-            EmptiedBy(view) is { } container
-            && view.TurnOf(pod).Way >= (container == pod.Container ? ChangeWay.Restart : ChangeWay.NewPod);
-        return hasOtherId || hasShorterLog || (ranCommand && TurnProgress.HasRestarted(view, pod));
+        bool hasOtherId = !view.Workload.ChoosesNodeId && baseline.NodeId is not null && nodeId != baseline.NodeId;
+        long lastIndex = view.Matcher.Health(nodeId)?.LastIndex ?? 0;
+        bool hasShorterLog = baseline.Index is { } previousIndex && lastIndex > 0 && lastIndex < previousIndex;
+        return hasOtherId || hasShorterLog || HasRunWipingCommand(view, pod);
+    }
+
+    private static bool HasRunWipingCommand(OperationView view, ObservedPod pod)
+    {
+        if (EmptiedBy(view) is not { } container)
+        {
+            return false;
+        }
+
+        // A restart in place starts only Consul's container again.
+        ChangeWay requiredMethod = container == pod.Container ? ChangeWay.Restart : ChangeWay.NewPod;
+        return view.TurnOf(pod).Way >= requiredMethod && TurnProgress.HasRestarted(view, pod);
     }
 }

@@ -20,11 +20,11 @@ internal sealed record TakeBack(string Server, string Revision, string Advice)
 
 /// <summary>
 /// Ends a rollout at the server that has rejected its change or is worse off with it, and decides whether the command
-/// takes the change back.
+/// rolls the change back automatically.
 /// </summary>
 internal static class HarmfulChange
 {
-    private const string Retry = "Correct the change, then run the command again.";
+    private const string RetryAdvice = "Correct the change, then run the command again.";
 
     /// <param name="alternative">A sentence for a user who wants the change anyway.</param>
     public static Blocker Stop(
@@ -38,21 +38,25 @@ internal static class HarmfulChange
         Advice advice = $"{alternative} ".TrimStart() + Return(view.Workload, view.Operation);
         return Blocker.Refuse(error, $"{message} The rollout has stopped there.", advice) with
         {
-            TakeBack = TakeBackOf(view, server, $"{Retry} {alternative}".TrimEnd()),
+            TakeBack = FindRollback(view, server, $"{RetryAdvice} {alternative}".TrimEnd()),
         };
     }
 
     /// <summary>
-    /// Waits for a server that the change can have harmed. If the server does not recover in time, the command takes
+    /// Waits for a server that the change can have harmed. If the server does not recover in time, the command rolls
     /// the change back.
     /// </summary>
-    public static Blocker Hold(OperationView view, OperationGate gate, ObservedPod pod, string reason) =>
-        Blocker.Wait(gate, reason) with
+    public static Blocker Hold(OperationView view, OperationGate gate, ObservedPod pod, string reason)
+    {
+        Blocker blocker = Blocker.Wait(gate, reason);
+        if (view.Operation.Waivers.Harm || view.Operation.RaisesMemory)
         {
-            TakeBack = view.Operation is { Waivers.Harm: true } or { RaisesMemory: true }
-                ? null
-                : TakeBackOf(view, pod.Name, "Fix the reported problem, then run the command again."),
-        };
+            return blocker;
+        }
+
+        TakeBack? rollback = FindRollback(view, pod.Name, "Fix the reported problem, then run the command again.");
+        return blocker with { TakeBack = rollback };
+    }
 
     /// <summary>
     /// Returns how a user gets the previous state back: with a rollback, or in the tool that has made the change.
@@ -83,70 +87,87 @@ internal static class HarmfulChange
     }
 
     /// <summary>
-    /// Returns the Pods that can stop to take a change back. Nobody has confirmed an outage, or the restart of another
-    /// server.
+    /// Returns the Pods that may stop. An automatic rollback stops only the failed server, because nobody has confirmed
+    /// an outage or the restart of another server.
     /// </summary>
-    public static ObservedPod[] CanStop(OperationView view, ObservedPod[] outdated) =>
-        view.Operation.TakesBackFrom is { } server
-            ? [.. outdated.Where(pod => pod.Name == server && !(view.IsOnlyServer && pod.Running))]
-            : outdated;
+    public static ObservedPod[] CanStop(OperationView view, ObservedPod[] outdatedPods)
+    {
+        if (view.Operation.TakesBackFrom is not { } failedServer)
+        {
+            return outdatedPods;
+        }
+
+        return [.. outdatedPods.Where(pod => pod.Name == failedServer && !WouldCauseOutage(pod))];
+
+        bool WouldCauseOutage(ObservedPod pod) => view.IsOnlyServer && pod.Running;
+    }
 
     /// <summary>
-    /// Returns the harmed servers for an operation that replaces another one, so that the same change does not pass
-    /// them later.
+    /// Returns the harmed servers for an operation that replaces another one, so that a retry of the same change stops
+    /// at these servers again.
     /// </summary>
     public static IReadOnlyList<HarmedServer> Inherited(OperationView view)
     {
-        if (view.Observation.State is not { TemplateHash: { } template } replaced)
+        if (view.Observation.State is not { TemplateHash: { } template } replacedState)
         {
             return [];
         }
 
-        IEnumerable<HarmedServer> added =
+        IEnumerable<HarmedServer> newlyHarmedServers =
             from pod in view.Pets
             let turn = view.TurnOf(pod)
-            where replaced.Purpose == RunPurpose.Command && turn is { WasHealthy: true, Way: < ChangeWay.Restart }
+            where replacedState.Purpose == RunPurpose.Command && turn is { WasHealthy: true, Way: < ChangeWay.Restart }
             where turn.Phase != TurnPhase.Done || !view.IsHealthy(pod) || pod.Name == view.Operation.TakesBackFrom
             select new HarmedServer(pod.Uid, template);
-        return [.. replaced.Harmed.Union(added)];
+        return [.. replacedState.Harmed.Union(newlyHarmedServers)];
     }
 
     /// <summary>Returns whether the change of this operation has harmed a server in an earlier attempt.</summary>
-    public static bool HasHarmed(OperationView view, ObservedPod pod) =>
-        !view.Operation.UnhealthyFirst
-        && (
-            view.State.Harmed.Contains(new(pod.Uid, view.State.TemplateHash!))
-            || EarlierState.IsHarmed(view.State, view.Set, pod)
-        );
+    public static bool HasHarmed(OperationView view, ObservedPod pod)
+    {
+        if (view.Operation.UnhealthyFirst)
+        {
+            return false;
+        }
+
+        var server = new HarmedServer(pod.Uid, view.State.TemplateHash!);
+        return view.State.Harmed.Contains(server) || EarlierState.IsHarmed(view.State, view.Set, pod);
+    }
 
     private static bool IsFromTool(ObservedWorkload workload, OperationRequest operation) =>
         workload.Tool is not null && operation.TemplateHash == operation.ReplacedTemplate;
 
     // A server that has restarted can have a newer version and newer data, so only the user decides about its rollback.
-    private static TakeBack? TakeBackOf(OperationView view, string server, string advice)
+    private static TakeBack? FindRollback(OperationView view, string server, string advice)
     {
         OperationRequest operation = view.Operation;
-        if (
-            operation is not { TemplateHash: not null, OutdatedSettings.Count: 0, Purpose: RunPurpose.Command }
-            || IsFromTool(view.Workload, operation)
-            || view.Pets.Any(pod => view.TurnOf(pod) is { HasChange: true, Way: >= ChangeWay.Restart })
-        )
+        bool isTemplateChange =
+            operation is { TemplateHash: not null, OutdatedSettings.Count: 0, Purpose: RunPurpose.Command };
+        if (!isTemplateChange || IsFromTool(view.Workload, operation))
         {
             return null;
         }
 
-        string?[] previous =
+        if (view.Pets.Any(pod => view.TurnOf(pod) is { HasChange: true, Way: >= ChangeWay.Restart }))
+        {
+            return null;
+        }
+
+        string?[] previousRevisions =
         [
             .. from pod in view.Pets
-            group pod by view.IsPending(pod) ? pod.CompleteRevision : view.TurnOf(pod).From into same
-            orderby same.Count() descending
-            select same.Key,
+            let revision = view.IsPending(pod) ? pod.CompleteRevision : view.TurnOf(pod).From
+            group pod by revision into podsWithRevision
+            orderby podsWithRevision.Count() descending
+            select podsWithRevision.Key,
         ];
-        return
-            previous is [{ } revision, ..]
-            && revision != view.Workload.UpdateRevision
-            && (previous.Length == 1 || view.State.StopsNoServer)
-            ? new(server, revision, advice)
-            : null;
+        string? mostCommonRevision = previousRevisions.FirstOrDefault();
+        if (mostCommonRevision is null || mostCommonRevision == view.Workload.UpdateRevision)
+        {
+            return null;
+        }
+
+        bool canRollBack = previousRevisions.Length == 1 || view.State.StopsNoServer;
+        return canRollBack ? new TakeBack(server, mostCommonRevision, advice) : null;
     }
 }

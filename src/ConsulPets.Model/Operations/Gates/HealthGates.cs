@@ -8,7 +8,7 @@ namespace ConsulPets.Operations;
 internal static class HealthGates
 {
     /// <summary>
-    /// Holds until Consul's state is known. Refuses if a permission is missing, because waiting does not help.
+    /// Waits until Consul's state is known. Refuses if a permission is missing, because waiting does not help.
     /// </summary>
     public static Blocker? ConsulIsKnown(OperationView view)
     {
@@ -17,71 +17,74 @@ internal static class HealthGates
             return null;
         }
 
-        return
-            refusal.ErrorId is ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied
-            && !UnknownToken.CanBeLearned(view.Set)
+        bool lacksPermission = refusal.ErrorId is ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied;
+        return lacksPermission && !UnknownToken.CanBeLearned(view.Set)
             ? Blocker.Refuse(refusal)
             : Blocker.Wait(OperationGate.KnownState, refusal.Message);
     }
 
     /// <summary>
-    /// Holds until the controller has processed the latest write. Until then, the status describes an earlier state.
+    /// Waits until the controller has processed the latest write. Until then, the status describes an earlier state.
     /// </summary>
     public static Blocker? ControllerIsCurrent(OperationView view) =>
         view.Guards(OperationGate.Controller) && !view.Workload.ControllerIsCurrent
             ? Blocker.Wait(OperationGate.Controller, "the controller has not processed the latest change yet")
             : null;
 
-    /// <summary>Holds until all servers have restarted and are healthy voters again.</summary>
-    /// <param name="previous">The Pods that were deleted, or will be.</param>
+    /// <summary>Waits until all servers have restarted and are healthy voters again.</summary>
+    /// <param name="previousPods">The Pods that were deleted, or will be.</param>
     public static Blocker? ServersAreBack(
         OperationView view,
         IEnumerable<string> servers,
-        IEnumerable<ObservedPod> previous
+        IEnumerable<ObservedPod> previousPods
     )
     {
-        string? missing = servers
-            .Select(name =>
-                WaitRules.JudgeRestart(
-                    name,
-                    previous.FirstOrDefault(pod => pod.Name == name)?.Uid ?? string.Empty,
-                    view.Set
-                )
-            )
-            .FirstOrDefault(static verdict => !verdict.IsMet)
-            ?.Missing;
-        return missing is null || !view.Guards(OperationGate.Pods) ? null : Blocker.Wait(OperationGate.Pods, missing);
+        if (!view.Guards(OperationGate.Pods))
+        {
+            return null;
+        }
+
+        foreach (string name in servers)
+        {
+            string previousUid = previousPods.FirstOrDefault(pod => pod.Name == name)?.Uid ?? string.Empty;
+            var verdict = WaitRules.JudgeRestart(name, previousUid, view.Set);
+            if (!verdict.IsMet)
+            {
+                return verdict.Missing is { } reason ? Blocker.Wait(OperationGate.Pods, reason) : null;
+            }
+        }
+
+        return null;
     }
 
-    public static Blocker? NoOtherPodStops(PlannedServerChange change) =>
-        change
-            .View.Set.Pods.Where(pod => pod.Name != change.Excluded)
+    public static Blocker? NoOtherPodStops(PlannedServerChange change)
+    {
+        IEnumerable<ObservedPod> otherPods = change.View.Set.Pods.Where(pod => pod.Name != change.Excluded);
+        ObservedPod? stoppingPod = otherPods
             .Concat(change.View.NeighborPods)
-            .FirstOrDefault(static pod => pod.Deleting)
-            is { } stopping
-            ? Blocker.Wait(OperationGate.Pods, $"{stopping.Name} is stopping")
-            : null;
+            .FirstOrDefault(static pod => pod.Deleting);
+        return stoppingPod is null ? null : Blocker.Wait(OperationGate.Pods, $"{stoppingPod.Name} is stopping");
+    }
 
     public static Blocker? AllPodsAreReady(PlannedServerChange change)
     {
-        ObservedPod[] pods = [.. change.View.Pets.Where(pod => pod.Name != change.Excluded)];
-
-        string? back = change.Kind == ServerChange.Replace ? InPlaceReturn.AheadOfProbe(change.View)?.Name : null;
-        if (
-            pods.FirstOrDefault(pod =>
-                pod.Name != back && !(pod.Running && (pod.Ready || HasJustJoined(change, pod)))
-            ) is
-            { } pod
-        )
+        OperationView view = change.View;
+        ObservedPod[] pods = [.. view.Pets.Where(pod => pod.Name != change.Excluded)];
+        string? serverAwaitingProbe =
+            change.Kind == ServerChange.Replace ? InPlaceReturn.AheadOfProbe(view)?.Name : null;
+        foreach (ObservedPod pod in pods.Where(pod => pod.Name != serverAwaitingProbe))
         {
-            bool lacksVote = PetSetHealth.LacksOnlyVote(change.View.Set, pod);
-            return Blocker.Wait(
-                OperationGate.Pods,
-                lacksVote ? $"{pod.Name} is not a voter yet" : PetSetHealth.NotReady(pod)
-            );
+            bool isReady = pod.Running && (pod.Ready || HasJustJoined(change, pod));
+            if (!isReady)
+            {
+                bool lacksVote = PetSetHealth.LacksOnlyVote(view.Set, pod);
+                string reason = lacksVote ? $"{pod.Name} is not a voter yet" : PetSetHealth.NotReady(pod);
+                return Blocker.Wait(OperationGate.Pods, reason);
+            }
         }
 
-        return AllPodsExist(pods.Length, change.View.Workload.Replicas - (change.Excluded is null ? 0 : 1));
+        int expectedCount = change.Excluded is null ? view.Workload.Replicas : view.Workload.Replicas - 1;
+        return CheckPodCount(pods.Length, expectedCount);
     }
 
     // An unhealthy server can still vote, and a crashed one can return at any moment. So only one server is replaced at
@@ -89,13 +92,15 @@ internal static class HealthGates
     public static Blocker? ReplacedServersAreHealthy(PlannedServerChange change)
     {
         OperationView view = change.View;
-        return
-            view.Pets.FirstOrDefault(pod =>
-                pod.Name != change.Excluded && !view.IsPending(pod) && (!pod.Ready || !view.IsHealthyInRole(pod))
-            )
-                is { } pod
-            ? Blocker.Wait(OperationGate.Pods, $"{pod.Name} is not a healthy voter yet")
-            : AllPodsExist(view.Pets.Count, view.Workload.Replicas);
+        foreach (ObservedPod pod in view.Pets.Where(pod => pod.Name != change.Excluded && !view.IsPending(pod)))
+        {
+            if (!pod.Ready || !view.IsHealthyInRole(pod))
+            {
+                return Blocker.Wait(OperationGate.Pods, $"{pod.Name} is not a healthy voter yet");
+            }
+        }
+
+        return CheckPodCount(view.Pets.Count, view.Workload.Replicas);
     }
 
     public static Blocker? RestartedServersAreHealthy(PlannedServerChange change) =>
@@ -106,7 +111,7 @@ internal static class HealthGates
         OperationView view = change.View;
         foreach (ObservedPod pod in view.Pets.Where(pod => pod.Name != change.Excluded))
         {
-            if (Problem(pod) is { } problem)
+            if (FindProblem(pod) is { } problem)
             {
                 return Blocker.Wait(OperationGate.Voters, $"{pod.Name} {problem}");
             }
@@ -119,23 +124,27 @@ internal static class HealthGates
 
         // The excluded server is not healthy, so only the number of voters changes.
         int voters = view.Consul!.Peers!.Count(peer => peer.IsVoter && peer.Id != change.ExcludedId);
-        int healthy = view.Quorum.HealthyVoters;
-        if (healthy < voters)
+        int healthyVoters = view.Quorum.HealthyVoters;
+        if (healthyVoters < voters)
         {
             return Blocker.Wait(
                 OperationGate.Voters,
-                Invariant($"{healthy} of {voters} voters are healthy (to list stale voters, run Find-StalePet)")
+                Invariant($"{healthyVoters} of {voters} voters are healthy (to list stale voters, run Find-StalePet)")
             );
         }
 
-        return change.Excluded is null && view.Set.ExpectedVoters >= 3 && new RaftQuorum(voters, healthy).Tolerance < 1
-            ? Blocker.Wait(
+        bool needsSpareVoter = change.Excluded is null && view.Set.ExpectedVoters >= 3;
+        if (needsSpareVoter && new RaftQuorum(voters, healthyVoters).Tolerance < 1)
+        {
+            return Blocker.Wait(
                 OperationGate.Voters,
                 Invariant($"quorum would be lost if one of the {voters} voters stopped")
-            )
-            : null;
+            );
+        }
 
-        string? Problem(ObservedPod pod)
+        return null;
+
+        string? FindProblem(ObservedPod pod)
         {
             if (view.Matcher.Member(pod) is not { Status: ConsulMemberStatus.Alive } member)
             {
@@ -180,60 +189,68 @@ internal static class HealthGates
         return null;
     }
 
-    // Autopilot promotes a returning server only after this time (hashicorp/raft-autopilot), and a flapping one starts
-    // again.
-    public static Blocker? AllVotersAreStable(PlannedServerChange change) =>
-        Stable(
-            change.View,
-            (change.View.Consul?.Peers ?? [])
-                .Where(peer => peer.IsVoter && peer.Id != change.ExcludedId)
-                .Select(static peer => (peer.Name, (string?)peer.Id))
-        );
+    // Autopilot promotes a returning server only after ServerStabilizationTime (hashicorp/raft-autopilot). That time
+    // starts again whenever the server becomes unhealthy.
+    public static Blocker? AllVotersAreStable(PlannedServerChange change)
+    {
+        IEnumerable<ObservedPeer> peers = change.View.Consul?.Peers ?? [];
+        IEnumerable<(string Name, string? Id)> voters = peers
+            .Where(peer => peer.IsVoter && peer.Id != change.ExcludedId)
+            .Select(static peer => (peer.Name, (string?)peer.Id));
+        return CheckStability(change.View, voters);
+    }
 
     public static Blocker? RestartedServersAreStable(PlannedServerChange change)
     {
         OperationView view = change.View;
-        IEnumerable<ObservedPod> restarted = view.Set.Pods.Where(pod =>
+        IEnumerable<ObservedPod> restartedPods = view.Set.Pods.Where(pod =>
             !view.IsStatefulSet || change.Restarted.Contains(pod.Name, StringComparer.OrdinalIgnoreCase)
         );
-        return change.Restarted.Length == 0 ? null : Stable(view, restarted.Select(pod => (pod.Name, view.IdOf(pod))));
+        return change.Restarted.Length == 0
+            ? null
+            : CheckStability(view, restartedPods.Select(pod => (pod.Name, view.IdOf(pod))));
     }
 
     // The probe sees a new vote some seconds later. Nothing stops while a set grows, so only its end waits for that.
-    private static bool HasJustJoined(PlannedServerChange change, ObservedPod pod) =>
-        change
-            is {
-                Kind: ServerChange.Continue,
-                View.Observation.State: { Kind: OperationKind.Resize or OperationKind.Resume } state
-            }
-        && state.TargetReplicas > change.View.Workload.Replicas
-        && pod.LastExit is null
-        && change.View.IsHealthyVoter(pod);
-
-    private static Blocker? AllPodsExist(int pods, int expected) =>
-        pods == expected ? null : Blocker.Wait(OperationGate.Pods, Invariant($"{pods} of {expected} Pods exist"));
-
-    private static Blocker? Stable(OperationView view, IEnumerable<(string Name, string? Id)> servers)
+    private static bool HasJustJoined(PlannedServerChange change, ObservedPod pod)
     {
-        if (view.Observation.Autopilot?.ServerStabilizationTime is not { } required)
+        OperationView view = change.View;
+        if (change.Kind != ServerChange.Continue || view.Observation.State is not { } state)
+        {
+            return false;
+        }
+
+        bool isGrowing =
+            state.Kind is OperationKind.Resize or OperationKind.Resume && state.TargetReplicas > view.Workload.Replicas;
+        return isGrowing && pod.LastExit is null && view.IsHealthyVoter(pod);
+    }
+
+    private static Blocker? CheckPodCount(int podCount, int expectedCount) =>
+        podCount == expectedCount
+            ? null
+            : Blocker.Wait(OperationGate.Pods, Invariant($"{podCount} of {expectedCount} Pods exist"));
+
+    private static Blocker? CheckStability(OperationView view, IEnumerable<(string Name, string? Id)> servers)
+    {
+        if (view.Observation.Autopilot?.ServerStabilizationTime is not { } requiredTime)
         {
             return Blocker.Wait(OperationGate.Stable, "Autopilot did not report its ServerStabilizationTime");
         }
 
         foreach ((string name, string? id) in servers)
         {
-            if (view.Matcher.Health(id)?.StableSince is not { } since)
+            if (view.Matcher.Health(id)?.StableSince is not { } stableSince)
             {
                 return Blocker.Wait(OperationGate.Stable, $"Autopilot did not report how long {name} has been healthy");
             }
 
-            TimeSpan stable = view.Set.Taken - since;
-            if (stable < required && !InPlaceReturn.IsStable(view, id!))
+            TimeSpan stableTime = view.Set.Taken - stableSince;
+            if (stableTime < requiredTime && !InPlaceReturn.IsStable(view, id!))
             {
-                double seconds = Math.Max(0, stable.TotalSeconds);
+                double seconds = Math.Max(0, stableTime.TotalSeconds);
                 return Blocker.Wait(
                     OperationGate.Stable,
-                    Invariant($"{name} has been healthy for {seconds:0} of {required.TotalSeconds:0} s")
+                    Invariant($"{name} has been healthy for {seconds:0} of {requiredTime.TotalSeconds:0} s")
                 );
             }
         }

@@ -13,37 +13,48 @@ internal static class InPlaceReturn
     public static readonly TimeSpan SurelyNoticed = TimeSpan.FromSeconds(10);
 
     // Autopilot checks the servers every 2 s. A new leader needs two checks.
-    private static readonly TimeSpan FirstReport = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FirstReportDelay = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// Returns the servers that know the leader and all voters in both observations, and that have all log entries of
     /// the first one.
     /// </summary>
-    public static IReadOnlyCollection<string> Following(PetSetObservation? before, PetSetObservation now)
+    public static IReadOnlyCollection<string> Following(PetSetObservation? earlierSet, PetSetObservation currentSet)
     {
-        if (before is null || now.Consul is not { LeaderAddress: { } leader, Peers: { } peers })
+        if (earlierSet is null || currentSet.Consul is not { LeaderAddress: { } leader, Peers: { } peers })
         {
             return [];
         }
 
-        long? written = before.Servers.Max(static server => server.Log?.Index);
-        return
-        [
-            .. now
-                .Pods.Where(pod =>
-                    before.Pods.Any(same => (same.Uid, same.ContainerId) == (pod.Uid, pod.ContainerId))
-                    && Connected(before, pod) is not null
-                    && Connected(now, pod)?.Log?.Index >= written
-                )
-                .Select(static pod => pod.Name),
-        ];
+        if (earlierSet.Servers.Max(static server => server.Log?.Index) is not { } requiredIndex)
+        {
+            return [];
+        }
 
-        ObservedServer? Connected(PetSetObservation set, ObservedPod pod) =>
-            set.Servers.FirstOrDefault(server =>
-                server.Pod == pod.Name
-                && server.Leader == leader
-                && peers.All(peer => !peer.IsVoter || server.Alive?.Contains(peer.Id) == true)
+        return [.. currentSet.Pods.Where(HasCaughtUp).Select(static pod => pod.Name)];
+
+        bool HasCaughtUp(ObservedPod pod)
+        {
+            bool hasSameContainer = earlierSet.Pods.Any(earlierPod =>
+                earlierPod.Uid == pod.Uid && earlierPod.ContainerId == pod.ContainerId
             );
+            if (!hasSameContainer || FindConnectedServer(earlierSet, pod) is null)
+            {
+                return false;
+            }
+
+            return FindConnectedServer(currentSet, pod)?.Log is { } log && log.Index >= requiredIndex;
+        }
+
+        ObservedServer? FindConnectedServer(PetSetObservation set, ObservedPod pod) =>
+            set.Servers.FirstOrDefault(server =>
+                server.Pod == pod.Name && server.Leader == leader && SeesAllVoters(server)
+            );
+
+        bool SeesAllVoters(ObservedServer server) =>
+            peers
+                .Where(static peer => peer.IsVoter)
+                .All(voter => server.Alive is not null && server.Alive.Contains(voter.Id));
     }
 
     /// <summary>Returns a server whose new container runs after a restart in place, but does not respond yet.</summary>
@@ -55,74 +66,127 @@ internal static class InPlaceReturn
         );
 
     /// <summary>Returns whether a server can be back from its restart in place at any moment.</summary>
-    public static bool IsExpected(OperationObservation observation) =>
-        observation.Set.Pods.Any(pod =>
-            pod.Restarted?.IsWithin(SurelyNoticed, observation.Set.Taken) == true
-            || (pod.WasSignaledLately(observation.Set.Taken) && pod.Running && (pod.IsOutsideService || !pod.Ready))
-        );
+    public static bool IsExpected(OperationObservation observation)
+    {
+        DateTimeOffset currentTime = observation.Set.Taken;
+        foreach (ObservedPod pod in observation.Set.Pods)
+        {
+            bool hasJustRestarted = pod.Restarted is { } restart && restart.IsWithin(SurelyNoticed, currentTime);
+            bool isInService = pod.Ready && !pod.IsOutsideService;
+            bool isStarting = pod.WasSignaledLately(currentTime) && pod.Running && !isInService;
+            if (hasJustRestarted || isStarting)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>
     /// Returns whether a server can return to its Service. Its Pod need not be ready: the return makes the kubelet run
     /// the probe at once.
     /// </summary>
-    public static bool IsVerified(OperationView view, ObservedPod pod) =>
-        pod.Restarted!.Container != pod.ContainerId
-        && view.Observation.Following.Contains(pod.Name)
-        && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Answered }
-        && (view.Observation.Data is not { } data || (data.Compared.Contains(pod.Name) && !data.Differs(pod.Name)));
+    public static bool IsVerified(OperationView view, ObservedPod pod)
+    {
+        bool hasNewContainer = pod.Restarted!.Container != pod.ContainerId;
+        bool answersReads = view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Answered };
+        if (!hasNewContainer || !answersReads || !view.Observation.Following.Contains(pod.Name))
+        {
+            return false;
+        }
 
-    /// <summary>Holds until all servers that restart in place are back.</summary>
-    /// <param name="excluded">The server that may be unhealthy.</param>
-    public static Blocker? Check(OperationView view, string? excluded) =>
-        view
-            .Set.Pods.Where(pod => pod.Name != excluded)
-            .Concat(view.NeighborPods)
-            .FirstOrDefault(pod => IsRestarting(view, pod))
-            is { } restarting
-            ? Blocker.Wait(OperationGate.InPlace, $"{restarting.Name} is restarting")
-            : null;
+        DataComparison? data = view.Observation.Data;
+        return data is null || (data.Compared.Contains(pod.Name) && !data.Differs(pod.Name));
+    }
+
+    /// <summary>Waits until all servers that restart in place are back.</summary>
+    /// <param name="excludedServer">The server that may be unhealthy.</param>
+    public static Blocker? Check(OperationView view, string? excludedServer)
+    {
+        IEnumerable<ObservedPod> pods = view
+            .Set.Pods.Where(pod => pod.Name != excludedServer)
+            .Concat(view.NeighborPods);
+        ObservedPod? restartingPod = pods.FirstOrDefault(pod => IsRestarting(view, pod));
+        return restartingPod is null
+            ? null
+            : Blocker.Wait(OperationGate.InPlace, $"{restartingPod.Name} is restarting");
+    }
 
     /// <summary>
     /// Returns a server that is back, but whose readiness probe has not run yet. Null until another restarted Pod is
     /// ready, which serves the clients and proves that the probe works with the new image.
     /// </summary>
-    public static ObservedPod? AheadOfProbe(OperationView view) =>
-        view.Pets.Any(pod => pod.Ready && view.TurnOf(pod) is { HasChange: true, Way: ChangeWay.Restart })
-            ? view.Pets.FirstOrDefault(pod =>
-                pod is { Ready: false, Running: true }
-                && pod.WasSignaledLately(view.Set.Taken)
-                && view.Observation.Following.Contains(pod.Name)
-            )
-            : null;
+    public static ObservedPod? AheadOfProbe(OperationView view)
+    {
+        bool probeWorks = view.Pets.Any(pod =>
+            pod.Ready && view.TurnOf(pod) is { HasChange: true, Way: ChangeWay.Restart }
+        );
+        if (!probeWorks)
+        {
+            return null;
+        }
+
+        return view.Pets.FirstOrDefault(pod =>
+            pod is { Ready: false, Running: true }
+            && pod.WasSignaledLately(view.Set.Taken)
+            && view.Observation.Following.Contains(pod.Name)
+        );
+    }
 
     /// <summary>
     /// Returns whether a voter is stable although Autopilot has just started to count again, after its restart in place
     /// or after a change of the leader.
     /// </summary>
-    public static bool IsStable(OperationView view, string id) =>
-        view.Observation.Following.Count > 0
-        && view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken))
-        && view.Pets.FirstOrDefault(pod => view.IdOf(pod) == id) is { } server
-        && view.Observation.Following.Contains(server.Name)
-        && (
-            view.Matcher.Health(id)?.StableSince - view.Matcher.Health(view.Consul?.Leader?.Id)?.StableSince
-                <= FirstReport
-            || (
-                server.Restarted is { } restart
-                && server.Restarts == restart.Restarts + 1
-                && server.WasSignaledLately(view.Set.Taken)
-            )
-        );
+    public static bool IsStable(OperationView view, string id)
+    {
+        if (!view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken)))
+        {
+            return false;
+        }
+
+        ObservedPod? server = view.Pets.FirstOrDefault(pod => view.IdOf(pod) == id);
+        if (server is null || !view.Observation.Following.Contains(server.Name))
+        {
+            return false;
+        }
+
+        if (IsStableSinceElection(view, id))
+        {
+            return true;
+        }
+
+        bool hasRestartedOnce = server.Restarted is { } restart && server.Restarts == restart.Restarts + 1;
+        return hasRestartedOnce && server.WasSignaledLately(view.Set.Taken);
+    }
+
+    private static bool IsStableSinceElection(OperationView view, string id)
+    {
+        DateTimeOffset? serverStableSince = view.Matcher.Health(id)?.StableSince;
+        DateTimeOffset? leaderStableSince = view.Matcher.Health(view.Consul?.Leader?.Id)?.StableSince;
+        if (serverStableSince is null || leaderStableSince is null)
+        {
+            return false;
+        }
+
+        return serverStableSince.Value - leaderStableSince.Value <= FirstReportDelay;
+    }
 
     // If the kubelet learned the new image too late, it has started the previous one, and stops it again.
     // Another name for the same image can look the same for a minute, because the kubelet can report the previous name.
-    private static bool IsRestarting(OperationView view, ObservedPod pod) =>
-        pod.Restarted is { } restart
-        && (
-            (
-                pod.Running
-                && pod.WasSignaledLately(view.Set.Taken)
-                && (restart.Container == pod.ContainerId || restart.Image == pod.StartedImage)
-            ) || (restart.IsWithin(SurelyNoticed, view.Set.Taken) && !view.Observation.Following.Contains(pod.Name))
-        );
+    private static bool IsRestarting(OperationView view, ObservedPod pod)
+    {
+        if (pod.Restarted is not { } restart)
+        {
+            return false;
+        }
+
+        bool runsPreviousContainerOrImage = restart.Container == pod.ContainerId || restart.Image == pod.StartedImage;
+        if (pod.Running && pod.WasSignaledLately(view.Set.Taken) && runsPreviousContainerOrImage)
+        {
+            return true;
+        }
+
+        return restart.IsWithin(SurelyNoticed, view.Set.Taken) && !view.Observation.Following.Contains(pod.Name);
+    }
 }

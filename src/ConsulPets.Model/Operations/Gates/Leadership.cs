@@ -13,72 +13,106 @@ internal static class Leadership
     {
         // Among equal versions, prefer a server that does not restart again, then the one that restarts or is removed
         // last.
-        ObservedPod[] older = Older(view);
-        ObservedPod? successor = Candidates(view, leader)
-            .OrderBy(pod => view.Consul!.IsNewer(view.IdOf(pod), view.IdOf(leader)))
-            .ThenByDescending(pod => older.Contains(pod))
-            .ThenBy(view.IsPending)
-            .FirstOrDefault();
+        ObservedPod[] olderPods = FindOlderPods(view);
+        ObservedPod[] candidates = [.. FindCandidates(view, leader)];
+        candidates = Prefer(candidates, pod => !view.Consul!.IsNewer(view.IdOf(pod), view.IdOf(leader)));
+        candidates = Prefer(candidates, pod => olderPods.Contains(pod));
+        candidates = Prefer(candidates, pod => !view.IsPending(pod));
+        ObservedPod? successor = candidates.FirstOrDefault();
         return RequireLeader(successor, $"so that {leader.Name} can stop");
     }
 
     /// <summary>
     /// Returns the server with the older image that must lead instead. Null if none is needed or available.
     /// </summary>
-    /// <param name="next">The server that stops next.</param>
-    public static Blocker? ReturnToOlder(OperationView view, ObservedPod? next)
+    /// <param name="nextPod">The server that stops next.</param>
+    public static Blocker? ReturnToOlder(OperationView view, ObservedPod? nextPod)
     {
-        ObservedPod[] older = Older(view);
-        return older.Length > 0 && view.CanTransfer && view.Pets.Except(older).Any(view.IsLeader)
-            ? RequireLeader(Candidates(view, next).Intersect(older).FirstOrDefault(), "so that the older version leads")
-            : null;
+        ObservedPod[] olderPods = FindOlderPods(view);
+        bool newerVersionLeads = olderPods.Length > 0 && view.Pets.Except(olderPods).Any(view.IsLeader);
+        if (!newerVersionLeads || !view.CanTransfer)
+        {
+            return null;
+        }
+
+        ObservedPod? successor = FindCandidates(view, nextPod).Intersect(olderPods).FirstOrDefault();
+        return RequireLeader(successor, "so that the older version leads");
     }
 
     /// <summary>
     /// Returns whether all servers run the version of the template already, so that they can change in any order.
     /// </summary>
-    public static bool KeepsVersion(OperationView view) =>
-        view.Pets.All(pod =>
-            pod.Image == view.Workload.Image
-            || (TagOf(pod.Image) is { Build: < int.MaxValue } tag && tag == TagOf(view.Workload.Image))
-        )
-        && view.Pets.Select(pod => view.Matcher.Member(pod)?.Build)
-            .Where(static build => !string.IsNullOrEmpty(build))
-            .Distinct()
-            .Count() <= 1;
+    public static bool KeepsVersion(OperationView view)
+    {
+        if (!view.Pets.All(pod => HaveSameVersion(pod.Image, view.Workload.Image)))
+        {
+            return false;
+        }
+
+        IEnumerable<string?> builds = view.Pets.Select(pod => view.Matcher.Member(pod)?.Build);
+        return builds.Where(static build => !string.IsNullOrEmpty(build)).Distinct().Count() <= 1;
+    }
+
+    private static bool HaveSameVersion(string image, string otherImage)
+    {
+        if (image == otherImage)
+        {
+            return true;
+        }
+
+        Version? version = ParseVersion(image);
+        bool hasPatchVersion = version is { Build: < int.MaxValue };
+        return hasPatchVersion && version == ParseVersion(otherImage);
+    }
+
+    // Returns the preferred Pods, or all Pods if none is preferred.
+    private static ObservedPod[] Prefer(ObservedPod[] pods, Func<ObservedPod, bool> isPreferred)
+    {
+        ObservedPod[] preferredPods = [.. pods.Where(isPreferred)];
+        return preferredPods.Length > 0 ? preferredPods : pods;
+    }
 
     // Empty if the version does not change. In a rollback, the template has the older image. An undo of a rollback is
     // an upgrade, so the tags decide first.
-    private static ObservedPod[] Older(OperationView view)
+    private static ObservedPod[] FindOlderPods(OperationView view)
     {
-        ObservedPod[] pending =
+        ObservedPod[] pendingPods =
         [
             .. view.Pets.Where(pod =>
                 view.Operation.TemplateHash is not null && pod.Image != view.Workload.Image && view.IsPending(pod)
             ),
         ];
-        if (pending.Length == 0 || KeepsVersion(view))
+        if (pendingPods.Length == 0 || KeepsVersion(view))
         {
             return [];
         }
 
-        Version? from = pending.Min(static pod => TagOf(pod.Image));
-        Version? to = TagOf(view.Workload.Image);
-        bool isRollback = from is null || to is null ? view.Operation.Kind == OperationKind.Undo : to < from;
-        return isRollback ? [.. view.Pets.Except(pending)] : pending;
+        Version? currentVersion = pendingPods.Min(static pod => ParseVersion(pod.Image));
+        Version? targetVersion = ParseVersion(view.Workload.Image);
+        bool isRollback =
+            currentVersion is null || targetVersion is null
+                ? view.Operation.Kind == OperationKind.Undo
+                : targetVersion < currentVersion;
+        return isRollback ? [.. view.Pets.Except(pendingPods)] : pendingPods;
     }
 
     // The tag "1.22" means the latest 1.22 version.
-    private static Version? TagOf(string image) =>
-        ImageReference.Parse(image).Version is { } tag
-            ? new Version(tag.Major, tag.Minor, tag.Build < 0 ? int.MaxValue : tag.Build)
-            : null;
+    private static Version? ParseVersion(string image)
+    {
+        if (ImageReference.Parse(image).Version is not { } version)
+        {
+            return null;
+        }
 
-    private static IEnumerable<ObservedPod> Candidates(OperationView view, ObservedPod? stopping)
+        int patch = version.Build < 0 ? int.MaxValue : version.Build;
+        return new Version(version.Major, version.Minor, patch);
+    }
+
+    private static IEnumerable<ObservedPod> FindCandidates(OperationView view, ObservedPod? stoppingPod)
     {
         IEnumerable<ObservedPod> voters = view
             .Pets.Where(pod =>
-                pod.Name != stopping?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod)
+                pod.Name != stoppingPod?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod)
             )
             .OrderBy(view.Place);
         if (view.Observation.Data is not { Incomplete.Count: > 0 } data)
@@ -87,11 +121,14 @@ internal static class Leadership
         }
 
         string leader = view.Set.Pods.First(view.IsLeader).Name;
-        return voters
-            .Where(pod => !view.LacksData(pod) || (data.Majority.Contains(pod.Name) && data.Majority.Contains(leader)))
+        IEnumerable<ObservedPod>? bestVoters = voters
+            .Where(pod => !view.LacksData(pod) || IsInMajorityWithLeader(pod))
             .GroupBy(pod => data.RankAsSuccessor(pod.Name, leader))
-            .MinBy(static same => same.Key)
-            ?? Enumerable.Empty<ObservedPod>();
+            .MinBy(static group => group.Key);
+        return bestVoters ?? [];
+
+        bool IsInMajorityWithLeader(ObservedPod pod) =>
+            data.Majority.Contains(pod.Name) && data.Majority.Contains(leader);
     }
 
     private static Blocker? RequireLeader(ObservedPod? successor, string reason) =>

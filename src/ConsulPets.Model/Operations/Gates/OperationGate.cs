@@ -15,7 +15,7 @@ public enum OperationGate
     Freeze,
 
     /// <summary>
-    /// An order to the controller is withdrawn if another gate closes before it is carried out. (PodReplacement)
+    /// The partition is raised again if another gate closes before the controller replaces the Pod. (PodReplacement)
     /// </summary>
     Withdraw,
 
@@ -60,7 +60,7 @@ public enum OperationGate
     /// <summary>The server is not the leader, or it is the last one.</summary>
     Leader,
 
-    /// <summary>The servers hold the same data. (SameData)</summary>
+    /// <summary>The servers hold the same data. (DataGate)</summary>
     Data,
 
     /// <summary>No server has rejected the change. (FailedSteps)</summary>
@@ -74,10 +74,12 @@ public enum OperationGate
     /// <summary>No other server has a part of the change, whose effect is still unknown. (ServerOrder)</summary>
     PartialChange,
 
-    /// <summary>A server has left the Services for applications before it restarts in place. (ServiceExit)</summary>
+    /// <summary>
+    /// A server has left the Services for applications before it restarts in place. (ServiceMembership)
+    /// </summary>
     Service,
 
-    /// <summary>Everything that the operation no longer needs is returned. (Borrowing)</summary>
+    /// <summary>Each temporary setting that the operation no longer needs is restored. (TemporarySettings)</summary>
     Borrowed,
 }
 

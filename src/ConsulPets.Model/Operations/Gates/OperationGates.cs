@@ -8,10 +8,10 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class OperationGates
 {
-    private const ServerChange WithHealthySet =
+    private const ServerChange NeedsHealthySet =
         ServerChange.Continue | ServerChange.Replace | ServerChange.Rejoin | AnyRemoval;
 
-    private const ServerChange CanCostVote =
+    private const ServerChange CanStopVoter =
         ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed | ServerChange.LimitMemory;
 
     private const ServerChange SpreadsChange =
@@ -35,22 +35,22 @@ internal static class OperationGates
         ),
         (OperationGate.Data, SpreadsChange, static change => EmptyReturn.Check(change.View)),
         (OperationGate.Serving, SpreadsChange, static change => ServingGate.Check(change.View)),
-        (OperationGate.KnownState, WithHealthySet | CanCostVote, static change =>
+        (OperationGate.KnownState, NeedsHealthySet | CanStopVoter, static change =>
             HealthGates.ConsulIsKnown(change.View)
         ),
-        (OperationGate.Pods, WithHealthySet | AnyRestart, HealthGates.NoOtherPodStops),
-        (OperationGate.InPlace, WithHealthySet | AnyRestart | CanCostVote, static change =>
+        (OperationGate.Pods, NeedsHealthySet | AnyRestart, HealthGates.NoOtherPodStops),
+        (OperationGate.InPlace, NeedsHealthySet | AnyRestart | CanStopVoter, static change =>
             InPlaceReturn.Check(change.View, change.Excluded)
         ),
-        (OperationGate.Pods, WithHealthySet, HealthGates.AllPodsAreReady),
+        (OperationGate.Pods, NeedsHealthySet, HealthGates.AllPodsAreReady),
         (OperationGate.Pods, ServerChange.ReplaceUnhealthy, HealthGates.ReplacedServersAreHealthy),
-        (OperationGate.DeadServer, ServerChange.RestartNamed, RestartedServersLeftNoPeers),
+        (OperationGate.DeadServer, ServerChange.RestartNamed, CheckNoStalePeersRemain),
         (OperationGate.Pods, ServerChange.RestartNamed, HealthGates.RestartedServersAreHealthy),
-        (OperationGate.Voters, WithHealthySet, HealthGates.AllServersVote),
-        (OperationGate.Voters, WithHealthySet, HealthGates.NeighborsVote),
-        (OperationGate.Stable, WithHealthySet, HealthGates.AllVotersAreStable),
+        (OperationGate.Voters, NeedsHealthySet, HealthGates.AllServersVote),
+        (OperationGate.Voters, NeedsHealthySet, HealthGates.NeighborsVote),
+        (OperationGate.Stable, NeedsHealthySet, HealthGates.AllVotersAreStable),
         (OperationGate.Stable, ServerChange.RestartNamed, HealthGates.RestartedServersAreStable),
-        (OperationGate.Quorum, CanCostVote, QuorumGates.QuorumRemainsDuringRestart),
+        (OperationGate.Quorum, CanStopVoter, QuorumGates.QuorumRemainsDuringRestart),
         (OperationGate.Quorum, ServerChange.Remove, QuorumGates.QuorumRemainsAfterRemoval),
         (OperationGate.MinQuorum, ServerChange.Remove, QuorumGates.MinQuorumAllowsRemoval),
         (OperationGate.Data, NeedsSameData, static change => SameData.Check(change.View, change.Kind, change.Server)),
@@ -73,7 +73,8 @@ internal static class OperationGates
         var change = new PlannedServerChange(view, kind, server);
         foreach ((OperationGate gate, ServerChange appliesTo, Func<PlannedServerChange, Blocker?> check) in Gates)
         {
-            if ((appliesTo & kind) != 0 && view.Guards(gate) && check(change) is { } blocker)
+            bool applies = (appliesTo & kind) != 0 && view.Guards(gate);
+            if (applies && check(change) is { } blocker)
             {
                 return blocker;
             }
@@ -86,16 +87,16 @@ internal static class OperationGates
     /// Returns whether an operation of this kind creates Pods. Only then, Kubernetes is asked whether it accepts them.
     /// </summary>
     public static bool CreatesPods(OperationRequest operation, int replicas) =>
-        operation.Kind != OperationKind.Resize || operation.Replicas > replicas;
+        operation.Kind != OperationKind.Resize || operation.RequestsMoreThan(replicas);
 
     /// <summary>
     /// Returns whether an operation starts servers without data. Only then, the gossip keys are compared.
     /// </summary>
     public static bool EmptiesServers(OperationRequest operation, PetSetObservation set) =>
         operation.Kind == OperationKind.Reset
-        || (operation.Kind == OperationKind.Resize && operation.Replicas > set.Workload.Replicas)
+        || (operation.Kind == OperationKind.Resize && operation.RequestsMoreThan(set.Workload.Replicas))
         || set.Pods.Any(static pod => !pod.KeepsData);
 
-    private static Blocker? RestartedServersLeftNoPeers(PlannedServerChange change) =>
+    private static Blocker? CheckNoStalePeersRemain(PlannedServerChange change) =>
         change.Restarted.Length == 0 || !change.View.ReplacesServers ? null : DeadServerGate.Check(change.View);
 }

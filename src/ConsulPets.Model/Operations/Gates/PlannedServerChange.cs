@@ -16,25 +16,31 @@ internal sealed class PlannedServerChange
 
     public PlannedServerChange(OperationView view, ServerChange kind, ObservedPod? server)
     {
-        (View, Kind, Server) = (view, kind, server);
-        if ((kind & AnyRestart & ~ServerChange.Replace) != 0)
+        View = view;
+        Kind = kind;
+        Server = server;
+
+        bool canRestartUnhealthyServer = (kind & AnyRestart & ~ServerChange.Replace) != 0;
+        bool isRemoval = (kind & AnyRemoval) != 0;
+        if (canRestartUnhealthyServer)
         {
             Excluded = server!.Name;
         }
-        else if ((kind & AnyRemoval) != 0 && !(server is not null && view.IsHealthyVoter(server)))
+        else if (isRemoval && (server is null || !view.IsHealthyVoter(server)))
         {
             // It costs no vote to remove an unhealthy server, or one that never joined.
-            Excluded = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + view.Workload.Replicas - 1}");
-            ExcludedId = (server is null ? null : view.IdOf(server))
-                ?? view.Consul?.Members.FirstOrDefault(member => member.Name == Excluded)?.NodeId;
+            int lastOrdinal = view.Workload.FirstOrdinal + view.Workload.Replicas - 1;
+            Excluded = Invariant($"{view.Workload.Name}-{lastOrdinal}");
+            string? nodeId = server is null ? null : view.IdOf(server);
+            ExcludedId = nodeId ?? view.Consul?.Members.FirstOrDefault(member => member.Name == Excluded)?.NodeId;
         }
 
         if (kind == ServerChange.RestartNamed)
         {
-            IEnumerable<string> left = view
+            IEnumerable<string> pendingServers = view
                 .Set.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting)
                 .Select(static pod => pod.Name);
-            Restarted = [.. view.State.Pets!.Except(left, StringComparer.OrdinalIgnoreCase)];
+            Restarted = [.. view.State.Pets!.Except(pendingServers, StringComparer.OrdinalIgnoreCase)];
         }
     }
 

@@ -10,14 +10,14 @@ internal static class QuorumGates
     /// <summary>Refuses to stop a server if the others would lose quorum, whatever the user confirmed.</summary>
     public static PlanRefusal? QuorumRefusal(OperationView view, ObservedPod server, string action = "Restarting")
     {
-        // A server that Autopilot reports as unhealthy can still vote. Only one that is known not to be a voter cannot.
-        bool isNonVoter =
-            view.Matcher.Member(server) is { NodeId: { } id } member
-            && view.Consul is { Peers: not null }
-            && (view.Matcher.Peer(id) is not { IsVoter: true } || view.Matcher.IsCopy(member));
+        if (!view.Guards(OperationGate.Quorum) || IsKnownNonVoter(view, server))
+        {
+            return null;
+        }
         // A restart of the only server keeps its data, but a reset deletes it.
-        bool isAlone = view.IsOnlyServer && view.Operation.Kind != OperationKind.Reset;
-        if (!view.Guards(OperationGate.Quorum) || isNonVoter || isAlone || view.ToleranceWithout(server) >= 0)
+        bool restartsOnlyServer = view.IsOnlyServer && view.Operation.Kind != OperationKind.Reset;
+        bool keepsQuorum = view.ToleranceWithout(server) is { } tolerance && tolerance >= 0;
+        if (restartsOnlyServer || keepsQuorum)
         {
             return null;
         }
@@ -53,9 +53,11 @@ internal static class QuorumGates
     {
         OperationView view = change.View;
         RaftQuorum quorum = view.Quorum ?? new RaftQuorum(0, 0);
-        int healthy = change.Excluded is null ? 1 : 0;
-        RaftQuorum? after = view.State.LeavesOnTerminate ? quorum.AfterLeave(healthy) : quorum.AfterStop(healthy);
-        return after is { HasQuorum: true }
+        int lostVotes = change.Excluded is null ? 1 : 0;
+        RaftQuorum? remainingQuorum = view.State.LeavesOnTerminate
+            ? quorum.AfterLeave(lostVotes)
+            : quorum.AfterStop(lostVotes);
+        return remainingQuorum is { HasQuorum: true }
             ? null
             : Blocker.Refuse(
                 ConsulPreconditions.QuorumWouldBeLost($"Removing a server from '{view.Workload.Name}'", view.Quorum)
@@ -84,11 +86,25 @@ internal static class QuorumGates
 
         if (!view.CanTransfer)
         {
-            return view.Operation.Pets is null && view.Pets.Any(pod => view.IsPending(pod) && pod.Name != leader.Name)
+            bool othersGoFirst =
+                view.Operation.Pets is null && view.Pets.Any(pod => view.IsPending(pod) && pod.Name != leader.Name);
+            return othersGoFirst
                 ? Blocker.Wait(OperationGate.Leader, $"{leader.Name} is the leader and restarts last")
                 : null;
         }
 
         return Leadership.Leave(view, leader);
+    }
+
+    // A server that Autopilot reports as unhealthy can still vote. Only one that is known not to be a voter cannot.
+    private static bool IsKnownNonVoter(OperationView view, ObservedPod server)
+    {
+        ObservedMember? member = view.Matcher.Member(server);
+        if (member?.NodeId is null || view.Consul?.Peers is null)
+        {
+            return false;
+        }
+
+        return view.Matcher.Peer(member.NodeId) is not { IsVoter: true } || view.Matcher.IsCopy(member);
     }
 }

@@ -1,15 +1,16 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Keeps the data of unguarded servers whole although Consul drops writes while it starts
+/// Keeps the data of unguarded servers complete although Consul drops writes while it starts
 /// (<see cref="ConsulVersions.DropsWritesAtStart"/>). A snapshot before the stop leaves little to apply, and a
 /// comparison finds the rest. The dropped writes are still in the server's log. So a server that differs leaves the
 /// cluster and restarts, because the leader does not contact such a server before its start is complete.
 /// </summary>
 internal static class SameData
 {
-    private const string Page = DataComparison.Runbook;
-    private const string StillInLog = $"The data is still in the Raft log. Do not save a snapshot, and see {Page}.";
+    private const string Runbook = DataComparison.Runbook;
+    private const string StillInLogAdvice =
+        $"The data is still in the Raft log. Do not save a snapshot, and see {Runbook}.";
 
     /// <summary>Returns whether an operation needs <see cref="OperationObservation.Data"/>.</summary>
     public static bool IsNeeded(OperationView view)
@@ -19,16 +20,16 @@ internal static class SameData
             return false;
         }
 
-        Version? next = view.Operation.Image is { } image ? ImageReference.Parse(image).Version : null;
-        return view.Set.CanDropWrites || ConsulVersions.DropsWritesAtStart(next);
+        Version? targetVersion = view.Operation.Image is { } image ? ImageReference.Parse(image).Version : null;
+        return view.Set.CanDropWrites || ConsulVersions.DropsWritesAtStart(targetVersion);
     }
 
     /// <summary>
     /// Returns what blocks a change or the end of an operation. Null if the servers that matter have all
     /// data.
     /// </summary>
-    /// <param name="next">The server that stops next.</param>
-    public static Blocker? Check(OperationView view, ServerChange kind, ObservedPod? next = null)
+    /// <param name="nextPod">The server that stops next.</param>
+    public static Blocker? Check(OperationView view, ServerChange kind, ObservedPod? nextPod = null)
     {
         if (
             view.Observation.Data is not { } data
@@ -44,26 +45,21 @@ internal static class SameData
             return Blocker.Wait(OperationGate.Data, $"comparing the data of the servers: {reason}");
         }
 
-        if (kind == ServerChange.RestartNamed && RefuseLastCopy(view, data, next!) is { } refusal)
+        if (kind == ServerChange.RestartNamed && CheckLastCopy(view, data, nextPod!) is { } refusal)
         {
             return refusal;
         }
 
-        // The leader comes last, so that a follower can take over. An outvoted server comes first, because it is
-        // usually the only one that is wrong.
         ObservedPod[] suspects =
         [
             .. view
-                .Pets.Where(pod => IsSuspect(view, data, kind, pod, next))
-                .OrderBy(view.IsLeader)
-                .ThenByDescending(pod => data.IsOutvoted(pod.Name)),
+                .Pets.Where(pod => IsSuspect(view, data, kind, pod, nextPod))
+                .OrderBy(pod => GetRejoinRank(view, data, pod)),
         ];
 
         // A server rejoins once. After any later start, it can differ for a new reason.
-        if (
-            suspects.FirstOrDefault(pod => view.State.Rejoins?.Contains(new(pod.Uid, pod.Restarts - 1)) != true) is
-            { } suspect
-        )
+        ObservedPod? suspect = suspects.FirstOrDefault(pod => !WasLastRestartRejoin(view.State, pod));
+        if (suspect is not null)
         {
             string evidence = data.Differs(suspect.Name)
                 ? data.Describe(suspect.Name)
@@ -72,9 +68,9 @@ internal static class SameData
         }
 
         // Other virtual IP addresses alone stop nothing, because they can be years old.
-        PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete
-            ? Refusal(view, data, incomplete)
-            : EarlierLoss(view);
+        PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incompletePod
+            ? CreateRefusal(view, data, incompletePod)
+            : CheckLostEntries(view);
         return loss is null || view.Operation.Waivers.DifferentData ? null : Blocker.Refuse(loss);
     }
 
@@ -91,15 +87,15 @@ internal static class SameData
 
         if (savesSnapshot && view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod)) is { } leader)
         {
-            string set = view.Workload.Name;
-            Advice advice = data.Whole.FirstOrDefault() is { } whole
+            string setName = view.Workload.Name;
+            Advice advice = data.Whole.FirstOrDefault() is { } completeServer
                 ? Advice.Run(
                     "Choose a leader that has all data, and then retry. To do that",
-                    $"Move-ConsulLeader {set} -To {whole}"
+                    $"Move-ConsulLeader {setName} -To {completeServer}"
                 )
-                : $"Bring the data back first, as {Page} explains.";
+                : $"Bring the data back first, as {Runbook} explains.";
             return RolloutFinding.Refuse(
-                new(
+                new PlanRefusal(
                     ErrorId.ServerDataDiffers,
                     $"{data.Describe(leader.Name)}. "
                         + "It is the leader, so the snapshot before the update would lack that too.",
@@ -108,23 +104,42 @@ internal static class SameData
             );
         }
 
-        return (data.Obstacle ?? data.Waiting) is { } reason
-            ? new() { Notes = [$"The data of the servers was not compared: {reason}."] }
+        string? reason = data.Obstacle ?? data.Waiting;
+        return reason is not null
+            ? new RolloutFinding { Notes = [$"The data of the servers was not compared: {reason}."] }
             : RolloutFinding.None;
     }
 
     /// <summary>Returns the warning for a run that ends although a server lacks data. Null if none does.</summary>
     public static string? Warning(OperationObservation observation) =>
         observation.Data is { Incomplete: [var server, ..] } data
-            ? $"{data.Describe(server)}. Its answers can be wrong. See {Page}."
+            ? $"{data.Describe(server)}. Its answers can be wrong. See {Runbook}."
             : null;
 
+    // The leader comes last, so that a follower can take over. A server that disagrees with the majority comes first,
+    // because it is usually the only one that is wrong.
+    private static int GetRejoinRank(OperationView view, DataComparison data, ObservedPod pod)
+    {
+        bool isOutvoted = data.IsOutvoted(pod.Name);
+        if (view.IsLeader(pod))
+        {
+            return isOutvoted ? 2 : 3;
+        }
+
+        return isOutvoted ? 0 : 1;
+    }
+
+    private static bool WasLastRestartRejoin(OperationState state, ObservedPod pod) =>
+        state.Rejoins is not null
+        && state.Rejoins.TryGetValue(pod.Uid, out int previousRestarts)
+        && pod.Restarts == previousRestarts + 1;
+
     // It suggests deleting the server's data only if two other servers agree.
-    private static PlanRefusal Refusal(OperationView view, DataComparison data, ObservedPod pod)
+    private static PlanRefusal CreateRefusal(OperationView view, DataComparison data, ObservedPod pod)
     {
         if (!data.Compared.Contains(pod.Name))
         {
-            return new(
+            return new PlanRefusal(
                 ErrorId.ServerDataDiffers,
                 $"{data.Describe(pod.Name)}, unless its restart has helped. That is unknown: {data.Obstacle}.",
                 Advice.Run(
@@ -137,21 +152,25 @@ internal static class SameData
         string message = $"{data.Describe(pod.Name)}. A restart has not brought the data back.";
         if (data.Compared.Count == 1)
         {
-            return new(ErrorId.ServerDataDiffers, message, StillInLog);
+            return new PlanRefusal(ErrorId.ServerDataDiffers, message, StillInLogAdvice);
         }
 
         if (data.Incomplete.Count > 1 || data.Compared.Count < 3)
         {
-            return new(
+            return new PlanRefusal(
                 ErrorId.ServerDataDiffers,
                 message,
-                $"No majority has all data, so decide which server is right, as {Page} explains."
+                $"No majority has all data, so decide which server is right, as {Runbook} explains."
             );
         }
 
         if (view.DataClaim(pod) is null)
         {
-            return new(ErrorId.ServerDataDiffers, message, $"Empty the data folder of {pod.Name}, as {Page} explains.");
+            return new PlanRefusal(
+                ErrorId.ServerDataDiffers,
+                message,
+                $"Empty the data folder of {pod.Name}, as {Runbook} explains."
+            );
         }
 
         (string, Suggestion) reset = (
@@ -170,35 +189,47 @@ internal static class SameData
 
     // Only the run that has stopped the only server knows its earlier entries. A later run still sees that the newest
     // ones are missing.
-    public static bool HasLostEntries(OperationView view) =>
-        view.State.Rejoins is not null && view.Observation.Data?.EntriesIndex < view.State.EntriesIndex;
+    public static bool HasLostEntries(OperationView view)
+    {
+        if (view.State.Rejoins is null || view.State.EntriesIndex is not { } previousIndex)
+        {
+            return false;
+        }
 
-    private static PlanRefusal? EarlierLoss(OperationView view) =>
-        HasLostEntries(view)
-            ? new(
-                ErrorId.ServerDataDiffers,
-                $"{view.Pets[0].Name} lacks config entries that it had before this operation.",
-                StillInLog
-            )
-            : null;
+        return view.Observation.Data?.EntriesIndex is { } currentIndex && currentIndex < previousIndex;
+    }
 
-    // A server that the operation has not started matters only if another one is about to stop for good, or without
-    // being named.
+    private static PlanRefusal? CheckLostEntries(OperationView view)
+    {
+        if (!HasLostEntries(view))
+        {
+            return null;
+        }
+
+        string message = $"{view.Pets[0].Name} lacks config entries that it had before this operation.";
+        return new PlanRefusal(ErrorId.ServerDataDiffers, message, StillInLogAdvice);
+    }
+
+    // A server that the operation has not restarted matters only before a removal, a suspension, or the next stop in a
+    // rollout. It does not block the restart of named servers.
     private static bool IsSuspect(
         OperationView view,
         DataComparison data,
         ServerChange kind,
         ObservedPod pod,
-        ObservedPod? next
+        ObservedPod? nextPod
     )
     {
         ServerTurn turn = view.TurnOf(pod);
-        if (data.Obstacle is not null && !data.Compared.Contains(pod.Name) && !data.Differs(pod.Name))
+        bool isUnverifiable = data.Obstacle is not null && !data.Compared.Contains(pod.Name) && !data.Differs(pod.Name);
+        if (isUnverifiable)
         {
-            bool wasExposed =
-                turn.Way == ChangeWay.Restart
-                || (turn.Way == ChangeWay.NewPod && data.LacksMemory && NewPodsStayPeers(view));
-            return TurnProgress.HasRestarted(view, pod) && wasExposed && !view.IsOnlyServer && !view.IsGuarded(pod);
+            bool hasUnsafeNewPod = turn.Way == ChangeWay.NewPod && data.LacksMemory && NewPodsStayPeers(view);
+            bool couldDropWrites = turn.Way == ChangeWay.Restart || hasUnsafeNewPod;
+            return TurnProgress.HasRestarted(view, pod)
+                && couldDropWrites
+                && !view.IsOnlyServer
+                && !view.IsGuarded(pod);
         }
 
         if (turn is { HasChange: true, Way: >= ChangeWay.Restart })
@@ -208,13 +239,18 @@ internal static class SameData
 
         bool stopsServers =
             kind == ServerChange.Replace
-            || (kind == ServerChange.Remove && pod != next)
+            || (kind == ServerChange.Remove && pod != nextPod)
             || view.State.Kind == OperationKind.Suspend;
 
-        // An outvoted server can have the last right copy. So it keeps running if that copy, or the clients' access to
-        // it, would end.
-        return stopsServers
-            && (view.LacksData(pod) || (data.IsOutvoted(pod.Name) && pod.KeepsData && !view.IsLeader(pod)));
+        if (!stopsServers)
+        {
+            return false;
+        }
+
+        // A server that disagrees with the majority can have the last correct copy. So it keeps running if a restart
+        // would delete that copy, or if clients read the copy from it as the leader.
+        bool canRestartSafely = pod.KeepsData && !view.IsLeader(pod);
+        return view.LacksData(pod) || (data.IsOutvoted(pod.Name) && canRestartSafely);
     }
 
     // A new Pod is safe without the comparison only if its server has left the cluster before.
@@ -223,24 +259,25 @@ internal static class SameData
         && view.Observation is { LeavesOnTerminate: false } or { ReloadedConfigMap: not null };
 
     // A server without data gets a copy of what the leader has.
-    private static Blocker? RefuseLastCopy(OperationView view, DataComparison data, ObservedPod next)
+    private static Blocker? CheckLastCopy(OperationView view, DataComparison data, ObservedPod nextPod)
     {
-        bool losesData = view.Operation.Kind == OperationKind.Reset || !next.KeepsData;
+        bool losesData = view.Operation.Kind == OperationKind.Reset || !nextPod.KeepsData;
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod));
-        if (
-            !losesData
-            || view.Operation.Waivers.DifferentData
-            || leader is null
-            || !data.Compared.Except(data.Incomplete).Contains(next.Name)
-        )
+        if (!losesData || view.Operation.Waivers.DifferentData || leader is null)
+        {
+            return null;
+        }
+
+        bool hasAllData = data.Compared.Except(data.Incomplete).Contains(nextPod.Name);
+        if (!hasAllData)
         {
             return null;
         }
 
         return Blocker.Refuse(
             ErrorId.ServerDataDiffers,
-            $"{data.Describe(leader.Name)}. It is the leader, so {next.Name} would lose this data too.",
-            $"Decide which server is right, as {Page} explains. If the leader is right, use -Force."
+            $"{data.Describe(leader.Name)}. It is the leader, so {nextPod.Name} would lose this data too.",
+            $"Decide which server is right, as {Runbook} explains. If the leader is right, use -Force."
         );
     }
 }

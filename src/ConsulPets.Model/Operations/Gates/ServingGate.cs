@@ -8,62 +8,66 @@ namespace ConsulPets.Operations;
 internal static class ServingGate
 {
     // A deliberate limit lets a request through within this time.
-    private static readonly TimeSpan LongestThrottling = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ThrottlingTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// Returns whether an operation changes servers that are meant to serve as before. Protect-ConsulPetSet changes who
     /// can read.
     /// </summary>
     public static bool IsNeeded(OperationRequest operation) =>
-        operation
-            is {
-                Purpose: not RunPurpose.Protection,
-                Kind: OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo
-            };
+        operation.Purpose != RunPurpose.Protection
+        && operation.Kind is OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo;
 
     /// <summary>
-    /// Returns whether a change lowers a limit that only a new connection between two servers can prove.
+    /// Returns whether a change lowers a limit whose effect shows only when two servers open a new connection.
     /// </summary>
     public static bool LimitsConnections(RolloutChange change) =>
         change.Differences.Any(static difference =>
             difference.Key is { Group: SetupKey.Configuration, Name: "limits.rpc_max_conns_per_client" }
-            && Connections(difference.After) < Connections(difference.Before)
+            && ParseConnectionLimit(difference.After) < ParseConnectionLimit(difference.Before)
         );
 
     /// <summary>
     /// Returns whether a server has served before this operation or the one that it replaces, and refuses requests now.
     /// </summary>
-    public static bool HasStoppedServing(OperationView view, ObservedPod pod) =>
-        (ResultOf(view, pod) == ReadResult.Throttled && view.State.MustServe?.Contains(view.NameOf(pod)) == true)
-        || WriteGate.HasStoppedWriting(view, pod);
+    public static bool HasStoppedServing(OperationView view, ObservedPod pod)
+    {
+        bool hasServed = view.State.MustServe is { } servers && servers.Contains(view.NameOf(pod));
+        bool refusesReads = ResultOf(view, pod) == ReadResult.Throttled;
+        return (hasServed && refusesReads) || WriteGate.HasStoppedWriting(view, pod);
+    }
 
-    /// <summary>Holds or refuses while a server that has the change does not serve.</summary>
+    /// <summary>Waits or refuses while a server that has the change does not serve.</summary>
     public static Blocker? Check(OperationView view)
     {
-        if (
-            !view.Guards(OperationGate.Serving)
-            || view.Operation.Waivers.Harm
-            || view.Observation is not { Reads: not null, State.MustServe: { } expected }
-        )
+        if (!view.Guards(OperationGate.Serving) || view.Operation.Waivers.Harm)
         {
             return null;
         }
 
-        ObservedPod[] changed = [.. view.Pets.Where(pod => !pod.Deleting && view.TurnOf(pod).HasChange)];
-        if (
-            changed
-                .Select(pod => BlockedEndpoints.Check(view, pod))
-                .FirstOrDefault(static blocker => blocker is not null) is
-            { } blocked
-        )
+        IReadOnlyList<string>? requiredServers = view.Observation.State?.MustServe;
+        if (requiredServers is null || view.Observation.Reads is null)
         {
-            return blocked;
+            return null;
         }
 
-        return CheckReads(view, changed, expected) ?? WriteGate.Check(view, changed);
+        ObservedPod[] changedPods = [.. view.Pets.Where(pod => !pod.Deleting && view.TurnOf(pod).HasChange)];
+        foreach (ObservedPod pod in changedPods)
+        {
+            if (BlockedEndpoints.Check(view, pod) is { } blocker)
+            {
+                return blocker;
+            }
+        }
+
+        return CheckReads(view, changedPods, requiredServers) ?? WriteGate.Check(view, changedPods);
     }
 
-    private static Blocker? CheckReads(OperationView view, ObservedPod[] changed, IReadOnlyList<string> expected)
+    private static Blocker? CheckReads(
+        OperationView view,
+        ObservedPod[] changedPods,
+        IReadOnlyList<string> requiredServers
+    )
     {
         // The other servers forward their reads to the leader, so they cannot serve before it has the change.
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsPending(pod));
@@ -73,45 +77,48 @@ internal static class ServingGate
         }
 
         // A harmed leader can also answer its own reads, and close the connections of the others.
-        bool canBeLeader = leader is not null && view.Operation.Kind == OperationKind.Undo;
-        return changed
-            .Where(pod => ResultOf(view, pod) != ReadResult.Answered && expected.Contains(view.NameOf(pod)))
-            .Where(pod => !canBeLeader || ResultOf(view, pod) == ReadResult.Throttled)
-            .Select(pod => Judge(view, pod))
+        bool leaderCanBeCause = leader is not null && view.Operation.Kind == OperationKind.Undo;
+        return changedPods
+            .Where(pod => ResultOf(view, pod) != ReadResult.Answered && requiredServers.Contains(view.NameOf(pod)))
+            .Where(pod => !leaderCanBeCause || ResultOf(view, pod) == ReadResult.Throttled)
+            .Select(pod => CheckServer(view, pod))
             .FirstOrDefault(static blocker => blocker is not null);
     }
 
-    private static Blocker? Judge(OperationView view, ObservedPod pod)
+    private static Blocker? CheckServer(OperationView view, ObservedPod pod)
     {
         // Other gates wait for a server that is down or starts.
         ObservedReads? reads = view.Observation.Reads!.GetValueOrDefault(pod.Uid);
-        if (reads?.Result != ReadResult.Throttled && !pod.Ready && !view.Observation.Following.Contains(pod.Name))
+        bool isThrottled = reads is { Result: ReadResult.Throttled };
+        if (!isThrottled && !pod.Ready && !view.Observation.Following.Contains(pod.Name))
         {
             return null;
         }
 
-        if (
-            reads is null or { Result: ReadResult.Silent }
-            || reads.Lasting < (reads.Result == ReadResult.Throttled ? LongestThrottling : ServingFailure.LongestErrors)
-        )
+        if (reads is null || reads.Result == ReadResult.Silent)
         {
-            return HarmfulChange.Hold(
-                view,
-                OperationGate.Serving,
-                pod,
-                $"{pod.Name} does not "
-                    + $"serve{(reads is null or { Result: ReadResult.Silent } ? " yet" : $" ({reads.Message})")}"
-            );
+            return HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{pod.Name} does not serve yet");
+        }
+
+        TimeSpan timeout = isThrottled ? ThrottlingTimeout : ServingFailure.LongestErrors;
+        if (reads.Lasting < timeout)
+        {
+            return HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{pod.Name} does not serve ({reads.Message})");
         }
 
         return ServingFailure.Stop(view, pod, reads.Message);
     }
 
     // Consul's default is 100, and a value below 1 turns the limit off.
-    private static int Connections(string? setting) =>
-        !int.TryParse(setting, CultureInfo.InvariantCulture, out int limit) ? 100
-        : limit < 1 ? int.MaxValue
-        : limit;
+    private static int ParseConnectionLimit(string? setting)
+    {
+        if (!int.TryParse(setting, CultureInfo.InvariantCulture, out int limit))
+        {
+            return 100;
+        }
+
+        return limit < 1 ? int.MaxValue : limit;
+    }
 
     public static ReadResult ResultOf(OperationView view, ObservedPod pod) =>
         view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;

@@ -53,16 +53,31 @@ internal static class TurnGates
         return RunningUpdateGates.Harm(view);
     }
 
-    // A server that is stuck on an outdated template, or in its restart, stops all others. So does the only one that is
-    // not ready.
-    public static bool GoesFirst(OperationView view, ObservedPod pod) =>
-        OperationView.IsStuck(pod)
-        || (pod.HangsInShutdown(view.Set.Taken) && !(pod.Ready && view.IsHealthyInRole(pod)))
-        || (
-            (view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo)
-            && (!view.IsHealthyInRole(pod) || view.Pets.All(other => other.Ready == (other.Name != pod.Name)))
-            && view.Consul is not null
-        );
+    // A server that is stuck on an outdated template, or in its restart, blocks the turns of all others. So does the
+    // only server that is not ready.
+    public static bool GoesFirst(OperationView view, ObservedPod pod)
+    {
+        if (OperationView.IsStuck(pod))
+        {
+            return true;
+        }
+
+        bool isHealthy = view.IsHealthyInRole(pod);
+        if (pod.HangsInShutdown(view.Set.Taken) && (!pod.Ready || !isHealthy))
+        {
+            return true;
+        }
+
+        bool prefersUnhealthy = view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo;
+        if (!prefersUnhealthy || view.Consul is null)
+        {
+            return false;
+        }
+
+        IEnumerable<ObservedPod> otherPods = view.Pets.Where(other => other.Name != pod.Name);
+        bool isOnlyUnreadyPod = !pod.Ready && otherPods.All(static other => other.Ready);
+        return !isHealthy || isOnlyUnreadyPod;
+    }
 
     private static ServerChange ClassifyStop(OperationView view, ObservedPod pod)
     {
@@ -77,6 +92,6 @@ internal static class TurnGates
     private static bool IsUnhealthyForLong(OperationView view, ObservedPod pod) =>
         !pod.Deleting
         && !view.IsLeader(pod)
-        && view.Matcher.Health(view.IdOf(pod)) is { Healthy: false, StableSince: { } since }
-        && view.Set.Taken - since >= UnhealthyForLong;
+        && view.Matcher.Health(view.IdOf(pod)) is { Healthy: false, StableSince: { } unhealthySince }
+        && view.Set.Taken - unhealthySince >= UnhealthyForLong;
 }

@@ -6,9 +6,11 @@ namespace ConsulPets.Operations;
 internal static class WriteGate
 {
     // A server that has just started denies the request for its settings until it knows the token.
-    private static readonly TimeSpan LongestWaitForSettings = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SettingsTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Returns whether a write can show anything now. Otherwise, other gates wait for the server.</summary>
+    /// <summary>
+    /// Returns whether a server is available for a test write. Otherwise, other gates wait for the server.
+    /// </summary>
     public static bool CanTry(OperationView view, ObservedPod pod)
     {
         if (view.Consul is not { HasLeader: true } || !pod.Running || pod.Deleting)
@@ -29,29 +31,31 @@ internal static class WriteGate
         IEnumerable<ObservedPod> pods
     )
     {
-        var known = view.Observation.State?.Writable?.ToDictionary() ?? [];
+        var baseline = view.Observation.State?.Writable?.ToDictionary() ?? [];
         foreach (ObservedPod pod in pods)
         {
             // A server in the middle of a change no longer shows what worked before.
-            if (pod.Changed is { IsComplete: false } || TrialOf(view, pod) is not { } trial)
+            if (pod.Changed is { IsComplete: false } || TrialOf(view, pod) is not { } probe)
             {
                 continue;
             }
 
-            if (trial.Writes.All(static write => write.Result != WriteResult.Silent))
+            if (probe.Writes.All(static write => write.Result != WriteResult.Silent))
             {
-                IEnumerable<TriedWrite> working = trial.Writes.Where(static write => write.Result == WriteResult.Works);
-                known.TryAdd(view.NameOf(pod), [.. working.Select(static write => write.Endpoint)]);
+                IEnumerable<TriedWrite> acceptedWrites = probe.Writes.Where(static write =>
+                    write.Result == WriteResult.Works
+                );
+                baseline.TryAdd(view.NameOf(pod), [.. acceptedWrites.Select(static write => write.Endpoint)]);
             }
         }
 
-        return known.Count == 0 ? null : known;
+        return baseline.Count == 0 ? null : baseline;
     }
 
     /// <summary>
     /// Returns whether a server refuses a write that worked before this operation or the one that it replaces.
     /// </summary>
-    public static bool HasStoppedWriting(OperationView view, ObservedPod pod) => Refusal(view, pod) is not null;
+    public static bool HasStoppedWriting(OperationView view, ObservedPod pod) => DescribeRefusal(view, pod) is not null;
 
     /// <summary>Returns whether the rollout waits for another attempt with a server.</summary>
     public static bool NeedsRetry(OperationView view, ObservedPod pod)
@@ -61,11 +65,11 @@ internal static class WriteGate
             return false;
         }
 
-        return view.TurnOf(pod).HasChange && (Failure(view, pod) is not null || AwaitsSettings(view, pod));
+        return view.TurnOf(pod).HasChange && (FindTransientFailure(view, pod) is not null || AwaitsSettings(view, pod));
     }
 
-    /// <param name="changed">The servers that have the change.</param>
-    public static Blocker? Check(OperationView view, IEnumerable<ObservedPod> changed)
+    /// <param name="changedPods">The servers that have the change.</param>
+    public static Blocker? Check(OperationView view, IEnumerable<ObservedPod> changedPods)
     {
         if (view.Observation.WriteTrials is null)
         {
@@ -73,23 +77,25 @@ internal static class WriteGate
         }
 
         // The leader comes first, because its fault also fails the writes of the others.
-        return changed
-            .OrderByDescending(view.IsLeader)
-            .Select(pod => Judge(view, pod))
+        IEnumerable<ObservedPod> leaders = changedPods.Where(view.IsLeader);
+        IEnumerable<ObservedPod> followers = changedPods.Where(pod => !view.IsLeader(pod));
+        return leaders
+            .Concat(followers)
+            .Select(pod => CheckServer(view, pod))
             .FirstOrDefault(static blocker => blocker is not null);
     }
 
     public static WriteTrial? TrialOf(OperationView view, ObservedPod pod) =>
         view.Observation.WriteTrials?.GetValueOrDefault(pod.Uid);
 
-    private static Blocker? Judge(OperationView view, ObservedPod pod)
+    private static Blocker? CheckServer(OperationView view, ObservedPod pod)
     {
-        if (!CanTry(view, pod) || Expected(view, pod).Count == 0)
+        if (!CanTry(view, pod) || GetRequiredEndpoints(view, pod).Count == 0)
         {
             return null;
         }
 
-        if (Refusal(view, pod) is { } reason)
+        if (DescribeRefusal(view, pod) is { } reason)
         {
             return ServingFailure.Stop(view, pod, reason, "writes");
         }
@@ -99,46 +105,46 @@ internal static class WriteGate
             return null;
         }
 
-        string waiting = $"{pod.Name} has not accepted a write yet";
-        if (TrialOf(view, pod) is not { } trial || AwaitsSettings(view, pod))
+        string waitReason = $"{pod.Name} has not accepted a write yet";
+        if (TrialOf(view, pod) is not { } probe || AwaitsSettings(view, pod))
         {
-            return HarmfulChange.Hold(view, OperationGate.Serving, pod, waiting);
+            return HarmfulChange.Hold(view, OperationGate.Serving, pod, waitReason);
         }
 
-        if (Failure(view, pod) is not { } failure)
+        if (FindTransientFailure(view, pod) is not { } failure)
         {
             return null;
         }
 
-        return failure.Result == WriteResult.Failed && trial.Lasting >= ServingFailure.LongestErrors
+        return failure.Result == WriteResult.Failed && probe.Lasting >= ServingFailure.LongestErrors
             ? ServingFailure.Stop(view, pod, failure.Message, "writes")
-            : HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{waiting} ({failure.Message})");
+            : HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{waitReason} ({failure.Message})");
     }
 
     private static bool AwaitsSettings(OperationView view, ObservedPod pod) =>
-        TrialOf(view, pod) is { LacksSettings: true } trial
-        && trial.Lasting < LongestWaitForSettings
-        && Judged(view, pod).Length < Expected(view, pod).Count;
+        TrialOf(view, pod) is { LacksSettings: true } probe
+        && probe.Lasting < SettingsTimeout
+        && GetRequiredWrites(view, pod).Length < GetRequiredEndpoints(view, pod).Count;
 
-    private static string? Refusal(OperationView view, ObservedPod pod)
+    private static string? DescribeRefusal(OperationView view, ObservedPod pod)
     {
-        TriedWrite[] judged = Judged(view, pod);
-        TriedWrite[] refused = [.. judged.Where(static write => write.Result == WriteResult.Refused)];
-        if (refused.Length > 0)
+        TriedWrite[] requiredWrites = GetRequiredWrites(view, pod);
+        TriedWrite[] refusedWrites = [.. requiredWrites.Where(static write => write.Result == WriteResult.Refused)];
+        if (refusedWrites.Length > 0)
         {
-            string message = refused[0].Message;
+            string message = refusedWrites[0].Message;
             string[] endpoints =
             [
-                .. refused.Where(write => write.Message == message).Select(static write => write.Endpoint),
+                .. refusedWrites.Where(write => write.Message == message).Select(static write => write.Endpoint),
             ];
             return $"{message} ({Phrases.List(endpoints)})";
         }
 
         // Applications may still write, but the rest of the rollout needs writes too.
-        return judged.Length > 0 && !view.IsOnlyServer ? TrialOf(view, pod)!.Lockout : null;
+        return requiredWrites.Length > 0 && !view.IsOnlyServer ? TrialOf(view, pod)!.Lockout : null;
     }
 
-    private static TriedWrite? Failure(OperationView view, ObservedPod pod)
+    private static TriedWrite? FindTransientFailure(OperationView view, ObservedPod pod)
     {
         // A server forwards its writes, so they cannot work before those of the leader do.
         if (view.Pets.FirstOrDefault(view.IsLeader) is { } leader && leader.Uid != pod.Uid)
@@ -150,36 +156,40 @@ internal static class WriteGate
             }
         }
 
-        return Judged(view, pod).FirstOrDefault(static write => write.CanRecover);
+        return GetRequiredWrites(view, pod).FirstOrDefault(static write => write.CanRecover);
     }
 
-    private static TriedWrite[] Judged(OperationView view, ObservedPod pod)
+    private static TriedWrite[] GetRequiredWrites(OperationView view, ObservedPod pod)
     {
-        if (TrialOf(view, pod) is not { } trial)
+        if (TrialOf(view, pod) is not { } probe)
         {
             return [];
         }
 
-        IReadOnlyList<string> expected = Expected(view, pod);
-        return [.. trial.Writes.Where(write => expected.Contains(write.Endpoint))];
+        IReadOnlyList<string> requiredEndpoints = GetRequiredEndpoints(view, pod);
+        return [.. probe.Writes.Where(write => requiredEndpoints.Contains(write.Endpoint))];
     }
 
-    private static IReadOnlyList<string> Expected(OperationView view, ObservedPod pod)
+    private static IReadOnlyList<string> GetRequiredEndpoints(OperationView view, ObservedPod pod)
     {
-        if (Record(view, view.Pets.Where(view.IsPending)) is not { } known)
+        if (Record(view, view.Pets.Where(view.IsPending)) is not { } baseline)
         {
             return [];
         }
 
         string name = view.NameOf(pod);
-        if (known.TryGetValue(name, out IReadOnlyList<string>? own))
+        if (baseline.TryGetValue(name, out IReadOnlyList<string>? recordedEndpoints))
         {
-            return own;
+            return recordedEndpoints;
         }
 
         // A server has no record if it was down, or if an earlier version started the operation.
         // It must then accept what all others did.
         bool mustServe = (view.State.MustServe ?? []).Contains(name);
-        return mustServe ? known.Values.Aggregate(static (common, next) => [.. common.Intersect(next)]) : [];
+        return mustServe
+            ? baseline.Values.Aggregate(
+                static (commonEndpoints, endpoints) => [.. commonEndpoints.Intersect(endpoints)]
+            )
+            : [];
     }
 }

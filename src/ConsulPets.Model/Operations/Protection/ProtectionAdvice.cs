@@ -45,11 +45,11 @@ internal static class ProtectionAdvice
             .Select(
                 static (values, index) => FormattableString.Invariant($"\n{index + 1}. {string.Join("\n   ", values)}")
             );
-        string? gossip = features.Contains(SecurityFeature.Gossip)
+        string? gossipNote = features.Contains(SecurityFeature.Gossip)
             ? " Before step 2, all client agents need the gossip key, "
                 + "with 'encrypt_verify_incoming' and 'encrypt_verify_outgoing' set to false."
             : null;
-        string? tls = features.Contains(SecurityFeature.Tls)
+        string? tlsNote = features.Contains(SecurityFeature.Tls)
             ? " Step 1 closes the plain gRPC port. Sidecars cannot reach the servers until you replace their Pods."
             : null;
         return ProtectionPlanner.Unsupported(
@@ -59,7 +59,7 @@ internal static class ProtectionAdvice
                 ? "For each step, set the values, run 'helm upgrade' with server.updatePartition=99, "
                     + "and roll it out with Update-ConsulPetSet. Skip features that are already on. "
                     + "If the chart runs client agents, set client.extraConfig too. "
-                    + $"Prepare all other clients after step 1.{gossip}{tls}{string.Concat(upgrades)}"
+                    + $"Prepare all other clients after step 1.{gossipNote}{tlsNote}{string.Concat(upgrades)}"
                 : "Change the configuration there, with one rollout for each stage. "
                     + "For the settings, run: Get-Help Protect-ConsulPetSet"
         );
@@ -75,18 +75,16 @@ internal static class ProtectionAdvice
                 + "restarted servers also fail DNS queries and stale reads until one of them is the leader.";
         }
 
-        SecurityFeature[] enforced =
+        SecurityFeature[] enforcedFeatures =
         [
             .. request.Features.Where(feature => request.Enforce && stages[feature] != ProtectionStage.Required),
         ];
-        if (enforced.Length > 0)
+        if (enforcedFeatures.Length > 0)
         {
-            yield return $"Clients that do not use {ProtectionStages.Describe(enforced)} lose access."
-                + (
-                    enforced.Contains(SecurityFeature.Acl)
-                        ? " DNS needs a policy for the anonymous token, and a service mesh needs intentions."
-                        : string.Empty
-                );
+            string aclNote = enforcedFeatures.Contains(SecurityFeature.Acl)
+                ? " DNS needs a policy for the anonymous token, and a service mesh needs intentions."
+                : string.Empty;
+            yield return $"Clients that do not use {ProtectionStages.Describe(enforcedFeatures)} lose access.{aclNote}";
         }
     }
 }

@@ -33,22 +33,22 @@ internal static class ProtectionPlanner
     public static IReadOnlyList<ProtectionStages> Rollouts(ProtectionRequest request, ProtectionObservation observation)
     {
         var rollouts = new List<ProtectionStages>();
-        for (
-            ProtectionStages stages = observation.Stages;
-            Next(request, stages) is var next && next != stages;
-            stages = next
-        )
+        ProtectionStages stages = observation.Stages;
+        ProtectionStages nextStages = GetNextStages(request, stages);
+        while (nextStages != stages)
         {
-            rollouts.Add(next);
+            rollouts.Add(nextStages);
+            stages = nextStages;
+            nextStages = GetNextStages(request, stages);
         }
 
-        bool isInterrupted =
-            OwnOperation(observation.Set.Workload) is { } state
-            && (
-                state.Written.TemplateHash == state.TemplateHash
-                || rollouts.Count == 0
-                || HasOutdatedPod(observation.Set)
-            );
+        if (FindProtectionOperation(observation.Set.Workload) is not { } state)
+        {
+            return rollouts;
+        }
+
+        bool isTemplateWritten = state.Written.TemplateHash == state.TemplateHash;
+        bool isInterrupted = isTemplateWritten || rollouts.Count == 0 || HasOutdatedPod(observation.Set);
         return isInterrupted ? [observation.Stages, .. rollouts] : rollouts;
     }
 
@@ -71,9 +71,14 @@ internal static class ProtectionPlanner
             return null;
         }
 
-        return RequestRefusal(request, observation)
-            ?? BusyRefusal(observation.Set)
-            ?? (rollouts is [var next, ..] && next != observation.Stages ? SetRefusal(observation.Set) : null);
+        PlanRefusal? refusal = CheckRequest(request, observation) ?? CheckNotBusy(observation.Set);
+        if (refusal is not null)
+        {
+            return refusal;
+        }
+
+        bool startsNewStage = rollouts.Count > 0 && rollouts[0] != observation.Stages;
+        return startsNewStage ? CheckServers(observation.Set) : null;
     }
 
     /// <summary>Refuses a rollback to other stages, except from an unfinished rollout that enforces features.</summary>
@@ -87,26 +92,23 @@ internal static class ProtectionPlanner
     {
         // A volume keeps the gossip key. Without the settings of its stage, the server would reject the plain gossip of
         // the others.
-        ProtectionStages? now = workload.Protection;
-        bool keepsFeatures =
-            revisions[0] is { } earlier
-            && (
-                now is null
-                || ProtectionStages.Features.All(feature =>
-                    earlier[feature] >= Accepted || earlier[feature] == now[feature]
-                )
-            );
-        return revisions.All(stages => stages == now) || (isInUse && keepsFeatures)
-            ? null
-            : new PlanRefusal(
-                ErrorId.ProtectionNotSupported,
-                $"Cannot roll back '{workload.Name}' across a change of Protect-ConsulPetSet, "
-                    + "because its servers could lose contact with each other.",
-                workload is { Protecting: not null } or { Operation.Purpose: RunPurpose.Protection }
-                    ? "To complete the interrupted command, run: "
-                        + $"{new Suggestion.Protect(ProtectionGoal.Of(workload)).Text(workload)}"
-                    : "To change an image or a setting, use Update-ConsulPetSet."
-            );
+        ProtectionStages? currentStages = workload.Protection;
+        bool keepsFeatures = revisions[0] is { } targetStages && KeepsFeatures(currentStages, targetStages);
+        if (revisions.All(stages => stages == currentStages) || (isInUse && keepsFeatures))
+        {
+            return null;
+        }
+
+        bool isInterrupted = workload.Protecting is not null || FindProtectionOperation(workload) is not null;
+        return new PlanRefusal(
+            ErrorId.ProtectionNotSupported,
+            $"Cannot roll back '{workload.Name}' across a change of Protect-ConsulPetSet, "
+                + "because its servers could lose contact with each other.",
+            isInterrupted
+                ? "To complete the interrupted command, run: "
+                    + $"{new Suggestion.Protect(ProtectionGoal.Of(workload)).Text(workload)}"
+                : "To change an image or a setting, use Update-ConsulPetSet."
+        );
     }
 
     /// <summary>Returns the steps that -WhatIf shows.</summary>
@@ -114,15 +116,15 @@ internal static class ProtectionPlanner
     {
         string set = observation.Set.Workload.Name;
         ProtectionStages stages = observation.Stages;
-        foreach (ProtectionStages next in Rollouts(request, observation))
+        foreach (ProtectionStages nextStages in Rollouts(request, observation))
         {
-            if (stages.AddedBy(next).IsAny)
+            if (stages.AddedBy(nextStages).IsAny)
             {
                 yield return new("store new secrets for", set, "before any server uses them");
             }
 
-            yield return new("restart each server of", set, $"to {Describe(stages, next)}");
-            stages = next;
+            yield return new("restart each server of", set, $"to {Describe(stages, nextStages)}");
+            stages = nextStages;
         }
     }
 
@@ -133,11 +135,11 @@ internal static class ProtectionPlanner
             .Features.Where(feature => from[feature] != to[feature])
             .GroupBy(
                 feature => to[feature],
-                static (stage, features) => $"{Verb(stage)} {ProtectionStages.Describe(features)}"
+                static (stage, features) => $"{GetVerb(stage)} {ProtectionStages.Describe(features)}"
             );
         return from == to ? "complete an interrupted rollout" : string.Join(", and ", changes);
 
-        static string Verb(ProtectionStage stage) =>
+        static string GetVerb(ProtectionStage stage) =>
             stage switch
             {
                 Prepared => "prepare",
@@ -150,17 +152,25 @@ internal static class ProtectionPlanner
     public static PlanRefusal Unsupported(ObservedWorkload workload, string reason, string action) =>
         new(ErrorId.ProtectionNotSupported, $"Cannot protect '{workload.Name}', because {reason}.", action);
 
+    private static bool KeepsFeatures(ProtectionStages? currentStages, ProtectionStages targetStages) =>
+        currentStages is null
+        || ProtectionStages.Features.All(feature =>
+            targetStages[feature] >= Accepted || targetStages[feature] == currentStages[feature]
+        );
+
     // The features that are furthest behind go first, so that all are required in the same rollout.
-    private static ProtectionStages Next(ProtectionRequest request, ProtectionStages stages)
+    private static ProtectionStages GetNextStages(ProtectionRequest request, ProtectionStages stages)
     {
-        ProtectionStage earliest = request.Features.Min(After);
-        ProtectionStage limit = request.Enforce && earliest > Accepted ? earliest : Accepted;
+        ProtectionStage earliestStage = request.Features.Min(GetNextStage);
+        ProtectionStage maxStage = request.Enforce && earliestStage > Accepted ? earliestStage : Accepted;
         return new(Advance(SecurityFeature.Gossip), Advance(SecurityFeature.Tls), Advance(SecurityFeature.Acl));
 
         ProtectionStage Advance(SecurityFeature feature) =>
-            request.Features.Contains(feature) && After(feature) <= limit ? After(feature) : stages[feature];
+            request.Features.Contains(feature) && GetNextStage(feature) <= maxStage
+                ? GetNextStage(feature)
+                : stages[feature];
 
-        ProtectionStage After(SecurityFeature feature) =>
+        ProtectionStage GetNextStage(SecurityFeature feature) =>
             (feature, stages[feature]) switch
             {
                 // With a key in a Secret that is already mounted, any server that restarts would require encryption.
@@ -171,21 +181,21 @@ internal static class ProtectionPlanner
             };
     }
 
-    private static PlanRefusal? RequestRefusal(ProtectionRequest request, ProtectionObservation observation)
+    private static PlanRefusal? CheckRequest(ProtectionRequest request, ProtectionObservation observation)
     {
         (ObservedWorkload workload, ProtectionStages stages) = (observation.Set.Workload, observation.Stages);
-        SecurityFeature[] added = [.. request.Features.Where(feature => stages[feature] == Off)];
-        if (request.Enforce && added.Length > 0 && stages.Pending.Count > 0)
+        SecurityFeature[] addedFeatures = [.. request.Features.Where(feature => stages[feature] == Off)];
+        if (request.Enforce && addedFeatures.Length > 0 && stages.Pending.Count > 0)
         {
             return Unsupported(
                 workload,
-                $"-Enforce would also require {ProtectionStages.Describe(added)}, which clients cannot use yet",
+                $"-Enforce would also require {ProtectionStages.Describe(addedFeatures)}, which clients cannot use yet",
                 $"To add features, omit -Enforce. To preview enforcing only the features that are already on, run: "
                     + workload.Scope.Locate($"{stages.Command(workload.Name)} -Enforce -WhatIf")
             );
         }
 
-        if (request.HasToken && added.Contains(SecurityFeature.Acl))
+        if (request.HasToken && addedFeatures.Contains(SecurityFeature.Acl))
         {
             return Unsupported(
                 workload,
@@ -194,7 +204,7 @@ internal static class ProtectionPlanner
             );
         }
 
-        return observation.HasGossipKey && stages.Gossip == Off && !added.Contains(SecurityFeature.Gossip)
+        return observation.HasGossipKey && stages.Gossip == Off && !addedFeatures.Contains(SecurityFeature.Gossip)
             ? Unsupported(
                 workload,
                 "its Secret already contains a gossip key, which restarted servers would require",
@@ -203,65 +213,77 @@ internal static class ProtectionPlanner
             : null;
     }
 
-    private static PlanRefusal? BusyRefusal(PetSetObservation set)
+    private static PlanRefusal? CheckNotBusy(PetSetObservation set)
     {
         ObservedWorkload workload = set.Workload;
-        return workload switch
+        bool hasUnreadableOperation = workload.HasOperation && workload.Operation is null;
+        if (workload.Restore is not null || workload.Repaired is not null || hasUnreadableOperation)
         {
-            { Restore: not null } or { Repaired: not null } or { HasOperation: true, Operation: null } =>
-                new PlanRefusal(
-                    ErrorId.OperationInProgress,
-                    $"Another operation on '{workload.Name}' is not complete: "
-                        + $"{UnfinishedOperation.Describe(workload)}.",
-                    Advice.Run("To see how to complete it", $"Test-ConsulPetSet {workload.Name}").In(workload.Scope)
-                ),
-            { Operation: { } state } => OwnOperation(workload) is null
-                ? OperationContinuation.RefuseOther(workload, state)
-                : null,
-            _ when HasOutdatedPod(set) => PlanRefusal.Suggest(
-                workload,
-                ErrorId.PetSetIsUpdating,
-                $"'{workload.Name}' is being updated.",
-                ("complete the update", new Suggestion.Update())
-            ),
-            _ => null,
-        };
-    }
-
-    private static PlanRefusal? SetRefusal(PetSetObservation set)
-    {
-        if (ConsulPreconditions.Refusal(set) is { } unknown)
-        {
-            return unknown;
+            return new PlanRefusal(
+                ErrorId.OperationInProgress,
+                $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.Describe(workload)}.",
+                Advice.Run("To see how to complete it", $"Test-ConsulPetSet {workload.Name}").In(workload.Scope)
+            );
         }
 
-        IEnumerable<ObservedMember> alive = OtherServers
+        if (workload.Operation is { } state)
+        {
+            return state.Purpose == RunPurpose.Protection ? null : OperationContinuation.RefuseOther(workload, state);
+        }
+
+        if (!HasOutdatedPod(set))
+        {
+            return null;
+        }
+
+        return PlanRefusal.Suggest(
+            workload,
+            ErrorId.PetSetIsUpdating,
+            $"'{workload.Name}' is being updated.",
+            ("complete the update", new Suggestion.Update())
+        );
+    }
+
+    private static PlanRefusal? CheckServers(PetSetObservation set)
+    {
+        if (ConsulPreconditions.Refusal(set) is { } refusal)
+        {
+            return refusal;
+        }
+
+        IEnumerable<ObservedMember> aliveMembers = OtherServers
             .InDatacenter(set)
             .Where(static member => member.Status == ConsulMemberStatus.Alive);
-        string[] others = [.. alive.Concat(OtherServers.InOtherDatacenters(set)).Select(static member => member.Name)];
-        if (others.Length > 0)
+        string[] otherServers =
+        [
+            .. aliveMembers.Concat(OtherServers.InOtherDatacenters(set)).Select(static member => member.Name),
+        ];
+        if (otherServers.Length > 0)
         {
             return Unsupported(
                 set.Workload,
-                $"it would lose contact with servers of other sets or datacenters: {Phrases.List(others)}",
+                $"it would lose contact with servers of other sets or datacenters: {Phrases.List(otherServers)}",
                 "Configure all servers together, stage by stage. For the settings, run: Get-Help Protect-ConsulPetSet"
             );
         }
 
-        return set.Workload.Replicas >= FewestServers
-            ? null
-            : Unsupported(
-                set.Workload,
-                "a restart can cause an outage with fewer than three servers",
-                set.Workload.Kind == PetSetKind.DaemonSet
-                    ? "Run the DaemonSet on more nodes first."
-                    : $"To add servers, run: {new Suggestion.Resize(FewestServers).Text(set.Workload)}"
-            );
+        if (set.Workload.Replicas >= FewestServers)
+        {
+            return null;
+        }
+
+        return Unsupported(
+            set.Workload,
+            "a restart can cause an outage with fewer than three servers",
+            set.Workload.Kind == PetSetKind.DaemonSet
+                ? "Run the DaemonSet on more nodes first."
+                : $"To add servers, run: {new Suggestion.Resize(FewestServers).Text(set.Workload)}"
+        );
     }
 
     private static bool HasOutdatedPod(PetSetObservation set) =>
-        set.Pods.Any(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true);
+        set.Pods.Any(pod => PetSetHealth.IsUpToDate(set.Workload, pod) is false or null);
 
-    private static OperationState? OwnOperation(ObservedWorkload workload) =>
+    private static OperationState? FindProtectionOperation(ObservedWorkload workload) =>
         workload.Operation is { Purpose: RunPurpose.Protection } state ? state : null;
 }

@@ -7,41 +7,46 @@ internal sealed record JoiningSet(ObservedWorkload Workload, IReadOnlyList<strin
 internal static class Dependents
 {
     /// <param name="wan">Null if it is unknown.</param>
-    public static RolloutFinding Of(ObservedWorkload set, IReadOnlyList<JoiningSet> others, ObservedWan? wan)
+    public static RolloutFinding Of(ObservedWorkload set, IReadOnlyList<JoiningSet> otherSets, ObservedWan? wan)
     {
-        IEnumerable<string> stranded =
-            from other in others
+        IEnumerable<string> joinNotes =
+            from otherSet in otherSets
             where
-                other.Addresses.Count > 0
-                && other.Addresses.All(address => IsOf(set, address, other.Workload.Namespace))
-            select Stranded(set, other.Workload);
+                otherSet.Addresses.Count > 0
+                && otherSet.Addresses.All(address => IsAddressOfSet(set, address, otherSet.Workload.Namespace))
+            select DescribeJoinDependency(set, otherSet.Workload);
         string[] secondaries =
             wan is not null && wan.Primary == wan.Datacenter
                 ? [.. wan.Others.Where(name => wan.StatusOf(name) != WanStatus.Left)]
                 : [];
-        string primary =
+        string primaryNote =
             $"'{set.Name}' has servers of the primary datacenter. "
             + $"Without that datacenter, {Phrases.List(secondaries)} cannot change ACLs or intentions, "
             + "or renew the certificates of the service mesh.";
-        return new() { Notes = secondaries.Length == 0 ? [.. stranded] : [.. stranded, primary] };
+        return new RolloutFinding { Notes = secondaries.Length == 0 ? [.. joinNotes] : [.. joinNotes, primaryNote] };
     }
 
-    private static string Stranded(ObservedWorkload set, ObservedWorkload other)
+    private static string DescribeJoinDependency(ObservedWorkload set, ObservedWorkload otherSet)
     {
-        string settings = $"{{\"retry_join\":[\"{other.ServiceName ?? other.Name}\"]}}";
-        string action = other is { IsOurs: true, Tool: null }
-            ? $"To change that first, run: {new Suggestion.Change($" -ServerConfig {settings}").Text(other)}"
+        string settings = $"{{\"retry_join\":[\"{otherSet.ServiceName ?? otherSet.Name}\"]}}";
+        string action = otherSet is { IsOurs: true, Tool: null }
+            ? $"To change that first, run: {new Suggestion.Change($" -ServerConfig {settings}").Text(otherSet)}"
             : "Change the setting 'retry_join' of these servers first.";
-        return $"The servers of '{other.Name}' join only through '{set.Name}', so they cannot rejoin the cluster if "
+        return $"The servers of '{otherSet.Name}' join only through '{set.Name}', so they cannot rejoin the cluster if "
             + $"they restart afterwards. {action}";
     }
 
     // For example "blue", "blue-client.shop.svc:8301", or "blue-0.blue.$(POD_NAMESPACE).svc".
-    private static bool IsOf(ObservedWorkload set, string address, string place)
+    private static bool IsAddressOfSet(ObservedWorkload set, string address, string defaultNamespace)
     {
         string[] labels = address.Split(':')[0].Split('.');
-        labels = labels.Length > 1 && PetName.Ordinal(labels[0], set.Name) is not null ? labels[1..] : labels;
-        string namespaceName = labels is [_, var specified, ..] && !specified.StartsWith('$') ? specified : place;
+        bool startsWithPodName = labels.Length > 1 && PetName.Ordinal(labels[0], set.Name) is not null;
+        if (startsWithPodName)
+        {
+            labels = labels[1..];
+        }
+        bool hasNamespace = labels.Length > 1 && !labels[1].StartsWith('$');
+        string namespaceName = hasNamespace ? labels[1] : defaultNamespace;
         return namespaceName == set.Namespace && (labels[0] == set.ServiceName || labels[0] == $"{set.Name}-client");
     }
 }

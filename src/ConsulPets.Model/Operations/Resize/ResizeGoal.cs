@@ -11,33 +11,42 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
     /// <summary>Returns null if a suspended set's previous size is unknown.</summary>
     public static ResizeGoal? Of(OperationView view)
     {
-        int now = view.Workload.Replicas;
+        int currentSize = view.Workload.Replicas;
         OperationRequest operation = view.Operation;
-        OperationState? suspended = view.Observation.State
+        OperationState? suspension = view.Observation.State
             is { Kind: OperationKind.Suspend or OperationKind.Resume } state
             ? state
             : null;
-        int? previous = suspended?.Kind == OperationKind.Suspend ? suspended.FromReplicas : suspended?.TargetReplicas;
+        int? previousSize =
+            suspension?.Kind == OperationKind.Suspend ? suspension.FromReplicas : suspension?.TargetReplicas;
 
         // A stopped server cannot be asked, and only some may have started again.
-        bool? leaves = suspended?.LeavesOnTerminate ?? view.Observation.LeavesOnTerminate;
+        bool? leavesOnTerminate = suspension?.LeavesOnTerminate ?? view.Observation.LeavesOnTerminate;
         switch (operation.Kind)
         {
             case OperationKind.Suspend:
                 // Another client can have started the set again, with another size and configuration.
-                return new ResizeGoal(0, Math.Max(now, previous ?? 0), view.Observation.LeavesOnTerminate ?? leaves);
-            case OperationKind.Resume when suspended is null && now > 0:
-                return new ResizeGoal(now, now, leaves);
+                return new ResizeGoal(
+                    0,
+                    Math.Max(currentSize, previousSize ?? 0),
+                    view.Observation.LeavesOnTerminate ?? leavesOnTerminate
+                );
+            case OperationKind.Resume when suspension is null && currentSize > 0:
+                return new ResizeGoal(currentSize, currentSize, leavesOnTerminate);
             case OperationKind.Resume:
                 // A resume never stops a server, even if another client started more.
-                return (operation.Replicas ?? previous) is { } size
-                    ? new ResizeGoal(Math.Max(now, size), now, leaves)
+                return (operation.Replicas ?? previousSize) is { } size
+                    ? new ResizeGoal(Math.Max(currentSize, size), currentSize, leavesOnTerminate)
                     : null;
             default:
-                int unfinished = view.Observation.State is { Kind: OperationKind.Resize } resize
+                int sizeBeforeResize = view.Observation.State is { Kind: OperationKind.Resize } resize
                     ? resize.FromReplicas
                     : 0;
-                return new ResizeGoal(operation.Replicas ?? now, Math.Max(now, unfinished), leaves);
+                return new ResizeGoal(
+                    operation.Replicas ?? currentSize,
+                    Math.Max(currentSize, sizeBeforeResize),
+                    leavesOnTerminate
+                );
         }
     }
 
@@ -45,13 +54,19 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
     public static string? Forgotten(OperationRequest operation, OperationObservation observation)
     {
         ObservedWorkload set = observation.Set.Workload;
-        return
-            operation.TemplateHash is not null
-            && observation.State is { Kind: OperationKind.Resize or OperationKind.Resume } replaced
-            && replaced.TargetReplicas > set.Replicas
+        if (operation.TemplateHash is null || observation.State is not { } replacedState)
+        {
+            return null;
+        }
+
+        bool wasGrowing =
+            replacedState.Kind is OperationKind.Resize or OperationKind.Resume
+            && replacedState.TargetReplicas > set.Replicas;
+        return wasGrowing
             ? $"'{set.FullName}' has {Phrases.Count(set.Replicas, "server")}, "
                 + "because the update replaced an interrupted command that was starting more servers. "
-                + $"To start the remaining servers, run: {new Suggestion.Resize(replaced.TargetReplicas).Text(set)}"
+                + "To start the remaining servers, run: "
+                + $"{new Suggestion.Resize(replacedState.TargetReplicas).Text(set)}"
             : null;
     }
 
@@ -66,27 +81,33 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
 
     public IReadOnlyList<string> ClaimsToDelete(OperationView view)
     {
-        int first = view.Workload.FirstOrdinal;
-        return view.Operation is { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete }
-            ?
-            [
-                .. view
-                    .Set.Claims.Where(claim =>
-                        !claim.Deleting && claim.Ordinal >= first + Target && claim.Ordinal < first + From
-                    )
-                    .Select(static claim => claim.Name),
-            ]
-            : [];
+        if (view.Operation is not { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete })
+        {
+            return [];
+        }
+
+        int firstOrdinal = view.Workload.FirstOrdinal + Target;
+        int endOrdinal = view.Workload.FirstOrdinal + From;
+        return
+        [
+            .. from claim in view.Set.Claims
+            where !claim.Deleting
+            where claim.Ordinal is { } ordinal && ordinal >= firstOrdinal && ordinal < endOrdinal
+            select claim.Name,
+        ];
     }
 
     /// <summary>
-    /// Returns the size at which the voters run again that somebody has scaled away, so that the set has no leader.
-    /// Null if the requested size does not help.
+    /// If a set has no leader because somebody has scaled it down, returns the size at which the missing voters run
+    /// again. Null if the requested size does not help.
     /// </summary>
-    public static int? SizeWithVoters(OperationView view, int target) =>
-        view.Operation.Kind == OperationKind.Resize
-        && target > view.Workload.Replicas
-        && LeaderDiagnosis.Of(view.Set) is { Fix: Suggestion.Resize { Replicas: var size } }
-            ? Math.Min(size, target)
-            : null;
+    public static int? SizeWithVoters(OperationView view, int target)
+    {
+        if (view.Operation.Kind != OperationKind.Resize || target <= view.Workload.Replicas)
+        {
+            return null;
+        }
+
+        return LeaderDiagnosis.Of(view.Set)?.Fix is Suggestion.Resize resize ? Math.Min(resize.Replicas, target) : null;
+    }
 }

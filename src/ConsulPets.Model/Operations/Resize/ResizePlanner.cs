@@ -16,18 +16,22 @@ internal static class ResizePlanner
 {
     public static OperationDecision Decide(OperationView view)
     {
-        int now = view.Workload.Replicas;
-        OperationDecision? first = HealthGates.ControllerIsCurrent(view)?.ToDecision(view)
+        int currentSize = view.Workload.Replicas;
+        OperationDecision? prerequisite = HealthGates.ControllerIsCurrent(view)?.ToDecision(view)
             ?? WaitForStoppingPod(view)
-            ?? StartAgain(view, now)
-            ?? StartVoters(view)
-            ?? (now > 0 ? DeadServerGate.Check(view)?.ToDecision(view) : null);
-        if (first is not null)
+            ?? RestartSecondVoter(view, currentSize)
+            ?? StartVoters(view);
+        if (prerequisite is not null)
         {
-            return first;
+            return prerequisite;
         }
 
-        if (view.Set.Claims.FirstOrDefault(claim => IsToDelete(view, claim)) is { } volume)
+        if (currentSize > 0 && DeadServerGate.Check(view) is { } blocker)
+        {
+            return blocker.ToDecision(view);
+        }
+
+        if (view.Set.Claims.FirstOrDefault(claim => ShouldDeleteClaim(view, claim)) is { } volume)
         {
             // Only Consul can confirm that the server has left Raft.
             return HealthGates.ConsulIsKnown(view)?.ToDecision(view)
@@ -40,27 +44,25 @@ internal static class ResizePlanner
                 );
         }
 
-        return now.CompareTo(view.State.TargetReplicas) switch
+        return currentSize.CompareTo(view.State.TargetReplicas) switch
         {
-            0 => Finish(view, now),
-            > 0 => Shrink(view, now),
-            _ => Grow(view, now),
+            0 => Finish(view, currentSize),
+            > 0 => Shrink(view, currentSize),
+            _ => Grow(view, currentSize),
         };
     }
 
     private static OperationDecision? WaitForStoppingPod(OperationView view)
     {
-        if (
-            !view.Guards(OperationGate.DeadServer)
-            || view.Set.Pods.FirstOrDefault(pod => !view.Pets.Contains(pod)) is not { } pod
-        )
+        ObservedPod? pod = view.Set.Pods.FirstOrDefault(candidate => !view.Pets.Contains(candidate));
+        if (!view.Guards(OperationGate.DeadServer) || pod is null)
         {
             return null;
         }
 
         // With OrderedReady, Kubernetes removes no Pod while one before it is not ready.
-        string reason = view.Pets.LastOrDefault(static other => !other.Ready) is { } unready
-            ? $": {unready.Name} is not ready"
+        string reason = view.Pets.LastOrDefault(static other => !other.Ready) is { } unreadyPod
+            ? $": {unreadyPod.Name} is not ready"
             : string.Empty;
         return OperationDecision.Hold(
             OperationGate.Pods,
@@ -70,44 +72,63 @@ internal static class ResizePlanner
 
     // On a busy machine, the second-last server can stop before it has left Raft. The last one then has no quorum. The
     // stopped server still has its data, so it can return. If the set shrinks, it leaves again.
-    private static OperationDecision? StartAgain(OperationView view, int now)
+    private static OperationDecision? RestartSecondVoter(OperationView view, int currentSize)
     {
-        int ordinal = view.Workload.FirstOrdinal + now;
-        string stopped = Invariant($"{view.Workload.Name}-{ordinal}");
-        return
-            view.State is { StartedAgain: false } and ({ FromReplicas: > 1 } or { TargetReplicas: > 1 })
-            && now == 1
-            && view.Set.Claims.Any(claim => claim is { Phase: "Bound", Deleting: false } && claim.Ordinal == ordinal)
-            && LeaderDiagnosis.Of(view.Set) is { Loss: LeaderLoss.ServersCanReturn }
-            && new Survivors(view.Set) is { Voters: 2 } survivors
-            && survivors.CanReturn.Contains(stopped)
-            ? view.Write(
-                OperationStepKind.SetReplicas,
-                "start",
-                (view.State with { StartedAgain = true }).WithReplicas(now + 1),
-                now + 1,
-                stopped,
-                "it stopped before it left Raft"
-            )
-            : null;
+        int ordinal = view.Workload.FirstOrdinal + currentSize;
+        string stoppedServer = Invariant($"{view.Workload.Name}-{ordinal}");
+        bool involvesSecondServer = view.State.FromReplicas > 1 || view.State.TargetReplicas > 1;
+        if (currentSize != 1 || view.State.StartedAgain || !involvesSecondServer)
+        {
+            return null;
+        }
+
+        if (!HasBoundClaim(view, ordinal) || LeaderDiagnosis.Of(view.Set) is not { Loss: LeaderLoss.ServersCanReturn })
+        {
+            return null;
+        }
+
+        var survivors = new Survivors(view.Set);
+        if (survivors.Voters != 2 || !survivors.CanReturn.Contains(stoppedServer))
+        {
+            return null;
+        }
+
+        int nextSize = currentSize + 1;
+        OperationState state = view.State.WithReplicas(nextSize) with { StartedAgain = true };
+        return view.Write(
+            OperationStepKind.SetReplicas,
+            "start",
+            state,
+            nextSize,
+            stoppedServer,
+            "it stopped before it left Raft"
+        );
     }
 
-    // As in a resume, they have quorum only together.
-    private static OperationDecision? StartVoters(OperationView view) =>
-        ResizeGoal.SizeWithVoters(view, view.State.TargetReplicas) is { } size
-            ? SetBootstrapExpect(view, view.State.TargetReplicas)
-                ?? SetReplicas(
-                    view,
-                    size,
-                    "start the other voters of",
-                    view.Workload.Name,
-                    "they have quorum only together"
-                )
-            : null;
+    // Starts all voters that somebody has stopped by scaling down. As in a resume, they have quorum only together.
+    private static OperationDecision? StartVoters(OperationView view)
+    {
+        if (ResizeGoal.SizeWithVoters(view, view.State.TargetReplicas) is not { } size)
+        {
+            return null;
+        }
+
+        return SetBootstrapExpect(view, view.State.TargetReplicas)
+            ?? SetReplicas(
+                view,
+                size,
+                "start the other voters of",
+                view.Workload.Name,
+                "they have quorum only together"
+            );
+    }
+
+    private static bool HasBoundClaim(OperationView view, int ordinal) =>
+        view.Set.Claims.Any(claim => claim is { Phase: "Bound", Deleting: false } && claim.Ordinal == ordinal);
 
     // Only volumes of servers that this operation has removed, only if the user asked for it, and never while a Pod
     // mounts them.
-    private static bool IsToDelete(OperationView view, ObservedClaim claim)
+    private static bool ShouldDeleteClaim(OperationView view, ObservedClaim claim)
     {
         if (
             claim is not { Ordinal: { } ordinal, Deleting: false }
@@ -118,26 +139,35 @@ internal static class ResizePlanner
             return false;
         }
 
+        if (!view.Guards(OperationGate.NamedVolume))
+        {
+            return true;
+        }
+
         OperationState state = view.State;
-        bool isNamed =
-            state is { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete }
-            && ordinal >= view.Workload.FirstOrdinal + state.TargetReplicas
-            && ordinal < view.Workload.FirstOrdinal + state.FromReplicas
-            && view.Operation.ConfirmedClaims?.Contains(claim.Name) != false
-            && view.Workload.ClaimTemplates.Any(template =>
-                PetName.ClaimOrdinal(claim.Name, template, view.Workload.Name) == ordinal
-            );
-        return isNamed || !view.Guards(OperationGate.NamedVolume);
+        if (state is not { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete })
+        {
+            return false;
+        }
+
+        int index = ordinal - view.Workload.FirstOrdinal;
+        bool isOfRemovedServer = index >= state.TargetReplicas && index < state.FromReplicas;
+        bool isConfirmed =
+            view.Operation.ConfirmedClaims is null || view.Operation.ConfirmedClaims.Contains(claim.Name);
+        bool isFromTemplate = view.Workload.ClaimTemplates.Any(template =>
+            PetName.ClaimOrdinal(claim.Name, template, view.Workload.Name) == ordinal
+        );
+        return isOfRemovedServer && isConfirmed && isFromTemplate;
     }
 
-    private static OperationDecision Shrink(OperationView view, int now)
+    private static OperationDecision Shrink(OperationView view, int currentSize)
     {
         if (
             view.State.Kind == OperationKind.Suspend
-            && AdmissionGates.PodIsAccepted(view)?.ToDecision(view) is { } rejected
+            && AdmissionGates.PodIsAccepted(view)?.ToDecision(view) is { } rejection
         )
         {
-            return rejected;
+            return rejection;
         }
 
         string effect =
@@ -150,20 +180,23 @@ internal static class ResizePlanner
                 ?? SetReplicas(view, 0, "stop all servers of", view.Workload.Name, effect);
         }
 
-        string last = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + now - 1}");
-        return now == 1
-            ? OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view)
-                ?? SetReplicas(view, 0, "stop", last, effect)
-            : OperationGates.Check(view, ServerChange.Remove, view.LastPet)?.ToDecision(view)
-                ?? SetReplicas(view, now - 1, "stop", last, null);
+        string lastServer = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + currentSize - 1}");
+        if (currentSize == 1)
+        {
+            return OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view)
+                ?? SetReplicas(view, 0, "stop", lastServer, effect);
+        }
+
+        return OperationGates.Check(view, ServerChange.Remove, view.LastPet)?.ToDecision(view)
+            ?? SetReplicas(view, currentSize - 1, "stop", lastServer, null);
     }
 
-    private static OperationDecision Grow(OperationView view, int now)
+    private static OperationDecision Grow(OperationView view, int currentSize)
     {
         int target = view.State.TargetReplicas;
-        if (AdmissionGates.NewServerIsAccepted(view)?.ToDecision(view) is { } rejected)
+        if (AdmissionGates.NewServerIsAccepted(view)?.ToDecision(view) is { } rejection)
         {
-            return rejected;
+            return rejection;
         }
 
         if (view.State is { Kind: OperationKind.Resume, LeavesOnTerminate: false })
@@ -194,38 +227,44 @@ internal static class ResizePlanner
             );
         }
 
-        string next = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + now}");
+        string nextServer = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + currentSize}");
 
-        // A voter that somebody has scaled away is the one that the gates would wait for.
-        bool isMissed =
-            view.Consul?.Peers?.Any(peer => peer.IsVoter && peer.Name == next && !view.Consul.IsHealthy(peer.Id))
-                == true
-            && view.Set.Claims.Any(claim =>
-                claim is { Phase: "Bound", Deleting: false } && claim.Ordinal == view.Workload.FirstOrdinal + now
-            );
-        return (now > 0 && !isMissed ? OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view) : null)
-            ?? SetBootstrapExpect(view, target)
-            ?? SetReplicas(view, now + 1, "start", next, now == 0 ? "it can lead without the others" : null);
+        // If the next server is a voter that somebody has stopped by scaling down, the gates would wait for it forever.
+        IReadOnlyList<ObservedPeer> peers = view.Consul?.Peers ?? [];
+        bool isUnhealthyVoter = peers.Any(peer =>
+            peer.IsVoter && peer.Name == nextServer && !view.Consul!.IsHealthy(peer.Id)
+        );
+        bool restoresVoter = isUnhealthyVoter && HasBoundClaim(view, view.Workload.FirstOrdinal + currentSize);
+        if (currentSize > 0 && !restoresVoter && OperationGates.Check(view, ServerChange.Continue) is { } blocker)
+        {
+            return blocker.ToDecision(view);
+        }
+
+        string? reason = currentSize == 0 ? "it can lead without the others" : null;
+        return SetBootstrapExpect(view, target) ?? SetReplicas(view, currentSize + 1, "start", nextServer, reason);
     }
 
-    private static OperationDecision Finish(OperationView view, int now)
+    private static OperationDecision Finish(OperationView view, int currentSize)
     {
-        string set = view.Workload.Name;
-        if (now == 0)
+        string setName = view.Workload.Name;
+        if (currentSize == 0)
         {
             // The annotation stays, because it contains the previous size.
             return OperationDecision.Done(
-                $"'{set}' is suspended. To start its {Phrases.Count(view.State.FromReplicas, "server")} again, run: "
+                $"'{setName}' is suspended. "
+                    + $"To start its {Phrases.Count(view.State.FromReplicas, "server")} again, run: "
                     + new Suggestion.Resume().Text(view.Workload)
             );
         }
 
-        if (
-            (OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view) ?? SetBootstrapExpect(view, now)) is
-            { } next
-        )
+        if (OperationGates.Check(view, ServerChange.Continue) is { } blocker)
         {
-            return next;
+            return blocker.ToDecision(view);
+        }
+
+        if (SetBootstrapExpect(view, currentSize) is { } decision)
+        {
+            return decision;
         }
 
         if (view.Observation.Autopilot is not { } autopilot)
@@ -233,10 +272,10 @@ internal static class ResizePlanner
             return OperationDecision.Hold(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
         }
 
-        int majority = RaftQuorum.Majority(view.VotersWith(now));
+        int majority = RaftQuorum.Majority(view.VotersWith(currentSize));
         return autopilot.HasMinQuorum && autopilot.MinQuorum < majority
-            ? view.SetMinQuorum(majority, $"the majority of {Phrases.Count(view.VotersWith(now), "server")}")
-            : view.Release($"'{set}' has {Phrases.Count(now, "server")}. All are healthy.");
+            ? view.SetMinQuorum(majority, $"the majority of {Phrases.Count(view.VotersWith(currentSize), "server")}")
+            : view.Release($"'{setName}' has {Phrases.Count(currentSize, "server")}. All are healthy.");
     }
 
     private static OperationDecision SetReplicas(
@@ -253,18 +292,21 @@ internal static class ResizePlanner
     private static OperationDecision? SetBootstrapExpect(OperationView view, int size)
     {
         int servers = view.ServersWith(size);
-        return view.Observation.Bootstrap.Configured.All(value => value == servers)
-            ? null
-            : OperationDecision.Do(
-                new OperationStep(
-                    OperationStepKind.SetBootstrapExpect,
-                    view.Workload.Name,
-                    Invariant($"set bootstrap_expect to {servers} for")
-                )
-                {
-                    Number = servers,
-                    Reason = "so that new servers cannot start a second cluster",
-                }
-            );
+        if (view.Observation.Bootstrap.Configured.All(value => value == servers))
+        {
+            return null;
+        }
+
+        return OperationDecision.Do(
+            new OperationStep(
+                OperationStepKind.SetBootstrapExpect,
+                view.Workload.Name,
+                Invariant($"set bootstrap_expect to {servers} for")
+            )
+            {
+                Number = servers,
+                Reason = "so that new servers cannot start a second cluster",
+            }
+        );
     }
 }

@@ -10,24 +10,20 @@ internal static class ResizeRefusals
         view.Operation.Kind switch
         {
             OperationKind.Suspend => OfVolumes(view, goal.Target),
-            OperationKind.Resume => OfOtherSize(view),
+            OperationKind.Resume => CheckResumeSize(view),
             _ => OfZero(view)
-                ?? SizeRules.ReplicasRefusal(
-                    goal.Target,
-                    view.Operation.Waivers.Limits || view.Set.HasNonVoters,
-                    view.Set.ExpectedVotersWithNeighbors - view.Workload.Replicas
-                )
+                ?? CheckReplicas(view, goal)
                 ?? OfVolumes(view, goal.Target)
-                ?? OfClaims(view, goal)
-                ?? OfBootstrapExpect(view, goal),
+                ?? CheckConfirmedClaims(view, goal)
+                ?? CheckBootstrapExpect(view, goal),
         };
 
     /// <summary>Refuses if the servers do not stop in the required way.</summary>
     public static PlanRefusal? OfLeaving(OperationView view, ResizeGoal goal)
     {
         string set = view.Workload.Name;
-        int now = view.Workload.Replicas;
-        if (!view.Guards(OperationGate.Quorum) || goal.LeavesOnTerminate == true || goal.Target >= now)
+        int currentSize = view.Workload.Replicas;
+        if (!view.Guards(OperationGate.Quorum) || goal.LeavesOnTerminate == true || goal.Target >= currentSize)
         {
             return null;
         }
@@ -48,7 +44,7 @@ internal static class ResizeRefusals
         // If servers that leave stop together, each disk holds another Raft configuration. If servers that stay stop
         // one by one, they lose quorum.
         bool mustBeKnown = view.Operation.Kind == OperationKind.Suspend || goal.Target == 1;
-        if (!mustBeKnown || goal.LeavesOnTerminate is not null || now <= 1)
+        if (!mustBeKnown || goal.LeavesOnTerminate is not null || currentSize <= 1)
         {
             return null;
         }
@@ -56,10 +52,10 @@ internal static class ResizeRefusals
         string problem =
             $"Cannot read whether the servers of '{set}' leave Raft when they stop. "
             + "The command needs this setting ('leave_on_terminate') to stop them safely.";
-        return view.Observation.ReloadedConfigMap is { } map
+        return view.Observation.ReloadedConfigMap is { } configMap
             ? new PlanRefusal(
                 ErrorId.LeaveOnTerminateUnknown,
-                $"The ConfigMap '{map}' has changed since the servers started, "
+                $"The ConfigMap '{configMap}' has changed since the servers started, "
                     + $"so they can report settings that are not in effect. {problem}",
                 Advice.Run("To restart the servers first", new Suggestion.Restart().For(set))
             )
@@ -76,13 +72,22 @@ internal static class ResizeRefusals
             ? ConsulPreconditions.PetSetIsSuspended(view.Workload)
             : null;
 
-    private static PlanRefusal? OfOtherSize(OperationView view)
+    private static PlanRefusal? CheckReplicas(OperationView view, ResizeGoal goal)
     {
+        bool allowsEvenSize = view.Operation.Waivers.Limits || view.Set.HasNonVoters;
+        int otherServers = view.Set.ExpectedVotersWithNeighbors - view.Workload.Replicas;
+        return SizeRules.ReplicasRefusal(goal.Target, allowsEvenSize, otherServers);
+    }
+
+    private static PlanRefusal? CheckResumeSize(OperationView view)
+    {
+        if (view.Observation.State is not { Kind: OperationKind.Suspend } state)
+        {
+            return null;
+        }
+
         string set = view.Workload.Name;
-        return
-            view.Observation.State is { Kind: OperationKind.Suspend } state
-            && view.Operation.Replicas is { } size
-            && size != state.FromReplicas
+        return view.Operation.Replicas is { } size && size != state.FromReplicas
             ? new PlanRefusal(
                 ErrorId.SuspendedSizeDiffers,
                 Invariant(
@@ -123,64 +128,76 @@ internal static class ResizeRefusals
             : null;
     }
 
-    private static PlanRefusal? OfClaims(OperationView view, ResizeGoal goal)
+    private static PlanRefusal? CheckConfirmedClaims(OperationView view, ResizeGoal goal)
     {
-        string[] others = view.Operation.ConfirmedClaims is { } confirmed
-            ? [.. goal.ClaimsToDelete(view).Except(confirmed)]
+        string[] unconfirmedClaims = view.Operation.ConfirmedClaims is { } confirmedClaims
+            ? [.. goal.ClaimsToDelete(view).Except(confirmedClaims)]
             : [];
-        return others.Length == 0
+        return unconfirmedClaims.Length == 0
             ? null
             : new PlanRefusal(
                 ErrorId.SizeChanged,
                 $"The size of '{view.Workload.Name}' changed after you confirmed. "
-                    + $"The data of {string.Join(", ", others)} would be deleted too.",
+                    + $"The data of {string.Join(", ", unconfirmedClaims)} would be deleted too.",
                 "Check the size, then run the command again."
             );
     }
 
     // Servers with data never start another cluster.
-    private static bool AllHaveData(OperationView view, ResizeGoal goal) =>
-        ResizeGoal.SizeWithVoters(view, goal.Target) == goal.Target
-        && Enumerable
+    private static bool AllHaveData(OperationView view, ResizeGoal goal)
+    {
+        if (ResizeGoal.SizeWithVoters(view, goal.Target) != goal.Target)
+        {
+            return false;
+        }
+
+        IEnumerable<int> addedOrdinals = Enumerable
             .Range(view.Workload.FirstOrdinal, goal.Target)
-            .All(ordinal =>
-                view.Workload.Wants(ordinal)
-                || view.Set.Claims.Any(claim =>
-                    claim.Ordinal == ordinal && claim is { Phase: "Bound", Deleting: false }
-                )
-            );
+            .Where(ordinal => !view.Workload.Wants(ordinal));
+        return addedOrdinals.All(ordinal =>
+            view.Set.Claims.Any(claim => claim.Ordinal == ordinal && claim is { Phase: "Bound", Deleting: false })
+        );
+    }
 
     // With more servers than bootstrap_expect, some of them can start a second cluster. With 1, each new server does so
     // at once, although it finds the others ("Two nodes are in bootstrap mode": hashicorp/consul,
     // agent/consul/leader.go, joinConsulServer; seen on 1.8.7). If no file contains the value, the member's tag shows
     // it.
-    private static PlanRefusal? OfBootstrapExpect(OperationView view, ResizeGoal goal)
+    private static PlanRefusal? CheckBootstrapExpect(OperationView view, ResizeGoal goal)
     {
         string set = view.Workload.Name;
         ObservedBootstrap bootstrap = view.Observation.Bootstrap;
-        int? expected = bootstrap.Fixed
-            ?? (bootstrap.Configured.Count == 0 ? view.Pets.Select(view.Matcher.Member).Min(ReportedExpect) : null);
+        int? bootstrapExpect = bootstrap.Fixed;
+        if (bootstrapExpect is null && bootstrap.Configured.Count == 0)
+        {
+            bootstrapExpect = view.Pets.Select(view.Matcher.Member).Min(FindBootstrapExpect);
+        }
+
         int servers = view.ServersWith(goal.Target);
-        return goal.Target > view.Workload.Replicas && expected < servers && !AllHaveData(view, goal)
-            ? new PlanRefusal(
-                ErrorId.BootstrapExpectNotManaged,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"With {servers} servers and bootstrap_expect {expected}, "
-                        + $"some servers of '{set}' could start a second cluster. "
-                )
-                    + "The value is in the command line, a script, or an immutable ConfigMap, "
-                    + "so this command cannot change it.",
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"Save a snapshot, and set the update strategy to OnDelete. "
-                        + $"Then set bootstrap_expect to {servers} in the manifest, and apply it. "
-                ) + Advice.Run("To complete the change", new Suggestion.Update().For(set))
+        bool isTooLow = bootstrapExpect is not null && bootstrapExpect.Value < servers;
+        if (goal.Target <= view.Workload.Replicas || !isTooLow || AllHaveData(view, goal))
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.BootstrapExpectNotManaged,
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"With {servers} servers and bootstrap_expect {bootstrapExpect}, "
+                    + $"some servers of '{set}' could start a second cluster. "
             )
-            : null;
+                + "The value is in the command line, a script, or an immutable ConfigMap, "
+                + "so this command cannot change it.",
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"Save a snapshot, and set the update strategy to OnDelete. "
+                    + $"Then set bootstrap_expect to {servers} in the manifest, and apply it. "
+            ) + Advice.Run("To complete the change", new Suggestion.Update().For(set))
+        );
     }
 
-    private static int? ReportedExpect(ObservedMember? member) =>
+    private static int? FindBootstrapExpect(ObservedMember? member) =>
         member is { Status: ConsulMemberStatus.Alive } ? member.BootstrapExpect : null;
 
     /// <summary>Refuses a size for which required anti-affinity leaves no nodes.</summary>
@@ -189,24 +206,28 @@ internal static class ResizeRefusals
         int size,
         ObservedPlacement placement,
         IReadOnlyList<ObservedNode> nodes
-    ) =>
-        (
-            from rule in placement.Rules
-            let places = PlacementRules.Places(
-                rule,
-                nodes.Where(node =>
-                    PlacementRules.IsOpen(node, placement) || set.Pods.Any(pod => pod.Node == node.Name)
-                )
-            )
-            where rule.Form == SpreadingForm.Required && places < size
-            select new PlanRefusal(
-                ErrorId.PodRejected,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"'{set.Workload.Name}' cannot run {size} servers. "
-                        + $"Its anti-affinity rule requires a node with its own {rule.TopologyKey} "
-                ) + Invariant($"for each server, and the cluster has {places}."),
-                "Add nodes, or change the rule. If an autoscaler adds nodes, use -Force."
-            )
-        ).FirstOrDefault();
+    )
+    {
+        IEnumerable<ObservedNode> usableNodes = nodes.Where(node =>
+            PlacementRules.IsOpen(node, placement) || set.Pods.Any(pod => pod.Node == node.Name)
+        );
+        foreach (var rule in placement.Rules)
+        {
+            int domainCount = PlacementRules.Places(rule, usableNodes);
+            if (rule.Form == SpreadingForm.Required && domainCount < size)
+            {
+                return new PlanRefusal(
+                    ErrorId.PodRejected,
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"'{set.Workload.Name}' cannot run {size} servers. "
+                            + $"Its anti-affinity rule requires a node with its own {rule.TopologyKey} "
+                    ) + Invariant($"for each server, and the cluster has {domainCount}."),
+                    "Add nodes, or change the rule. If an autoscaler adds nodes, use -Force."
+                );
+            }
+        }
+
+        return null;
+    }
 }

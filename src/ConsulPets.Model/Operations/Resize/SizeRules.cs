@@ -9,8 +9,8 @@ internal static class SizeRules
         Invariant($"{size} servers tolerate the same number of failures as {Phrases.Count(size - 1, "server")}.");
 
     /// <param name="force">Whether to accept an even number.</param>
-    /// <param name="others">The number of servers that other sets add to the Consul cluster.</param>
-    public static PlanRefusal? ReplicasRefusal(int replicas, bool force, int others = 0)
+    /// <param name="otherServers">The number of servers that other sets add to the Consul cluster.</param>
+    public static PlanRefusal? ReplicasRefusal(int replicas, bool force, int otherServers = 0)
     {
         if (replicas < 1)
         {
@@ -21,10 +21,10 @@ internal static class SizeRules
             );
         }
 
-        return (replicas + others) % 2 == 0 && !force
+        return (replicas + otherServers) % 2 == 0 && !force
             ? new PlanRefusal(
                 ErrorId.EvenReplicas,
-                DescribeEven(replicas + others),
+                DescribeEven(replicas + otherServers),
                 Invariant($"Specify {replicas - 1} or {replicas + 1} servers. To use {replicas} anyway, use -Force.")
             )
             : null;

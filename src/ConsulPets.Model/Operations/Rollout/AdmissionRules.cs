@@ -14,8 +14,8 @@ internal sealed record AdmittedImage(string Container, string Image, IReadOnlyLi
 internal static class AdmissionRules
 {
     /// <summary>
-    /// Judges an operation that is meant to keep the Pod template. If an update can roll the webhook's change out
-    /// first, the operation is refused. Otherwise, it may be the only cure, so it stores the change and continues.
+    /// Checks an operation that is meant to keep the Pod template. If an update can roll the webhook's change out
+    /// first, the operation is refused. Otherwise, it may be the only remedy, so it stores the change and continues.
     /// </summary>
     public static RolloutFinding ForMutation(OperationView view, TemplateMutation mutation)
     {
@@ -25,7 +25,7 @@ internal static class AdmissionRules
         }
 
         var step = new ConsulPetStep("store the webhook's change in", view.Workload.Name, "no server stops for it");
-        return new() { Notes = [mutation.Note], Steps = [new(FirstStepKind.StoreMutation, step)] };
+        return new RolloutFinding { Notes = [mutation.Note], Steps = [new(FirstStepKind.StoreMutation, step)] };
     }
 
     /// <summary>Refuses an image with which a stopped server would not return.</summary>

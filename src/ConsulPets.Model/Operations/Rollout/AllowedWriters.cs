@@ -9,29 +9,29 @@ internal static class AllowedWriters
 {
     private static readonly SetupKey Setting = new(SetupKey.Configuration, "http_config.allow_write_http_from");
 
-    /// <summary>Says in the plan whose writes a change ends.</summary>
+    /// <summary>Says in the plan which clients can no longer write after a change.</summary>
     public static RolloutFinding Finding(RolloutChange change)
     {
-        string list = change.Differences.FirstOrDefault(static difference => difference.Key == Setting)?.After
+        string newValue = change.Differences.FirstOrDefault(static difference => difference.Key == Setting)?.After
             ?? string.Empty;
-        string[] networks = [.. Regex.Matches(list, "[0-9a-fA-F.:]+/[0-9]+").Select(static match => match.Value)];
+        string[] networks = [.. Regex.Matches(newValue, "[0-9a-fA-F.:]+/[0-9]+").Select(static match => match.Value)];
         if (networks.Length == 0)
         {
             return RolloutFinding.None;
         }
 
-        string applications =
+        string applicationNote =
             $"With '{Setting.Name}', the servers accept HTTP writes only from {string.Join(", ", networks)}. "
             + "Applications at other addresses can no longer write, except through a client agent.";
-        const string Module =
+        const string ModuleNote =
             "If the list lacks the API server's address, ConsulPets writes through a port-forward, "
             + "which needs 127.0.0.1 in the list and the permission pods/portforward.";
-        return new() { Notes = [applications, Module] };
+        return new RolloutFinding { Notes = [applicationNote, ModuleNote] };
     }
 
     /// <summary>
     /// Returns whether the change makes servers refuse the writes of this command. After the last server, the command
-    /// could not return a setting of Autopilot, so it must not borrow one.
+    /// could not restore a setting of Autopilot, so it must not override one.
     /// </summary>
     public static bool ChangeLocksOut(OperationView view) =>
         view.Pets.Any(pod => IsLockedOut(view, pod) && view.TurnOf(pod).HasChange);
@@ -39,8 +39,8 @@ internal static class AllowedWriters
     /// <summary>Returns whether each server that has responded refuses the writes of this command.</summary>
     public static bool IsLockedOutOfAll(OperationView view)
     {
-        ObservedPod[] responding = [.. view.Pets.Where(pod => WriteGate.TrialOf(view, pod) is not null)];
-        return responding.Length > 0 && responding.All(pod => IsLockedOut(view, pod));
+        ObservedPod[] respondingPods = [.. view.Pets.Where(pod => WriteGate.TrialOf(view, pod) is not null)];
+        return respondingPods.Length > 0 && respondingPods.All(pod => IsLockedOut(view, pod));
     }
 
     private static bool IsLockedOut(OperationView view, ObservedPod pod) =>

@@ -12,19 +12,22 @@ internal static class CanaryPlanner
     public static OperationDecision? Decide(OperationView view)
     {
         (OperationRequest operation, OperationState state) = (view.Operation, view.State);
-        string? canary = operation.Canary ? Chosen(view) : operation.StopAfter;
+        string? canary = operation.Canary ? FindCanary(view) : operation.StopAfter;
         if (canary is null || !view.Guards(OperationGate.Canary))
         {
-            return Continue(view);
+            return EndPause(view);
         }
 
         // A controller can change the settings again during a pause. Then the canary needs them too.
-        ObservedPod? pod = view.Pets.FirstOrDefault(one => one.Name == canary);
+        ObservedPod? pod = view.Pets.FirstOrDefault(candidate => candidate.Name == canary);
         bool isOutdated = pod is not null && view.IsPending(pod);
-        if (state.PausedAfter == canary && (operation.Canary ? !isOutdated : state.StoppedBy == operation.Run))
+        bool staysPaused = operation.Canary ? !isOutdated : state.StoppedBy == operation.Run;
+        if (state.PausedAfter == canary && staysPaused)
         {
-            string next = $"To continue, run the command {(operation.Canary ? "without -Canary" : "again")}.";
-            return OperationDecision.Pause($"'{view.Workload.Name}' is paused after {canary}. {next}", canary);
+            string advice = operation.Canary
+                ? "To continue, run the command without -Canary."
+                : "To continue, run the command again.";
+            return OperationDecision.Pause($"'{view.Workload.Name}' is paused after {canary}. {advice}", canary);
         }
 
         if (operation.Canary && view.IsStatefulSet && pod is null or { Deleting: true })
@@ -32,31 +35,15 @@ internal static class CanaryPlanner
             return OperationDecision.Hold(OperationGate.Controller, $"the controller has not recreated {canary} yet");
         }
 
-        bool isWanted = operation.Canary || state.StoppedAfter != canary;
-        bool hasRest = view.Pets.Any(view.IsPending) || AlwaysPauses(operation);
+        bool isPauseRequested = operation.Canary || state.StoppedAfter != canary;
+        bool hasWorkLeft = view.Pets.Any(view.IsPending) || AlwaysPauses(operation);
         bool isReplaced = !isOutdated && (pod is not null || !view.IsStatefulSet);
-        if (!isWanted || !hasRest || !isReplaced)
+        if (!isPauseRequested || !hasWorkLeft || !isReplaced)
         {
-            return Continue(view);
+            return EndPause(view);
         }
 
-        Borrowed kept = state.Borrowed with { CleanupDeadServers = false };
-        OperationState paused = state with
-        {
-            StoppedAfter = canary,
-            StoppedBy = operation.Run,
-            ContinuedBy = null,
-            Borrowed = kept,
-        };
-
-        // Servers that are stuck on the previous template do not recover before the rollout continues.
-        bool waitsInVain =
-            operation.Canary
-            && pod is { Running: true }
-            && view.Pets.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
-        return (waitsInVain ? null : TurnPlanner.VerifyLast(view))
-            ?? Leadership.ReturnToOlder(view, null)?.ToDecision(view)
-            ?? view.Write(OperationStepKind.AnnotateOperation, $"pause after {canary} in", paused);
+        return PauseAfter(view, canary, pod);
     }
 
     /// <summary>
@@ -76,30 +63,59 @@ internal static class CanaryPlanner
             : $"This run {changes}, and does not pause.";
     }
 
+    private static OperationDecision PauseAfter(OperationView view, string canary, ObservedPod? pod)
+    {
+        // Servers that are stuck on the previous template do not recover before the rollout continues.
+        bool skipsVerification =
+            view.Operation.Canary
+            && pod is { Running: true }
+            && view.Pets.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
+        if (!skipsVerification && TurnPlanner.VerifyLast(view) is { } verification)
+        {
+            return verification;
+        }
+
+        if (Leadership.ReturnToOlder(view, null) is { } blocker)
+        {
+            return blocker.ToDecision(view);
+        }
+
+        OperationState pausedState = view.State with
+        {
+            StoppedAfter = canary,
+            StoppedBy = view.Operation.Run,
+            ContinuedBy = null,
+            Borrowed = view.State.Borrowed with { CleanupDeadServers = false },
+        };
+        return view.Write(OperationStepKind.AnnotateOperation, $"pause after {canary} in", pausedState);
+    }
+
     // From here on, an unfinished operation is not a deliberate pause anymore.
-    private static OperationDecision? Continue(OperationView view) =>
-        view.State.PausedAfter is { } canary
-            ? view.Write(
-                OperationStepKind.AnnotateOperation,
-                $"continue after {canary} in",
-                view.State with
-                {
-                    ContinuedBy = view.Operation.Run,
-                }
-            )
-            : null;
+    private static OperationDecision? EndPause(OperationView view)
+    {
+        if (view.State.PausedAfter is not { } canary)
+        {
+            return null;
+        }
+
+        OperationState state = view.State with { ContinuedBy = view.Operation.Run };
+        return view.Write(OperationStepKind.AnnotateOperation, $"continue after {canary} in", state);
+    }
 
     // A second rollback would return to the revision that the first one left. So with -Canary, a rollback pauses even
     // if no server is left to change.
     private static bool AlwaysPauses(OperationRequest operation) =>
         operation is { Canary: true, Kind: OperationKind.Undo };
 
-    private static string? Chosen(OperationView view) =>
-        view.State.Canary
-        ?? view.State.StoppedAfter
-        ?? (
-            AlwaysPauses(view.Operation) && !view.Pets.Any(view.IsPending) && view.Pets is [var first, ..]
-                ? first.Name
-                : null
-        );
+    private static string? FindCanary(OperationView view)
+    {
+        string? recordedCanary = view.State.Canary ?? view.State.StoppedAfter;
+        if (recordedCanary is not null)
+        {
+            return recordedCanary;
+        }
+
+        bool pausesWithoutChange = AlwaysPauses(view.Operation) && !view.Pets.Any(view.IsPending);
+        return pausesWithoutChange && view.Pets.Count > 0 ? view.Pets[0].Name : null;
+    }
 }

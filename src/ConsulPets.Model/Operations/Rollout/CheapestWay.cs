@@ -8,7 +8,7 @@ internal static class CheapestWay
     // The settings that Consul reloads, with the first version for which that is known (hashicorp/consul,
     // agent/agent.go, reloadConfigInternal). Consul also reloads the TLS settings, but open connections would hide a
     // mistake in them. A reload of raft_multiplier fails halfway.
-    private static readonly (string Paths, Version? Since)[] Reloadable =
+    private static readonly (string Paths, Version? Since)[] ReloadableSettings =
     [
         ("log_level node_meta services checks watches discard_check_output limits.rpc_rate limits.rpc_max_burst", null),
         ("raft_snapshot_threshold raft_snapshot_interval raft_trailing_logs", new(1, 10)),
@@ -19,20 +19,20 @@ internal static class CheapestWay
     ];
 
     // Consul changes the rate limits that are in use once a second (hashicorp/consul, agent/consul/multilimiter).
-    private const string AppliedLater = "limits.request_limits";
+    private const string DelayedSettings = "limits.request_limits";
     public static readonly TimeSpan Later = TimeSpan.FromSeconds(2);
 
     // After a reload, a server would report their new values although it keeps the old ones. The safety of a stop
     // depends on these values.
-    private const string ReadAtStop = "leave_on_terminate skip_leave_on_interrupt";
+    private const string ShutdownSettings = "leave_on_terminate skip_leave_on_interrupt";
 
     // Settings that not even a restart applies to a cluster that has data, and what does.
     private static readonly (
         string Paths,
-        ChangeWay Way,
-        string Limit,
+        ChangeWay Method,
+        string Explanation,
         Func<string, ShellCommand> Command
-    )[] Ineffective =
+    )[] BootstrapOnlySettings =
     [
         ("autopilot", ChangeWay.Nothing, "Consul uses its own copy in Raft. To change that copy", static set =>
             ShellCommand.Of($"Set-ConsulAutopilot {set}")
@@ -68,7 +68,7 @@ internal static class CheapestWay
         {
             var key when key == SetupKey.Image => new(ChangeWay.Restart, "the image changes", IsImage: true),
             { Group: SetupKey.InitImage } => new(ChangeWay.Nothing, "init containers run only in a new Pod"),
-            { Group: SetupKey.Configuration } key => ForSetting(key, version),
+            { Group: SetupKey.Configuration } key => GetSettingRequirement(key, version),
             { Group: SetupKey.ConfigMap } key => new(ChangeWay.Restart, $"the {key} changes"),
             {
                 Group: SetupKey.Resources,
@@ -83,39 +83,38 @@ internal static class CheapestWay
         };
 
     /// <summary>
-    /// Returns what a server needs if it avoids the ways that its trial, or a step of this run, has shown to be
-    /// unavailable.
+    /// Returns what a server needs if it avoids the update methods that a dry run, or a step of this run, has shown to
+    /// be unavailable.
     /// </summary>
     public static ServerUpdate Available(OperationView view, ObservedPod pod, ServerUpdate update)
     {
-        bool usesConsul = update.Has(ChangeWay.Reload) || update.Has(ChangeWay.Restart);
+        bool reloadsOrRestarts = update.Has(ChangeWay.Reload) || update.Has(ChangeWay.Restart);
         foreach (StepOutcome outcome in view.Observation.Outcomes)
         {
-            if (
-                FailedSteps.FallbackFor(view, outcome) is { } fallback
-                && (fallback.Server is null ? usesConsul : outcome.Step.Uid == pod.Uid)
-            )
+            if (FailedSteps.FallbackFor(view, outcome) is not { } fallback)
+            {
+                continue;
+            }
+
+            bool appliesToPod = fallback.Server is null ? reloadsOrRestarts : outcome.Step.Uid == pod.Uid;
+            if (appliesToPod)
             {
                 update = update.With(fallback.Way, fallback.Reason);
             }
         }
 
-        // A repeated step finds its limit in place. A change that is taken back returns to a limit with which the
-        // server has just run.
-        bool wasLimited =
-            pod.Changed is { IsComplete: false, LimitsMemory: true } begun && begun.Run == view.Observation.State?.Run;
-        bool limitsMemory =
-            view.Operation.Purpose != RunPurpose.TakeBack
-            && (
-                update.LimitsMemory || (wasLimited && OperationContinuation.Continues(view.Operation, view.Observation))
-            );
-        update = limitsMemory == update.LimitsMemory ? update : update with { LimitsMemory = limitsMemory };
+        bool limitsMemory = LowersMemoryLimit(view, pod, update);
+        if (limitsMemory != update.LimitsMemory)
+        {
+            update = update with { LimitsMemory = limitsMemory };
+        }
         if (limitsMemory && view.Operation.NeedsLowerSoftLimit && !view.IsOnlyServer)
         {
             update = update.With(ChangeWay.Restart, "Go gets its lower soft memory limit only at a start");
         }
 
-        string? obstacle = update.PodObstacle ?? (update.Way == ChangeWay.Restart ? update.RestartObstacle : null);
+        string? restartObstacle = update.Way == ChangeWay.Restart ? update.RestartObstacle : null;
+        string? obstacle = update.PodObstacle ?? restartObstacle;
         return obstacle is null ? update : update.With(ChangeWay.NewPod, obstacle);
     }
 
@@ -130,41 +129,61 @@ internal static class CheapestWay
 
     /// <summary>Returns a note for each kind of setting that changes, but does not take effect.</summary>
     public static IEnumerable<string> Limits(ObservedWorkload workload, IReadOnlyList<SetupDifference> differences) =>
-        from row in Ineffective
+        from row in BootstrapOnlySettings
         let key = differences
             .Select(static difference => difference.Key)
             .FirstOrDefault(key => Contains(row.Paths, key))
         where key is not null
         select Advice
             .Run(
-                $"The setting '{key.Name}' does not change what the cluster already has: {row.Limit}",
+                $"The setting '{key.Name}' does not change what the cluster already has: {row.Explanation}",
                 row.Command(workload.Name)
             )
             .In(workload.Scope);
 
-    private static ServerNeed ForSetting(SetupKey key, Version? version)
+    private static bool LowersMemoryLimit(OperationView view, ObservedPod pod, ServerUpdate update)
     {
-        if (Contains(ReadAtStop, key))
+        // An automatic rollback returns to a limit with which the server has just run.
+        if (view.Operation.Purpose == RunPurpose.TakeBack)
+        {
+            return false;
+        }
+
+        // If a step is repeated, the Pod already has the lower limit, so only its annotation shows the change.
+        bool wasLowered =
+            pod.Changed is { IsComplete: false, LimitsMemory: true } change
+            && change.Run == view.Observation.State?.Run;
+        return update.LimitsMemory || (wasLowered && OperationContinuation.Continues(view.Operation, view.Observation));
+    }
+
+    private static ServerNeed GetSettingRequirement(SetupKey key, Version? version)
+    {
+        if (Contains(ShutdownSettings, key))
         {
             return new(ChangeWay.NewPod, $"'{key.Name}' decides how the server stops");
         }
 
-        if (Ineffective.Any(row => row.Way == ChangeWay.Nothing && Contains(row.Paths, key)))
+        if (BootstrapOnlySettings.Any(row => row.Method == ChangeWay.Nothing && Contains(row.Paths, key)))
         {
             return new(ChangeWay.Nothing, $"only a new cluster reads '{key.Name}'");
         }
 
-        return Reloadable.Any(row => Contains(row.Paths, key) && (row.Since is null || version >= row.Since))
-            ? new(ChangeWay.Reload, $"Consul can reload '{key.Name}'")
-            {
-                Delay = Contains(AppliedLater, key) ? Later : default,
-            }
-            : new(ChangeWay.Restart, $"'{key.Name}' needs a restart");
+        bool canReload = ReloadableSettings.Any(row => Contains(row.Paths, key) && IsAtLeast(row.Since));
+        if (!canReload)
+        {
+            return new ServerNeed(ChangeWay.Restart, $"'{key.Name}' needs a restart");
+        }
+
+        TimeSpan delay = Contains(DelayedSettings, key) ? Later : TimeSpan.Zero;
+        return new ServerNeed(ChangeWay.Reload, $"Consul can reload '{key.Name}'") { Delay = delay };
+
+        bool IsAtLeast(Version? minimum) => minimum is null || (version is not null && version >= minimum);
     }
 
     // The name of an item in a list follows in brackets.
-    private static bool Contains(string paths, SetupKey key) =>
-        paths
-            .Split(' ')
-            .Any(path => new SetupKey(SetupKey.Configuration, path).Covers(key with { Name = key.Name.Split('[')[0] }));
+    private static bool Contains(string paths, SetupKey key)
+    {
+        SetupKey keyWithoutItem = key with { Name = key.Name.Split('[')[0] };
+        return paths.Split(' ').Any(path => new SetupKey(SetupKey.Configuration, path).Covers(keyWithoutItem));
+    }
 }

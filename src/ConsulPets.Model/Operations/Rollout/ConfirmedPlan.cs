@@ -8,71 +8,80 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class ConfirmedPlan
 {
-    /// <param name="confirmed">The set at the prompt, and what the operation changed for its servers.</param>
-    /// <param name="now">The same under the Lease.</param>
+    /// <param name="confirmedPlan">The set at the prompt, and what the operation changed for its servers.</param>
+    /// <param name="currentPlan">The same under the Lease.</param>
     public static PlanRefusal? Refusal(
-        (OperationView View, RolloutChange Effect) confirmed,
-        (OperationView View, RolloutChange Effect) now
+        (OperationView View, RolloutChange Effect) confirmedPlan,
+        (OperationView View, RolloutChange Effect) currentPlan
     )
     {
-        if (TemplateRefusal(now.View) is { } reverting)
+        if (TemplateRefusal(currentPlan.View) is { } refusal)
         {
-            return reverting;
+            return refusal;
         }
 
-        (OperationRequest operation, int before, int size) = (
-            now.View.Operation,
-            confirmed.View.Workload.Replicas,
-            now.View.Workload.Replicas
-        );
-        bool removesMore = operation.Kind == OperationKind.Resize && size > before && size > operation.Replicas;
+        OperationRequest operation = currentPlan.View.Operation;
+        int confirmedSize = confirmedPlan.View.Workload.Replicas;
+        int size = currentPlan.View.Workload.Replicas;
+        bool removesMore =
+            operation.Kind == OperationKind.Resize && size > confirmedSize && operation.RequestsFewerThan(size);
         bool isOutage =
             operation.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo
-            && now.View.IsOnlyServer
-            && before > 1
-            && !RunningUpdate.IsEnough(now.View);
+            && currentPlan.View.IsOnlyServer
+            && confirmedSize > 1
+            && !RunningUpdate.IsEnough(currentPlan.View);
         if (removesMore || isOutage)
         {
-            return Changed(now.View, Invariant($"It has {Phrases.Count(size, "server")} instead of {before}."));
+            return CreateRefusal(
+                currentPlan.View,
+                Invariant($"It has {Phrases.Count(size, "server")} instead of {confirmedSize}.")
+            );
         }
 
-        string[] added =
+        IEnumerable<(SetupKey Key, string? After)> confirmedValues = confirmedPlan.Effect.Differences.Select(
+            static difference => (difference.Key, difference.After)
+        );
+        string[] newChanges =
         [
-            .. now
-                .Effect.Differences.ExceptBy(
-                    confirmed.Effect.Differences.Select(static difference => (difference.Key, difference.After)),
-                    static difference => (difference.Key, difference.After)
-                )
+            .. currentPlan
+                .Effect.Differences.ExceptBy(confirmedValues, static difference => (difference.Key, difference.After))
                 .Select(static difference => $"{difference}"),
         ];
-        return added.Length == 0
+        return newChanges.Length == 0
             ? null
-            : Changed(now.View, $"The command would now also change this: {Phrases.List(added)}.");
+            : CreateRefusal(currentPlan.View, $"The command would now also change this: {Phrases.List(newChanges)}.");
     }
 
     /// <summary>
     /// Refuses to write a template that was derived from another one than the set has now, because that would revert
     /// the other change.
     /// </summary>
-    public static PlanRefusal? TemplateRefusal(OperationView view) =>
-        view.Operation.ReplacedTemplate is { } replaced
-        && view.Observation.TemplateHash != replaced
-        && view.Observation.TemplateHash != view.Operation.TemplateHash
-            ? Changed(view, "It has another Pod template, which this command would revert.")
-            : null;
+    public static PlanRefusal? TemplateRefusal(OperationView view)
+    {
+        string currentHash = view.Observation.TemplateHash;
+        string? baseHash = view.Operation.ReplacedTemplate;
+        if (baseHash is null || currentHash == baseHash || currentHash == view.Operation.TemplateHash)
+        {
+            return null;
+        }
+
+        return CreateRefusal(view, "It has another Pod template, which this command would revert.");
+    }
 
     /// <summary>Refuses an image from a webhook that has appeared since the prompt.</summary>
     public static PlanRefusal? ImageRefusal(
         OperationView view,
-        IEnumerable<AdmittedImage> confirmed,
-        IEnumerable<AdmittedImage> now
+        IEnumerable<AdmittedImage> confirmedImages,
+        IEnumerable<AdmittedImage> currentImages
     )
     {
-        AdmittedImage? added = now.FirstOrDefault(image => confirmed.All(known => known.Image != image.Image));
-        return added is null ? null : Changed(view, added.Description);
+        AdmittedImage? newImage = currentImages.FirstOrDefault(image =>
+            confirmedImages.All(confirmedImage => confirmedImage.Image != image.Image)
+        );
+        return newImage is null ? null : CreateRefusal(view, newImage.Description);
     }
 
-    private static PlanRefusal Changed(OperationView view, string difference) =>
+    private static PlanRefusal CreateRefusal(OperationView view, string difference) =>
         new(
             ErrorId.PetSetChanged,
             $"'{view.Workload.Name}' was changed after this command had made its plan. "

@@ -1,6 +1,6 @@
 namespace ConsulPets.Operations;
 
-/// <summary>The way that replaces one that has failed.</summary>
+/// <summary>The update method that replaces one that has failed.</summary>
 /// <param name="Reason">Completes "because".</param>
 /// <param name="Server">The server that takes it. Null for all that would reload or restart.</param>
 internal sealed record Fallback(ChangeWay Way, string Reason, string? Server = null)
@@ -10,19 +10,27 @@ internal sealed record Fallback(ChangeWay Way, string Reason, string? Server = n
     /// </summary>
     public bool IsWarning { get; init; }
 
-    public override string ToString() =>
-        Server is not null
-            ? $"{Server} gets a new Pod, because {Reason}."
-            : $"The remaining servers {(Way == ChangeWay.NewPod ? "get new Pods" : "restart")}, because {Reason}.";
+    public override string ToString()
+    {
+        if (Server is not null)
+        {
+            return $"{Server} gets a new Pod, because {Reason}.";
+        }
+
+        string action = Way == ChangeWay.NewPod ? "get new Pods" : "restart";
+        return $"The remaining servers {action}, because {Reason}.";
+    }
 }
 
 /// <summary>
-/// Answers a step that has failed. If its way is unavailable, the server takes the next way. If the change itself is
-/// rejected, the rollout stops, because the next way would start a server with that change.
+/// Handles a step that has failed. If its update method is unavailable, the server uses the next method. If the change
+/// itself is rejected, the rollout stops, because the next method would start a server with that change.
 /// </summary>
 internal static class FailedSteps
 {
-    /// <summary>Returns whether an error shows that the account, a policy, or the image does not allow a way.</summary>
+    /// <summary>
+    /// Returns whether an error shows that the account, a policy, or the image does not allow an update method.
+    /// </summary>
     public static bool IsObstacle(ErrorId? error) =>
         error
             is ErrorId.KubernetesForbidden
@@ -34,19 +42,24 @@ internal static class FailedSteps
     public static string Reason(string message) => $"of this error: {message.TrimEnd('.')}";
 
     /// <summary>
-    /// Returns whether the planner has an answer to a failure. Otherwise, the step is repeated or its error ends the
-    /// command.
+    /// Returns whether the planner handles a failure. Otherwise, the step is repeated or its error ends the command.
     /// </summary>
-    public static bool HasAnswer(OperationView view, StepOutcome outcome) =>
-        IsRejection(view, outcome)
-        || FallbackFor(view, outcome) is not null
-        || outcome is { Step.Kind: OperationStepKind.ReturnToService, Error: ErrorId.AdmissionWouldRestart }
-        || (
-            outcome.Step.Kind is OperationStepKind.LeaveService or OperationStepKind.RestoreSelector
-            && IsObstacle(outcome.Error)
-        );
+    public static bool HasAnswer(OperationView view, StepOutcome outcome)
+    {
+        if (IsRejection(view, outcome) || FallbackFor(view, outcome) is not null)
+        {
+            return true;
+        }
 
-    /// <summary>Returns the next way. Null if the way is not the problem.</summary>
+        return outcome.Step.Kind switch
+        {
+            OperationStepKind.ReturnToService => outcome.Error == ErrorId.AdmissionWouldRestart,
+            OperationStepKind.LeaveService or OperationStepKind.RestoreSelector => IsObstacle(outcome.Error),
+            _ => false,
+        };
+    }
+
+    /// <summary>Returns the next update method. Null if the method is not the problem.</summary>
     public static Fallback? FallbackFor(OperationView view, StepOutcome outcome)
     {
         if (outcome.Error is not { } error || IsRejection(view, outcome))
@@ -61,62 +74,75 @@ internal static class FailedSteps
         }
 
         string reason = Reason(outcome.Message);
-        return outcome.Step.Kind switch
+        OperationStep step = outcome.Step;
+        if (step.Kind == OperationStepKind.RestartInPlace)
         {
             // The signal can have arrived, and a repetition would stop the server again.
-            OperationStepKind.RestartInPlace => new(ChangeWay.NewPod, reason) { IsWarning = true },
-            OperationStepKind.PauseCleanup when IsObstacle(error) => new(ChangeWay.NewPod, reason),
-            _ when !LeavesServerRunning(outcome.Step) => null,
-            _ when error is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed => new(
-                ChangeWay.Restart,
-                reason
-            ),
-            _ when IsObstacle(error) || error is ErrorId.MemoryLimitTooLow or ErrorId.ChangeRejected => new(
-                ChangeWay.NewPod,
-                reason,
-                outcome.Step.Target
-            ),
-            _ => null,
-        };
+            return new Fallback(ChangeWay.NewPod, reason) { IsWarning = true };
+        }
+
+        if (step.Kind == OperationStepKind.PauseCleanup && IsObstacle(error))
+        {
+            return new Fallback(ChangeWay.NewPod, reason);
+        }
+
+        if (!LeavesServerRunning(step))
+        {
+            return null;
+        }
+
+        if (error is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed)
+        {
+            return new Fallback(ChangeWay.Restart, reason);
+        }
+
+        bool needsNewPod = IsObstacle(error) || error is ErrorId.MemoryLimitTooLow or ErrorId.ChangeRejected;
+        return needsNewPod ? new Fallback(ChangeWay.NewPod, reason, step.Target) : null;
     }
 
     /// <summary>Ends a rollout whose change Consul or the kubelet has rejected.</summary>
     public static Blocker? Rejection(OperationView view)
     {
-        if (view.Observation.Outcomes.FirstOrDefault(outcome => IsRejection(view, outcome)) is not { } rejected)
+        if (view.Observation.Outcomes.FirstOrDefault(outcome => IsRejection(view, outcome)) is not { } rejection)
         {
             return null;
         }
 
-        string server = rejected.Step.Target;
-        return rejected.Error == ErrorId.ConsulRequestFailed
-            ? HarmfulChange.Stop(
-                view,
-                server,
-                ErrorId.ChangeRejected,
-                $"{server} cannot reload the new settings. {rejected.Message}",
-                view.Operation.Kind == OperationKind.Undo ? "To use new Pods instead, add -ReplacePods." : null
-            )
-            : HarmfulChange.Stop(
-                view,
-                server,
-                ErrorId.ChangeRejected,
-                rejected.Message,
-                "If a new Pod can run with these resources, add -ReplacePods."
-            );
+        string server = rejection.Step.Target;
+        if (rejection.Error == ErrorId.ConsulRequestFailed)
+        {
+            string message = $"{server} cannot reload the new settings. {rejection.Message}";
+            string? alternative =
+                view.Operation.Kind == OperationKind.Undo ? "To use new Pods instead, add -ReplacePods." : null;
+            return HarmfulChange.Stop(view, server, ErrorId.ChangeRejected, message, alternative);
+        }
+
+        return HarmfulChange.Stop(
+            view,
+            server,
+            ErrorId.ChangeRejected,
+            rejection.Message,
+            "If a new Pod can run with these resources, add -ReplacePods."
+        );
     }
 
     // The kubelet counts the cache of the file system as memory in use. If Consul itself needs much less than the
     // limit, a new Pod is safe.
-    private static bool IsRejection(OperationView view, StepOutcome outcome) =>
-        view.Guards(OperationGate.Rejection)
-        && LeavesServerRunning(outcome.Step)
-        && (
-            outcome
-                is { Error: ErrorId.ChangeRejected }
-                    or { Error: ErrorId.ConsulRequestFailed, Step.Kind: OperationStepKind.UpdateRunning }
-            || (outcome.Error is ErrorId.MemoryLimitTooLow && !view.Operation.HasAmpleMemory)
-        );
+    private static bool IsRejection(OperationView view, StepOutcome outcome)
+    {
+        if (!view.Guards(OperationGate.Rejection) || !LeavesServerRunning(outcome.Step))
+        {
+            return false;
+        }
+
+        return outcome.Error switch
+        {
+            ErrorId.ChangeRejected => true,
+            ErrorId.ConsulRequestFailed => outcome.Step.Kind == OperationStepKind.UpdateRunning,
+            ErrorId.MemoryLimitTooLow => !view.Operation.HasAmpleMemory,
+            _ => false,
+        };
+    }
 
     private static bool LeavesServerRunning(OperationStep step) =>
         step.Kind is OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart;

@@ -22,7 +22,7 @@ internal sealed record LostLabels(
         OperationView view,
         RolloutChange change,
         ConsulPetPlan plan,
-        IReadOnlyDictionary<string, string> next
+        IReadOnlyDictionary<string, string> nextLabels
     )
     {
         // The servers that stay in a resize keep their Pods.
@@ -39,21 +39,21 @@ internal sealed record LostLabels(
         ];
         List<string> names =
         [
-            .. from one in change.Differences
-            where one.Key.Group == PodSetting.Label.Noun && one.Before is not null
-            select one.Key.Name,
+            .. from difference in change.Differences
+            where difference.Key.Group == PodSetting.Label.Noun && difference.Before is not null
+            select difference.Key.Name,
         ];
 
         // The differences leave this label out.
         if (
-            next.GetValueOrDefault(ServiceLabel.Name) != ServiceLabel.Inside
+            nextLabels.GetValueOrDefault(ServiceLabel.Name) != ServiceLabel.Inside
             && view.Set.Pods.Any(static pod => pod.IsLabeledInside is not null)
         )
         {
             names.Add(ServiceLabel.Name);
         }
 
-        return servers.Length == 0 || names.Count == 0 ? null : new(servers, names, next);
+        return servers.Length == 0 || names.Count == 0 ? null : new(servers, names, nextLabels);
     }
 
     /// <summary>Returns the names of the lost labels that a selector requires.</summary>
@@ -65,31 +65,33 @@ internal sealed record LostLabels(
         ];
 
     /// <summary>Refuses the operation if a Service loses servers, and keeps no ready Pod.</summary>
-    /// <param name="lost">The result of <see cref="In"/> for its selector.</param>
-    /// <param name="selected">The Pods that the Service selects now, also those of other workloads.</param>
+    /// <param name="lostLabels">The result of <see cref="In"/> for its selector.</param>
+    /// <param name="selectedPods">The Pods that the Service selects now, also those of other workloads.</param>
     public PlanRefusal? Refusal(
         ObservedWorkload workload,
         string service,
-        string[] lost,
-        IReadOnlyList<ObservedPod> selected
+        string[] lostLabels,
+        IReadOnlyList<ObservedPod> selectedPods
     )
     {
-        if (
-            !selected.Any(pod => Servers.Contains(pod.Name))
-            || selected.Any(pod => pod is { Ready: true, Deleting: false } && !Servers.Contains(pod.Name))
-        )
+        bool losesServers = selectedPods.Any(pod => Servers.Contains(pod.Name));
+        bool keepsReadyPod = selectedPods.Any(pod =>
+            pod is { Ready: true, Deleting: false } && !Servers.Contains(pod.Name)
+        );
+        if (!losesServers || keepsReadyPod)
         {
             return null;
         }
 
         // Without the set's own labels, the rest of the selector could be empty, or match other Pods.
-        Dictionary<string, string?> selector = lost.Union(workload.SelectedLabels.Keys)
+        Dictionary<string, string?> selector = lostLabels
+            .Union(workload.SelectedLabels.Keys)
             .ToDictionary(static name => name, name => workload.SelectedLabels.GetValueOrDefault(name));
         string patch = JsonSerializer.Serialize(new { spec = new { selector } });
-        string labels =
-            $"{(lost.Length == 1 ? "label" : "labels")} {Phrases.List([.. lost.Select(static name => $"'{name}'")])}";
+        string quotedNames = Phrases.List([.. lostLabels.Select(static name => $"'{name}'")]);
+        string labels = lostLabels.Length == 1 ? $"label {quotedNames}" : $"labels {quotedNames}";
         string source = workload.Tool is null ? string.Empty : $", also in the source that {workload.Tool} applies";
-        return new(
+        return new PlanRefusal(
             ErrorId.ServiceWouldBeEmpty,
             $"The Service '{service}' would lose all its servers, because it selects the {labels}, "
                 + "which this command removes or changes.",

@@ -5,40 +5,41 @@ namespace ConsulPets.Operations;
 internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> Loads)
 {
     // An empty server of Consul 2.1 has 16Mi of anonymous memory, of which about half is not heap.
-    private const long Overhead = 8 << 20;
+    private const long OverheadBytes = 8 << 20;
 
     // The parts of the program that a server has in memory.
-    private const long Program = 64 << 20;
+    private const long ProgramBytes = 64 << 20;
 
     /// <summary>
     /// Whether the limit is enough for twice the heap. What Consul has reserved shows only its highest use in the past.
     /// </summary>
-    public bool IsAmple => Loads.Count > 0 && Loads.All(load => (2 * load.Heap) + Program <= Bytes);
+    public bool IsAmple => Loads.Count > 0 && Loads.All(load => (2 * load.Heap) + ProgramBytes <= Bytes);
 
     /// <summary>
     /// Whether the servers depend on the soft limit from their start guard, and that limit is too high for the new one.
     /// </summary>
     public bool NeedsRestart(PetSetObservation set) =>
         !IsAmple
-        && Loads.Any(load => load.Start.SoftLimit > MemoryLimit.Near * Bytes)
+        && Loads.Any(load => load.Start.SoftLimit is { } softLimit && softLimit > MemoryLimit.Near * Bytes)
         && set.Pods.All(static pod => pod.MemoryLimit?.Soft is null);
 
     /// <summary>Refuses a limit with which a server is sure to be killed.</summary>
     public PlanRefusal? Refusal(ObservedWorkload workload)
     {
-        ObservedLoad? most = Loads.MaxBy(static load => load.Heap);
-        if (Bytes >= Math.Max(most?.Heap ?? 0, Overhead) + Overhead)
+        ObservedLoad? highestLoad = Loads.MaxBy(static load => load.Heap);
+        if (Bytes >= Math.Max(highestLoad?.Heap ?? 0, OverheadBytes) + OverheadBytes)
         {
             return null;
         }
 
-        string use = most is null
-            ? $"Even an empty server uses {Phrases.Memory(2 * Overhead)}"
-            : $"{most.Pod} uses {Phrases.Memory(most.Heap)} for data, and has reserved {Phrases.Memory(most.Reserved)}";
+        string usage = highestLoad is null
+            ? $"Even an empty server uses {Phrases.Memory(2 * OverheadBytes)}"
+            : $"{highestLoad.Pod} uses {Phrases.Memory(highestLoad.Heap)} for data, "
+                + $"and has reserved {Phrases.Memory(highestLoad.Reserved)}";
         return new PlanRefusal(
             ErrorId.MemoryLimitTooLow,
             $"Kubernetes would kill the servers of '{workload.FullName}' at a memory limit of "
-                + $"{Phrases.Memory(Bytes)}. {use}.",
+                + $"{Phrases.Memory(Bytes)}. {usage}.",
             "Specify a limit of at least twice the memory in use. To skip this check, use -Force."
         );
     }

@@ -10,7 +10,7 @@ internal sealed record QuotaUse(decimal Requested, decimal Used, decimal Limit, 
     public bool Allows(int servers) => Used - Own + (servers * Requested) <= Limit;
 }
 
-/// <summary>Judges why Kubernetes has rejected the dry run of a server's Pod.</summary>
+/// <summary>Explains why Kubernetes has rejected the dry run of a server's Pod.</summary>
 internal static class PodRejection
 {
     /// <param name="reason">The message of the API server.</param>
@@ -28,21 +28,23 @@ internal static class PodRejection
             : new PlanRefusal(
                 ErrorId.PodRejected,
                 $"Kubernetes would reject a new Pod of '{workload.Name}': {reason.TrimEnd('.')}.",
-                Cure(workload, reason)
+                GetAdvice(workload, reason)
             );
 
     /// <summary>Returns the refusal if a new Pod would wait for an object that does not exist.</summary>
     /// <param name="entry">The missing entry. Null if the whole object is missing.</param>
-    public static PlanRefusal OfMissing(ObservedWorkload workload, string kind, string name, string? entry) =>
-        new(
+    public static PlanRefusal OfMissing(ObservedWorkload workload, string kind, string name, string? entry)
+    {
+        string problem = entry is null ? "does not exist" : $"has no entry '{entry}'";
+        return new PlanRefusal(
             ErrorId.PodRejected,
-            $"A new Pod of '{workload.Name}' could not start: "
-                + $"the {kind} '{name}' {(entry is null ? "does not exist" : $"has no entry '{entry}'")}.",
+            $"A new Pod of '{workload.Name}' could not start: the {kind} '{name}' {problem}.",
             $"Create the {kind} again with the values of the running servers, "
-                + $"or remove it from the Pod template. Then retry."
+                + "or remove it from the Pod template. Then retry."
         );
+    }
 
-    private static string Cure(ObservedWorkload workload, string reason)
+    private static string GetAdvice(ObservedWorkload workload, string reason)
     {
         if (reason.Contains("quota: ", StringComparison.Ordinal))
         {

@@ -14,8 +14,8 @@ internal sealed record StoredRevision(ObservedRevision Revision, DateTimeOffset 
 internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
 {
     // As many as Kubernetes keeps by default.
-    private const int MostRecorded = 10;
-    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(2);
+    private const int MaxRecordedRevisions = 10;
+    private static readonly TimeSpan SameWriteTolerance = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Returns the names of the incomplete revisions after a command has replaced the present template.
@@ -25,7 +25,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         // The controller was current when the command paused the rollout. The pause changes no revision, so the
         // controller need not have seen it.
         ObservedWorkload workload = set.Workload;
-        if (workload.UpdateRevision is not { } present)
+        if (workload.UpdateRevision is not { } currentRevision)
         {
             return workload.IncompleteRevisions;
         }
@@ -34,10 +34,16 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         // strategy.
         bool wasOnDelete = workload.IsOnDelete || workload.Operation is { Borrowed.OnDelete: true };
         bool waitsForPod = !wasOnDelete && set.Pods.Count(static pod => pod.Ready) < workload.Replicas;
-        bool isIncomplete = !workload.IsRolledOut && (waitsForPod || set.Pods.Any(pod => pod.Revision != present));
-        isIncomplete |= !workload.IsRolledOut && set.Pods.Count > 0 && set.Pods.All(OperationView.IsStuck);
-        IEnumerable<string> others = workload.IncompleteRevisions.Except([present]);
-        return [.. (isIncomplete ? others.Append(present) : others).TakeLast(MostRecorded)];
+        bool hasOutdatedPod = set.Pods.Any(pod => pod.Revision != currentRevision);
+        bool areAllStuck = set.Pods.Count > 0 && set.Pods.All(OperationView.IsStuck);
+        bool isIncomplete = !workload.IsRolledOut && (waitsForPod || hasOutdatedPod || areAllStuck);
+        List<string> names = [.. workload.IncompleteRevisions.Except([currentRevision])];
+        if (isIncomplete)
+        {
+            names.Add(currentRevision);
+        }
+
+        return [.. names.TakeLast(MaxRecordedRevisions)];
     }
 
     /// <summary>Returns the latest earlier revision that all servers have run. Null if there is none.</summary>
@@ -45,81 +51,107 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         revisions.LastOrDefault(static revision => revision is { IsCurrent: false, NeverCompleted: false });
 
     /// <summary>Returns whether a replaced revision is known not to have run on all servers.</summary>
-    public bool NeverCompleted(StoredRevision stored, ObservedWorkload workload, IEnumerable<ObservedPod> pods)
+    public bool NeverCompleted(StoredRevision storedRevision, ObservedWorkload workload, IEnumerable<ObservedPod> pods)
     {
-        StoredRevision? completed = workload.IsOnDelete
+        StoredRevision? completedRevision = workload.IsOnDelete
             ? null
             : revisions.FirstOrDefault(revision => revision.Revision.Name == workload.CompletedRevision);
-        bool isAfterCompleted = completed?.Number < stored.Number && !HasReturned(stored);
+        bool isAfterCompleted =
+            completedRevision is not null
+            && completedRevision.Number < storedRevision.Number
+            && !HasReturned(storedRevision);
         bool isSkipped = pods.Any(pod =>
-            pod.Changed is null && pod.RunningSince < stored.Created && pod.Revision != stored.Revision.PodRevision
+            pod.Changed is null
+            && pod.RunningSince is { } startTime
+            && startTime < storedRevision.Created
+            && pod.Revision != storedRevision.Revision.PodRevision
         );
-        return workload.IncompleteRevisions.Contains(stored.Revision.Name) || isAfterCompleted || isSkipped;
+        return workload.IncompleteRevisions.Contains(storedRevision.Revision.Name) || isAfterCompleted || isSkipped;
     }
 
     /// <summary>Returns whether the set had a template before under another number.</summary>
-    public bool HasReturned(StoredRevision stored)
+    public bool HasReturned(StoredRevision storedRevision)
     {
-        StoredRevision[] earlier = [.. revisions.Where(other => other.Number < stored.Number)];
+        StoredRevision[] earlierRevisions = [.. revisions.Where(other => other.Number < storedRevision.Number)];
 
         // A StatefulSet that is created again adopts the revisions, which writes all of them at once.
         bool isWrittenAlone =
-            stored.Written - stored.Created > Moment
-            && !earlier.Any(other => (other.Written - stored.Written).Duration() <= Moment);
-        return earlier.Length < stored.Number - 1
-            && (isWrittenAlone || earlier.Any(other => other.Created > stored.Created));
+            storedRevision.Written - storedRevision.Created > SameWriteTolerance
+            && !earlierRevisions.Any(other =>
+                (other.Written - storedRevision.Written).Duration() <= SameWriteTolerance
+            );
+        return earlierRevisions.Length < storedRevision.Number - 1
+            && (isWrittenAlone || earlierRevisions.Any(other => other.Created > storedRevision.Created));
     }
 
     /// <summary>Returns when the set last got a template.</summary>
-    public DateTimeOffset TimeOf(StoredRevision stored) => HasReturned(stored) ? stored.Written : stored.Created;
+    public DateTimeOffset TimeOf(StoredRevision storedRevision) =>
+        HasReturned(storedRevision) ? storedRevision.Written : storedRevision.Created;
 
     /// <summary>Returns the number that a template got at first. Null if the gaps do not show it.</summary>
-    public long? FirstNumberOf(StoredRevision stored)
+    public long? FirstNumberOf(StoredRevision storedRevision)
     {
-        if (!HasReturned(stored))
+        if (!HasReturned(storedRevision))
         {
-            return stored.Number;
+            return storedRevision.Number;
         }
 
-        long[] gaps = [.. GapsAt(stored.Created)];
-        StoredRevision[] returned =
+        long[] gaps = [.. GetUnusedNumbersAt(storedRevision.Created)];
+        StoredRevision[] reusedRevisions =
         [
             .. revisions
-                .Where(other => HasReturned(other) && GapsAt(other.Created).SequenceEqual(gaps))
+                .Where(other => HasReturned(other) && GetUnusedNumbersAt(other.Created).SequenceEqual(gaps))
                 .OrderBy(static revision => revision.Created),
         ];
-        return returned.Length == gaps.Length ? gaps[Array.IndexOf(returned, stored)] : null;
+        return reusedRevisions.Length == gaps.Length ? gaps[Array.IndexOf(reusedRevisions, storedRevision)] : null;
     }
 
     /// <summary>Returns the template that had a number. Null if that is not certain.</summary>
     public StoredRevision? At(long? number)
     {
-        if (number is not > 0)
+        if (number is null || number.Value <= 0)
         {
             return null;
         }
 
-        StoredRevision[] returned =
-        [
-            .. revisions.Where(revision =>
-                revision.Number > number && HasReturned(revision) && !(FirstNumberOf(revision) > number)
-            ),
-        ];
-        return revisions.FirstOrDefault(revision => revision.Number == number)
-            ?? returned.FirstOrDefault(revision => FirstNumberOf(revision) == number)
-            ?? (returned is [var only] && FirstNumberOf(only) is not null ? only : null);
+        if (revisions.FirstOrDefault(revision => revision.Number == number) is { } exactMatch)
+        {
+            return exactMatch;
+        }
+
+        StoredRevision[] candidates = [.. revisions.Where(revision => CanHaveHadNumber(revision, number.Value))];
+        if (candidates.FirstOrDefault(revision => FirstNumberOf(revision) == number) is { } firstNumberMatch)
+        {
+            return firstNumberMatch;
+        }
+
+        bool isCertain = candidates.Length == 1 && FirstNumberOf(candidates[0]) is not null;
+        return isCertain ? candidates[0] : null;
+    }
+
+    private bool CanHaveHadNumber(StoredRevision revision, long number)
+    {
+        if (revision.Number <= number || !HasReturned(revision))
+        {
+            return false;
+        }
+
+        long? firstNumber = FirstNumberOf(revision);
+        return firstNumber is null || firstNumber.Value <= number;
     }
 
     // The unused numbers between the last revision before a time and the first one after it.
-    private IEnumerable<long> GapsAt(DateTimeOffset time)
+    private IEnumerable<long> GetUnusedNumbersAt(DateTimeOffset time)
     {
-        long next = revisions.Where(revision => TimeOf(revision) > time).Min(static revision => (long?)revision.Number)
+        long nextNumber = revisions
+            .Where(revision => TimeOf(revision) > time)
+            .Min(static revision => (long?)revision.Number)
             ?? 0;
-        long previous = revisions
-            .Where(revision => revision.Number < next)
+        long previousNumber = revisions
+            .Where(revision => revision.Number < nextNumber)
             .Max(static revision => (long?)revision.Number)
             ?? 0;
-        for (long number = previous + 1; number < next; number++)
+        for (long number = previousNumber + 1; number < nextNumber; number++)
         {
             yield return number;
         }

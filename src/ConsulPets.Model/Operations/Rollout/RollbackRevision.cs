@@ -22,10 +22,13 @@ internal static class RollbackRevision
         long? number
     )
     {
-        string set = observation.Workload.Name;
-        if (number is not null && revisions.FirstOrDefault(revision => revision.Number == number) is { } specified)
+        string setName = observation.Workload.Name;
+        if (
+            number is not null
+            && revisions.FirstOrDefault(revision => revision.Number == number) is { } specifiedRevision
+        )
         {
-            return (specified, null);
+            return (specifiedRevision, null);
         }
 
         // An interrupted undo has already given the template a new number. One that was interrupted before its write
@@ -37,9 +40,9 @@ internal static class RollbackRevision
 
         if (number is not null)
         {
-            string existing = string.Join(", ", revisions.Select(static revision => revision.Number).Order());
+            string existingNumbers = string.Join(", ", revisions.Select(static revision => revision.Number).Order());
             return Refuse(
-                $"'{set}' has no revision {number}. Existing revisions: {existing}.",
+                $"'{setName}' has no revision {number}. Existing revisions: {existingNumbers}.",
                 "Specify an existing revision with -ToRevision, or omit it for the previous one."
             );
         }
@@ -55,33 +58,37 @@ internal static class RollbackRevision
             return (null, null);
         }
 
-        ObservedRevision? latest = revisions.FirstOrDefault(revision =>
+        ObservedRevision? latestRevision = revisions.FirstOrDefault(revision =>
             revision.Name == observation.Workload.UpdateRevision
         ) ?? revisions.MaxBy(static revision => revision.Number);
-        ObservedRevision? previous = revisions
-            .Where(revision => revision.Number < latest?.Number)
+        ObservedRevision? previousRevision = revisions
+            .Where(revision => latestRevision is not null && revision.Number < latestRevision.Number)
             .MaxBy(static revision => revision.Number);
-        return (MostUsed(observation, revisions.Where(revision => revision != latest)) ?? previous) is { } chosen
-            ? (chosen, null)
-            : Refuse($"'{set}' has no earlier revision.", "To change the current template, use Update-ConsulPetSet.");
+        IEnumerable<ObservedRevision> otherRevisions = revisions.Where(revision => revision != latestRevision);
+        ObservedRevision? targetRevision = FindMostUsed(observation, otherRevisions) ?? previousRevision;
+        return targetRevision is not null
+            ? (targetRevision, null)
+            : Refuse(
+                $"'{setName}' has no earlier revision.",
+                "To change the current template, use Update-ConsulPetSet."
+            );
 
         static (ObservedRevision?, PlanRefusal?) Refuse(string message, string action) =>
             (null, new PlanRefusal(ErrorId.RevisionNotFound, message, action));
     }
 
     // During a rollout, this is the revision of most ready servers. The previous number could be a failed correction.
-    private static ObservedRevision? MostUsed(PetSetObservation observation, IEnumerable<ObservedRevision> revisions) =>
-        revisions
-            .Select(revision =>
-                (
-                    Revision: revision,
-                    Pods: observation.Pods.Where(pod => pod.Revision == revision.PodRevision).ToArray()
-                )
-            )
-            .Where(static candidate => candidate.Pods.Length > 0)
-            .OrderByDescending(static candidate => candidate.Pods.Count(static pod => pod.Ready))
-            .ThenByDescending(static candidate => candidate.Pods.Length)
-            .ThenByDescending(static candidate => candidate.Revision.Number)
-            .FirstOrDefault()
-            .Revision;
+    private static ObservedRevision? FindMostUsed(
+        PetSetObservation observation,
+        IEnumerable<ObservedRevision> revisions
+    )
+    {
+        IEnumerable<ObservedRevision> revisionsInUse =
+            from revision in revisions
+            let pods = observation.Pods.Where(pod => pod.Revision == revision.PodRevision).ToArray()
+            where pods.Length > 0
+            orderby pods.Count(static pod => pod.Ready) descending, pods.Length descending, revision.Number descending
+            select revision;
+        return revisionsInUse.FirstOrDefault();
+    }
 }

@@ -13,9 +13,9 @@ internal sealed record RolloutChange(
     ServerSetup Next
 )
 {
-    private static readonly ServerSetup Nothing = new(new Dictionary<SetupKey, string>());
+    private static readonly ServerSetup EmptySetup = new(new Dictionary<SetupKey, string>());
 
-    public static RolloutChange None { get; } = new(new Dictionary<string, ServerSetup>(), Nothing, Nothing);
+    public static RolloutChange None { get; } = new(new Dictionary<string, ServerSetup>(), EmptySetup, EmptySetup);
 
     /// <summary>What the user specified for an update. Empty for a command that completes a rollout.</summary>
     public IReadOnlyList<SetupKey> Named { get; init; } = [];
@@ -27,11 +27,12 @@ internal sealed record RolloutChange(
         [
             .. from server in Servers
             from difference in SetupDifference.Between(server.Value, Next)
-            group server.Key by difference into same
-            orderby same.Key.Key != SetupKey.Image
-            select same.Key with
+            group server.Key by difference into affectedServers
+            let displayRank = affectedServers.Key.Key == SetupKey.Image ? 0 : 1
+            orderby displayRank
+            select affectedServers.Key with
             {
-                Servers = [.. same.Order(PetNameOrder.Instance)],
+                Servers = [.. affectedServers.Order(PetNameOrder.Instance)],
             },
         ];
 
@@ -46,14 +47,15 @@ internal sealed record RolloutChange(
         ]);
 
     /// <summary>Adds a ConfigMap whose previous content some servers still use.</summary>
-    public RolloutChange With(string configMap, IEnumerable<ObservedPod> outdated)
+    public RolloutChange With(string configMap, IEnumerable<ObservedPod> outdatedPods)
     {
         var key = new SetupKey(SetupKey.ConfigMap, configMap);
         return this with
         {
             Servers = Servers.ToDictionary(
-                static one => one.Key,
-                one => one.Value.With(key, outdated.Any(pod => pod.Name == one.Key) ? "previous" : "present")
+                static server => server.Key,
+                server =>
+                    server.Value.With(key, outdatedPods.Any(pod => pod.Name == server.Key) ? "previous" : "present")
             ),
             Template = Template.With(key, "present"),
             Next = Next.With(key, "present"),
@@ -61,20 +63,20 @@ internal sealed record RolloutChange(
     }
 
     /// <summary>Replaces the checksum of another tool's files with the settings in them.</summary>
-    /// <param name="loaded">The settings of each server whose checksum differs.</param>
-    public RolloutChange With(IReadOnlyDictionary<string, ServerSetup> loaded, ServerSetup present)
+    /// <param name="loadedSettings">The settings of each server whose checksum differs.</param>
+    public RolloutChange With(IReadOnlyDictionary<string, ServerSetup> loadedSettings, ServerSetup currentSettings)
     {
         return this with
         {
             Servers = Servers.ToDictionary(
-                static one => one.Key,
-                one => Add(one.Value, loaded.GetValueOrDefault(one.Key, present))
+                static server => server.Key,
+                server => ReplaceChecksum(server.Value, loadedSettings.GetValueOrDefault(server.Key, currentSettings))
             ),
-            Template = Add(Template, present),
-            Next = Add(Next, present),
+            Template = ReplaceChecksum(Template, currentSettings),
+            Next = ReplaceChecksum(Next, currentSettings),
         };
 
-        static ServerSetup Add(ServerSetup setup, ServerSetup settings) =>
+        static ServerSetup ReplaceChecksum(ServerSetup setup, ServerSetup settings) =>
             setup with
             {
                 Values = setup
@@ -95,24 +97,24 @@ internal sealed record RolloutChange(
         if (view.Operation is { Kind: OperationKind.Resize, Replicas: { } size })
         {
             // The present servers keep what they run. A new one is compared with the server that is furthest behind.
-            ServerSetup behind = Servers
+            ServerSetup oldestSetup = Servers
                 .Values.DefaultIfEmpty(Next)
                 .MaxBy(setup => SetupDifference.Between(setup, Next).Count())!;
-            int first = view.Workload.FirstOrdinal;
+            int firstOrdinal = view.Workload.FirstOrdinal;
             return this with
             {
                 Servers = Enumerable
                     .Range(0, size)
                     .ToDictionary(
-                        index => FormattableString.Invariant($"{view.Workload.Name}-{first + index}"),
-                        index => index >= view.Workload.Replicas && GetsTemplate(index) ? behind : Next
+                        index => FormattableString.Invariant($"{view.Workload.Name}-{firstOrdinal + index}"),
+                        index => index >= view.Workload.Replicas && GetsTemplate(index) ? oldestSetup : Next
                     ),
             };
         }
 
-        IEnumerable<ObservedPod> pods = view.Operation.Pets is { } named
+        IEnumerable<ObservedPod> pods = view.Operation.Pets is { } namedServers
             ? view.Pets.Where(pod =>
-                named.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) && GetsTemplate(view.Place(pod))
+                namedServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) && GetsTemplate(view.Place(pod))
             )
             : view.Set.Pods;
         return this with
@@ -124,37 +126,32 @@ internal sealed record RolloutChange(
     }
 
     /// <summary>
-    /// Refuses a command that would carry a waiting change along, or take over from Protect-ConsulPetSet. A rescue is
-    /// allowed to do both.
+    /// Refuses a command that would also roll out an incomplete update, or take over from Protect-ConsulPetSet. A
+    /// command that repairs the set is allowed to do both.
     /// </summary>
     public PlanRefusal? Refusal(OperationView view)
     {
         ObservedWorkload workload = view.Workload;
         OperationRequest operation = view.Operation;
-        bool isRescue = IsRescue(view);
-        if (
-            operation.Kind == OperationKind.Update
-            && view.Observation.State is { Purpose: RunPurpose.Protection } stage
-            && !(isRescue && Named.Count > 0)
-        )
+        bool isRepair = IsRepair(view);
+        bool isUpdate = operation.Kind == OperationKind.Update;
+        bool canTakeOver = isRepair && Named.Count > 0;
+        if (isUpdate && !canTakeOver && view.Observation.State is { Purpose: RunPurpose.Protection } stage)
         {
             return OperationContinuation.RefuseOther(workload, stage);
         }
 
-        // Even a rescue gives no working server a new image that the user did not name.
-        SetupDifference[] carried =
-        [
-            .. Carried(view)
-                .Where(difference =>
-                    !isRescue
-                    || (
-                        operation.Kind == OperationKind.Update
-                        && difference.Key == SetupKey.Image
-                        && view.Pets.Any(pod => pod.Ready && difference.Servers.Contains(pod.Name))
-                    )
-                ),
-        ];
-        if (carried.Length == 0)
+        SetupDifference[] unrequestedChanges = FindUnrequestedChanges(view);
+        if (isRepair)
+        {
+            // Even a repair gives no working server a new image that the user did not name.
+            unrequestedChanges =
+            [
+                .. unrequestedChanges.Where(difference => isUpdate && ChangesImageOfReadyServer(view, difference)),
+            ];
+        }
+
+        if (unrequestedChanges.Length == 0)
         {
             return null;
         }
@@ -168,84 +165,100 @@ internal sealed record RolloutChange(
             workload,
             ErrorId.PetSetIsUpdating,
             $"An update of '{workload.Name}' is not complete, and this command would also roll it out: "
-                + $"{Phrases.List([.. carried.Select(Line)])}.",
+                + $"{Phrases.List([.. unrequestedChanges.Select(FormatDifference)])}.",
             ("complete the update first", new Suggestion.Update()),
             ("roll it back instead", new Suggestion.Undo())
         );
-        string both =
+        string combineAdvice =
             operation.Kind == OperationKind.Update
                 ? "To make both changes at once, also specify the values of the incomplete update. "
                 : string.Empty;
-        return refusal with { Advice = both + refusal.Advice };
+        return refusal with { Advice = combineAdvice + refusal.Advice };
     }
 
     /// <summary>Returns the lines of a prompt or a plan that state the effect.</summary>
     public IEnumerable<string> Describe()
     {
-        string[] versions = Version is { To: { } to }
-            ?
-            [
-                .. Version
-                    .Servers.Select(static one => one.Build)
-                    .Where(build => build != to)
-                    .Select(static build => $"{build}")
-                    .Distinct(),
-            ]
-            : [];
-        string[] lines =
-        [
-            .. versions.Take(1).Select(_ => $"Consul {string.Join(" and ", versions)} -> {Version!.To}"),
-            .. Differences.Select(Line),
-        ];
-        return lines.Length == 0 ? [] : ["Changes:", .. lines.Select(static line => $"- {line}")];
+        List<string> lines = [];
+        if (Version is { To: { } target })
+        {
+            IEnumerable<ConsulBuild> otherBuilds = Version
+                .Servers.Select(static server => server.Build)
+                .Where(build => build != target);
+            string[] versions = [.. otherBuilds.Select(static build => $"{build}").Distinct()];
+            if (versions.Length > 0)
+            {
+                lines.Add($"Consul {string.Join(" and ", versions)} -> {target}");
+            }
+        }
+
+        lines.AddRange(Differences.Select(FormatDifference));
+        return lines.Count == 0 ? [] : ["Changes:", .. lines.Select(static line => $"- {line}")];
     }
 
     /// <summary>
-    /// Returns what a script must see too: lost protections, and a waiting change that a rescue carries along.
+    /// Returns what a script must see too: lost protections, and an incomplete update that a repair also rolls out.
     /// </summary>
-    public IEnumerable<string> Warnings(OperationView view) =>
-        Servers
-            .Values.SelectMany(before =>
-                LostProtection.Between(before, Next, view.Workload.Credentials.GossipKey is not null)
-            )
-            .Select(static lost => $"After this change, {lost.Effect}.")
-            .Concat(
-                Carried(view).Select(difference => $"This command also rolls out a waiting change: {Line(difference)}.")
-            )
-            .Distinct();
+    public IEnumerable<string> Warnings(OperationView view)
+    {
+        bool hasGossipKey = view.Workload.Credentials.GossipKey is not null;
+        IEnumerable<string> protectionWarnings = Servers
+            .Values.SelectMany(setup => LostProtection.Between(setup, Next, hasGossipKey))
+            .Select(static loss => $"After this change, {loss.Effect}.");
+        IEnumerable<string> changeWarnings = FindUnrequestedChanges(view)
+            .Select(difference => $"This command also rolls out a waiting change: {FormatDifference(difference)}.");
+        return protectionWarnings.Union(changeWarnings);
+    }
 
     // An update that repeats the values of the waiting change continues it. The start guard comes with a change without
     // being named.
-    private SetupDifference[] Carried(OperationView view)
+    private SetupDifference[] FindUnrequestedChanges(OperationView view)
     {
         OperationRequest operation = view.Operation;
-        SetupDifference[] waiting =
+        SetupDifference[] pendingChanges =
         [
             .. Differences.Where(difference =>
                 difference.After == Template[difference.Key] && difference.Key != SetupKey.Guard
             ),
         ];
-        SetupDifference[] others = [.. waiting.Where(difference => !Named.Any(key => key.Covers(difference.Key)))];
+        SetupDifference[] unrequestedChanges =
+        [
+            .. pendingChanges.Where(difference => !Named.Any(key => key.Covers(difference.Key))),
+        ];
         bool continues =
             Named.Count == 0
             || OperationContinuation.Continues(operation, view.Observation)
-            || (others.Length < waiting.Length && !SetupDifference.Between(Template, Next).Any());
+            || (unrequestedChanges.Length < pendingChanges.Length && !SetupDifference.Between(Template, Next).Any());
         return operation.Kind == OperationKind.Undo || (operation.Kind == OperationKind.Update && continues)
             ? []
-            : others;
+            : unrequestedChanges;
     }
 
     // The waiting change cannot be completed without this command. With two voters, neither can restart.
-    private static bool IsRescue(OperationView view) =>
-        view.Operation.Kind == OperationKind.Update
-            ? view.Pets.Any(pod => OperationView.IsStuck(pod) || (view.Operation.UnhealthyFirst && !pod.Ready))
-                || !view.Pets.Any(static pod => pod.Ready)
-            : view.Observation.State is not null
-                || (view.Operation.Pets is not null && view.Operation.Waivers.Limits)
-                || view.Workload.Replicas == 2
-                || view.Pets.Count(pod => pod.Ready && view.IsHealthyInRole(pod)) < view.Workload.Replicas;
+    private static bool IsRepair(OperationView view)
+    {
+        OperationRequest operation = view.Operation;
+        if (operation.Kind == OperationKind.Update)
+        {
+            int readyCount = view.Pets.Count(static pod => pod.Ready);
+            bool replacesUnreadyPods = operation.UnhealthyFirst && readyCount < view.Pets.Count;
+            return readyCount == 0 || replacesUnreadyPods || view.Pets.Any(OperationView.IsStuck);
+        }
 
-    private string Line(SetupDifference difference) =>
+        bool forcesNamedServers = operation.Pets is not null && operation.Waivers.Limits;
+        if (view.Observation.State is not null || forcesNamedServers || view.Workload.Replicas == 2)
+        {
+            return true;
+        }
+
+        int healthyCount = view.Pets.Count(pod => pod.Ready && view.IsHealthyInRole(pod));
+        return healthyCount < view.Workload.Replicas;
+    }
+
+    private static bool ChangesImageOfReadyServer(OperationView view, SetupDifference difference) =>
+        difference.Key == SetupKey.Image && view.Pets.Any(pod => pod.Ready && difference.Servers.Contains(pod.Name));
+
+    private string FormatDifference(SetupDifference difference) =>
         difference.Servers.Count == Servers.Count
             ? $"{difference}"
             : $"{difference} ({string.Join(", ", difference.Servers)})";

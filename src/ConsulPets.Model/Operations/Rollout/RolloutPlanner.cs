@@ -15,27 +15,29 @@ internal static class RolloutPlanner
         {
             // With OnDelete, the controller never records a completed rollout. Until it has done so, a Pod below the
             // partition gets a much older template.
-            OperationState written = state with { Written = state.Written with { TemplateHash = template } };
-            return (state.Borrowed.OnDelete ? HealthGates.ControllerIsCurrent(view)?.ToDecision(view) : null)
-                ?? view.Write(OperationStepKind.WriteTemplate, "write the Pod template of", written);
+            if (state.Borrowed.OnDelete && HealthGates.ControllerIsCurrent(view) is { } blocker)
+            {
+                return blocker.ToDecision(view);
+            }
+
+            OperationState nextState = state with { Written = state.Written with { TemplateHash = template } };
+            return view.Write(OperationStepKind.WriteTemplate, "write the Pod template of", nextState);
         }
 
-        // Before the controller is asked: an order must also be withdrawn if the controller has not seen it yet.
-        if (PodReplacement.Ordered(view) is { } ordered)
+        // This precedes the wait for the controller, because an unsafe replacement must also be canceled if the
+        // controller has not seen the lower partition yet.
+        if (PodReplacement.Ordered(view) is { } replacedPod)
         {
-            return PodReplacement.WaitForOrder(view, ordered);
+            return PodReplacement.WaitForOrder(view, replacedPod);
         }
 
-        if (HealthGates.ControllerIsCurrent(view)?.ToDecision(view) is { } hold)
+        if (HealthGates.ControllerIsCurrent(view)?.ToDecision(view) is { } wait)
         {
-            return hold;
+            return wait;
         }
 
-        if (
-            state.TemplateHash is not null
-            && view.IsStatefulSet
-            && (view.Workload.UpdateRevision is null || view.Pets.Any(static pod => pod.Revision is null))
-        )
+        bool lacksRevisions = view.Workload.UpdateRevision is null || view.Pets.Any(static pod => pod.Revision is null);
+        if (state.TemplateHash is not null && view.IsStatefulSet && lacksRevisions)
         {
             return OperationDecision.Hold(
                 OperationGate.Controller,
@@ -58,18 +60,24 @@ internal static class RolloutPlanner
             return rejection;
         }
 
-        if (
-            ((view.IsStatefulSet ? LowerPartition(view) : RemovePredecessors(view)) ?? CanaryPlanner.Decide(view)) is
-            { } first
-        )
+        OperationDecision? cleanup = view.IsStatefulSet ? LowerPartition(view) : RemoveReplacedServers(view);
+        if (cleanup is not null)
         {
-            return first;
+            return cleanup;
         }
 
-        ObservedPod[] pending = [.. view.Pets.Where(pod => view.IsPending(pod) && !pod.Deleting)];
-        return pending.Length == 0
-            ? TurnPlanner.VerifyLast(view) ?? Finish(view)
-            : ServingBaseline.Record(view, pending) ?? ServerOrder.Next(view, pending);
+        if (CanaryPlanner.Decide(view) is { } canaryDecision)
+        {
+            return canaryDecision;
+        }
+
+        ObservedPod[] pendingPods = [.. view.Pets.Where(pod => view.IsPending(pod) && !pod.Deleting)];
+        if (pendingPods.Length == 0)
+        {
+            return TurnPlanner.VerifyLast(view) ?? Finish(view);
+        }
+
+        return ServingBaseline.Record(view, pendingPods) ?? ServerOrder.Next(view, pendingPods);
     }
 
     /// <summary>
@@ -78,67 +86,81 @@ internal static class RolloutPlanner
     /// </summary>
     public static OperationDecision? LowerPartition(OperationView view)
     {
-        WorkloadShape written = view.State.Written;
+        WorkloadShape writtenShape = view.State.Written;
         if (
             !view.IsStatefulSet
             || view.State.TemplateHash is null
             || view.Workload.IsRolledOut
-            || view.Pets.Count < written.Replicas
+            || view.Pets.Count < writtenShape.Replicas
         )
         {
             return null;
         }
 
-        ObservedPod[] updated =
+        ObservedPod[] updatedPods =
         [
             .. view
-                .Pets.Where(pod => view.Place(pod) < written.Partition)
+                .Pets.Where(pod => view.Place(pod) < writtenShape.Partition)
                 .TakeWhile(pod => !pod.Deleting && !view.IsPending(pod)),
         ];
-        if (updated.LastOrDefault(pod => view.TurnOf(pod).Way != ChangeWay.NewPod) is not { } last)
+        if (updatedPods.LastOrDefault(pod => view.TurnOf(pod).Way != ChangeWay.NewPod) is not { } lowestPod)
         {
             return null;
         }
 
         // A server that was only reloaded or resized can return with the previous template, until it has proven the new
         // one.
-        if (view.TurnOf(last).Way != ChangeWay.Restart && ServingGate.Check(view) is not null)
+        if (view.TurnOf(lowestPod).Way != ChangeWay.Restart && ServingGate.Check(view) is not null)
         {
             return null;
         }
 
         // A controller that has not seen the new label would replace the Pod.
-        int index = view.Place(last);
-        return view.Observation.CountedAsUpdated < view.Pets.Count(pod => !pod.Deleting && !view.IsPending(pod))
-            ? OperationDecision.Hold(
+        int updatedCount = view.Pets.Count(pod => !pod.Deleting && !view.IsPending(pod));
+        if (view.Observation.CountedAsUpdated is { } reportedCount && reportedCount < updatedCount)
+        {
+            return OperationDecision.Hold(
                 OperationGate.Controller,
-                $"the controller has not noticed the new revision of {last.Name} yet"
-            )
-            : view.Write(
-                OperationStepKind.LowerPartition,
-                "record the progress in",
-                view.State.WithPartition(index),
-                index
+                $"the controller has not noticed the new revision of {lowestPod.Name} yet"
             );
+        }
+
+        int index = view.Place(lowestPod);
+        return view.Write(
+            OperationStepKind.LowerPartition,
+            "record the progress in",
+            view.State.WithPartition(index),
+            index
+        );
     }
 
     // A DaemonSet's Pod returns as another server, so the old one must leave Raft before the next server stops. Without
     // a leader, a stuck Pod comes first.
-    private static OperationDecision? RemovePredecessors(OperationView view) =>
-        view.Consul?.Leader is null && view.Pets.Any(pod => view.IsPending(pod) && view.CostsNothing(pod))
-            ? null
-            : DeadServerGate.Check(view)?.ToDecision(view);
+    private static OperationDecision? RemoveReplacedServers(OperationView view)
+    {
+        bool hasLeader = view.Consul?.Leader is not null;
+        if (!hasLeader && view.Pets.Any(pod => view.IsPending(pod) && view.CostsNothing(pod)))
+        {
+            return null;
+        }
+
+        return DeadServerGate.Check(view)?.ToDecision(view);
+    }
 
     private static OperationDecision Finish(OperationView view)
     {
         OperationState state = view.State;
-        string set = view.Workload.Name;
+        string setName = view.Workload.Name;
         if (state.TemplateHash is null)
         {
-            return view.Release($"All servers of '{set}' are restarted and healthy.");
+            return view.Release($"All servers of '{setName}' are restarted and healthy.");
         }
 
-        if (!view.IsStatefulSet && view.Workload.UpdatedPods < view.Workload.Replicas)
+        if (
+            !view.IsStatefulSet
+            && view.Workload.UpdatedPods is { } updatedCount
+            && updatedCount < view.Workload.Replicas
+        )
         {
             // A Pod that was lost between the first two writes got the old template, under a UID that the state does
             // not contain.
@@ -152,7 +174,7 @@ internal static class RolloutPlanner
             );
         }
 
-        return Borrowing.ReturnStrategy(view)
-            ?? view.Release($"All servers of '{set}' are updated{(state.StopsNoServer ? null : " and healthy")}.");
+        string result = state.StopsNoServer ? "updated" : "updated and healthy";
+        return Borrowing.ReturnStrategy(view) ?? view.Release($"All servers of '{setName}' are {result}.");
     }
 }

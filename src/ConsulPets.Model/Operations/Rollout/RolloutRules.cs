@@ -14,23 +14,22 @@ internal static class RolloutRules
         var notes = new List<string>();
         if (revisions.Any(revision => revision.Revision == number && revision.NeverCompleted))
         {
-            long? other = RevisionHistory.LastHealthy(revisions)?.Revision;
+            long? lastCompleted = RevisionHistory.LastHealthy(revisions)?.Revision;
             notes.Add($"The rollout of revision {number} was never completed.");
-            notes.AddRange(
-                other is null ? [] : [$"To return to the last revision that all servers ran, use -ToRevision {other}."]
-            );
+            if (lastCompleted is not null)
+            {
+                notes.Add($"To return to the last revision that all servers ran, use -ToRevision {lastCompleted}.");
+            }
         }
 
-        notes.AddRange(
-            cause is { NeedsOwner: true }
-                ?
-                [
-                    "A rollback restores only the Pod template, and does not correct the source of the "
-                        + $"problem. {cause.Text}",
-                ]
-                : []
-        );
-        return new() { Notes = notes };
+        if (cause is { NeedsOwner: true })
+        {
+            notes.Add(
+                "A rollback restores only the Pod template, and does not correct the source of the "
+                    + $"problem. {cause.Text}"
+            );
+        }
+        return new RolloutFinding { Notes = notes };
     }
 
     /// <summary>
@@ -38,25 +37,31 @@ internal static class RolloutRules
     /// through.
     /// </summary>
     /// <remarks>Consul 1.8 ignores that rate.</remarks>
-    public static PlanRefusal? SlowHarm(ObservedWorkload workload, RolloutChange change) =>
-        change.Differences.Any(static difference =>
+    public static PlanRefusal? SlowHarm(ObservedWorkload workload, RolloutChange change)
+    {
+        bool setsZeroRate = change.Differences.Any(static difference =>
             difference is { Key: { Group: SetupKey.Configuration, Name: "limits.rpc_rate" }, After: "0" }
-        ) && ImageReference.Parse(workload.Image) is not { IsConsul: true, Version: { Major: 1, Minor: <= 8 } }
-            ? new PlanRefusal(
-                ErrorId.ServerConfigInvalid,
-                $"With 'limits.rpc_rate' set to 0, the servers of '{workload.FullName}' would soon "
-                    + "refuse all requests.",
-                "To remove the limit, set it to -1. To skip this check, use -Force."
-            )
-            : null;
+        );
+        if (
+            !setsZeroRate
+            || ImageReference.Parse(workload.Image) is { IsConsul: true, Version: { Major: 1, Minor: <= 8 } }
+        )
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.ServerConfigInvalid,
+            $"With 'limits.rpc_rate' set to 0, the servers of '{workload.FullName}' would soon refuse all requests.",
+            "To remove the limit, set it to -1. To skip this check, use -Force."
+        );
+    }
 
     /// <summary>Returns whether an operation stops a server that runs, and that has to start again.</summary>
     public static bool StopsRunningServer(OperationView view) =>
         view.Operation.Kind is not (OperationKind.Resize or OperationKind.Resume)
         && !RunningUpdate.IsEnough(view)
-        && view.Pets.Any(pod =>
-            pod.Running && view.Operation.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false
-        );
+        && view.Pets.Any(pod => pod.Running && view.Operation.Includes(pod.Name));
 
     public static RolloutFinding UnfinishedProtection(OperationView view)
     {
@@ -77,40 +82,40 @@ internal static class RolloutRules
     public static RolloutFinding Certificate(
         OperationView view,
         RolloutChange change,
-        IReadOnlyList<ObservedCertificate> used,
+        IReadOnlyList<ObservedCertificate> certificates,
         Waivers waivers
     )
     {
-        Decision<CertificateStep> before = CertificatePlanner.BeforeRestart(view.Set, used);
+        Decision<CertificateStep> decision = CertificatePlanner.BeforeRestart(view.Set, certificates);
         if (view.Operation.Kind == OperationKind.Suspend)
         {
             // Afterwards, all servers start together, with the certificate in the Secret.
             const string Note =
                 "The certificate has expired. Replace it before you resume the set, "
                 + "or the servers cannot connect to each other.";
-            return before.Refusal is null ? RolloutFinding.None : new() { Notes = [Note] };
+            return decision.Refusal is null ? RolloutFinding.None : new RolloutFinding { Notes = [Note] };
         }
 
-        if (before.Step is null)
+        if (decision.Step is null)
         {
-            return before.Refusal is { } expired && !CanBringCertificate(view, change)
-                ? Expired(view, expired, waivers)
+            return decision.Refusal is { } refusal && !CanReplaceCertificate(view, change)
+                ? CreateExpiredFinding(view, refusal, waivers)
                 : RolloutFinding.None;
         }
 
-        string set = view.Workload.Name;
-        return new()
+        string setName = view.Workload.Name;
+        return new RolloutFinding
         {
             Warnings =
             [
-                $"The certificate that '{set}' uses has expired or expires soon. "
+                $"The certificate that '{setName}' uses has expired or expires soon. "
                     + "All servers first load the renewed certificate.",
             ],
             Steps =
             [
                 new(
                     FirstStepKind.LoadCertificate,
-                    new("load the renewed certificate on all servers of", set, "without a restart")
+                    new("load the renewed certificate on all servers of", setName, "without a restart")
                 ),
             ],
         };
@@ -123,9 +128,9 @@ internal static class RolloutRules
     /// <param name="filesChanged">When another tool last changed a configuration file. Null if that is unknown.</param>
     public static bool HasUntriedFiles(OperationView view, RolloutChange change, DateTimeOffset? filesChanged)
     {
-        // Without a ready server, the operation is a rescue, and there is no quorum to lose.
-        ObservedPod[] ready = [.. view.Set.Pods.Where(static pod => pod.Ready)];
-        if (ready.Length == 0)
+        // Without a ready server, the operation is a repair, and there is no quorum to lose.
+        ObservedPod[] readyPods = [.. view.Set.Pods.Where(static pod => pod.Ready)];
+        if (readyPods.Length == 0)
         {
             return false;
         }
@@ -136,9 +141,15 @@ internal static class RolloutRules
                 difference.Key != SetupKey.Image
                 && difference.Key.Group != SetupKey.Resources
                 && difference.After == change.Template[difference.Key]
-                && ready.All(pod => difference.Servers.Contains(pod.Name))
+                && readyPods.All(pod => difference.Servers.Contains(pod.Name))
             );
-        return hasUntriedTemplate || ready.All(pod => (pod.RunningSince ?? pod.Started) < filesChanged);
+        return hasUntriedTemplate || readyPods.All(StartedBeforeChange);
+
+        bool StartedBeforeChange(ObservedPod pod)
+        {
+            DateTimeOffset? startTime = pod.RunningSince ?? pod.Started;
+            return startTime is not null && filesChanged is not null && startTime.Value < filesChanged.Value;
+        }
     }
 
     /// <summary>Returns whether Pods that keep running get settings that an update has just put together.</summary>
@@ -147,33 +158,28 @@ internal static class RolloutRules
         && view.Pets.Any(pod => view.UpdateOf(pod) is { NeedsFiles: true, Way: < ChangeWay.NewPod });
 
     // An init container can issue the certificate, so that a restart is the only way to renew it.
-    private static RolloutFinding Expired(OperationView view, PlanRefusal refusal, Waivers waivers)
+    private static RolloutFinding CreateExpiredFinding(OperationView view, PlanRefusal refusal, Waivers waivers)
     {
         if (view.Workload.Credentials.ServerCertificate is not null)
         {
             return RolloutFinding.Refuse(refusal);
         }
 
-        return waivers.Reload
-            ? new()
-            {
-                Risks =
-                [
-                    "The certificate has expired. A server that restarts cannot return, "
-                        + "unless its new Pod gets a valid certificate.",
-                ],
-            }
-            : RolloutFinding.Refuse(
-                refusal with
-                {
-                    Advice = "If each new Pod gets a new certificate, use -Force. " + refusal.Advice,
-                }
-            );
+        if (waivers.Reload)
+        {
+            const string Risk =
+                "The certificate has expired. A server that restarts cannot return, "
+                + "unless its new Pod gets a valid certificate.";
+            return new RolloutFinding { Risks = [Risk] };
+        }
+
+        Advice advice = "If each new Pod gets a new certificate, use -Force. " + refusal.Advice;
+        return RolloutFinding.Refuse(refusal with { Advice = advice });
     }
 
     // If the certificate comes from a known Secret, only another Secret can replace it. Otherwise, anything but the
     // image can.
-    private static bool CanBringCertificate(OperationView view, RolloutChange change)
+    private static bool CanReplaceCertificate(OperationView view, RolloutChange change)
     {
         if (view.Operation.Kind is not (OperationKind.Update or OperationKind.Undo))
         {

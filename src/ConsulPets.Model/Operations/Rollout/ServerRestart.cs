@@ -9,48 +9,42 @@ internal static class ServerRestart
     public const string OfUnhealthyServer = "restart the unhealthy server";
 
     // A returning server becomes a voter after Autopilot's ServerStabilizationTime, 10 s by default.
-    private static readonly TimeSpan LongestJoin = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
 
     // A new Pod waits for its volume, for example.
-    private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     public static OperationDecision Start(OperationView view, IReadOnlyList<string> servers)
     {
-        if (
-            servers.Select(server => Refusal(view, server)).FirstOrDefault(static refusal => refusal is not null) is
-            { } refusal
-        )
+        foreach (string server in servers)
         {
-            return OperationDecision.Refuse(refusal);
+            if (CheckServer(view, server) is { } refusal)
+            {
+                return OperationDecision.Refuse(refusal);
+            }
         }
 
-        ObservedPod[] named = Named(view, servers);
-        if (
-            view.Operation.ConfirmedPods is { } confirmed
-            && named.FirstOrDefault(pod => !confirmed.Contains(pod.Uid)) is { } replaced
-        )
+        ObservedPod[] namedPods = FindPods(view, servers);
+        ObservedPod? replacedPod = namedPods.FirstOrDefault(pod => !IsConfirmed(view, pod));
+        if (replacedPod is not null)
         {
             return OperationDecision.Refuse(
                 ErrorId.PetWasReplaced,
-                $"The Pod of '{replaced.Name}' was replaced while the command ran.",
+                $"The Pod of '{replacedPod.Name}' was replaced while the command ran.",
                 Advice.Run(
                     "If it still needs a restart, run the command again. To check its status",
-                    $"Get-ConsulPet {replaced.Name}"
+                    $"Get-ConsulPet {replacedPod.Name}"
                 )
             );
         }
 
-        OperationState? current = view.Observation.State;
         OperationState state = InitialState.Create(view, view.Observation.Shape) with
         {
             Pets = servers,
             InitialServers = [],
-            Replaced =
-                OperationContinuation.Continues(view.Operation, view.Observation) ? current!.Replaced
-                : current?.Pets?.All(servers.Contains) == true ? null
-                : current,
+            Replaced = FindOperationToResume(view, servers),
         };
-        return Record(view, state, named);
+        return RecordOperation(view, state, namedPods);
     }
 
     /// <summary>
@@ -66,89 +60,141 @@ internal static class ServerRestart
             return null;
         }
 
-        ObservedPod[] named = Named(view, servers);
-        ObservedPod[] initial = [.. named.Where(pod => view.Operation.ConfirmedPods?.Contains(pod.Uid) != false)];
-        ObservedPod[] left = [.. initial.Where(static pod => !pod.Deleting)];
-        if (left.Any(pod => IsHealthy(view, pod)) || (named.Length == 0 && view.Operation.ConfirmedPods is null))
+        ObservedPod[] namedPods = FindPods(view, servers);
+        ObservedPod[] confirmedPods = [.. namedPods.Where(pod => IsConfirmed(view, pod))];
+        ObservedPod[] remainingPods = [.. confirmedPods.Where(static pod => !pod.Deleting)];
+        if (
+            remainingPods.Any(pod => IsHealthy(view, pod))
+            || (namedPods.Length == 0 && view.Operation.ConfirmedPods is null)
+        )
         {
             return null;
         }
 
-        if (left is [var next, ..])
+        if (remainingPods is [var nextPod, ..])
         {
-            return Refusal(view, next.Name) is { } refusal
-                ? OperationDecision.Refuse(refusal)
-                : PodReplacement.Withdraw(view, next.Name)
-                    ?? OperationGates.Check(view, ServerChange.RestartNamedStuck, next)?.ToDecision(view)
-                    ?? view.Delete(next, OfUnhealthyServer);
+            if (CheckServer(view, nextPod.Name) is { } refusal)
+            {
+                return OperationDecision.Refuse(refusal);
+            }
+
+            return PodReplacement.Withdraw(view, nextPod.Name)
+                ?? OperationGates.Check(view, ServerChange.RestartNamedStuck, nextPod)?.ToDecision(view)
+                ?? view.Delete(nextPod, OfUnhealthyServer);
         }
 
-        return (view.Operation.NoWait ? null : HealthGates.ServersAreBack(view, servers, initial)?.ToDecision(view))
-            ?? OperationDecision.Done(Result(view, servers));
+        Blocker? blocker = view.Operation.NoWait ? null : HealthGates.ServersAreBack(view, servers, confirmedPods);
+        return blocker?.ToDecision(view) ?? OperationDecision.Done(DescribeResult(view, servers));
     }
 
     /// <summary>Returns a warning if a restart or a reset includes a server that it cannot bring back.</summary>
-    public static string? Warning(OperationRequest operation, ObservedWorkload workload, Cause? cause) =>
-        cause is not null
-        && cause.Servers.Any(server => operation.Pets?.Contains(server, StringComparer.OrdinalIgnoreCase) != false)
-        && (
-            cause.Kind == CauseKind.NodeNotReady
-            || (operation.Kind == OperationKind.Restart && cause.Fix is Suggestion.Reset or Suggestion.Change)
-        )
-            ? $"A {operation.Kind.ToString().ToLowerInvariant()} does not fix this: "
-                + $"{cause.Detail} {cause.AdviceFor(workload)}"
-            : null;
+    public static string? Warning(OperationRequest operation, ObservedWorkload workload, Cause? cause)
+    {
+        if (cause is null || !cause.Servers.Any(operation.Includes))
+        {
+            return null;
+        }
+
+        bool needsMoreThanRestart =
+            operation.Kind == OperationKind.Restart && cause.Fix is Suggestion.Reset or Suggestion.Change;
+        if (cause.Kind != CauseKind.NodeNotReady && !needsMoreThanRestart)
+        {
+            return null;
+        }
+
+        return $"A {Describe(operation.Kind)} does not fix this: {cause.Detail} {cause.AdviceFor(workload)}";
+    }
 
     /// <summary>Returns whether a reset repairs servers that another operation can be waiting for.</summary>
-    public static bool IsRepair(OperationView view) =>
-        Named(view, view.Operation.Pets ?? []) is { Length: > 0 } named
-        && named.All(pod => !IsHealthy(view, pod) || view.Observation.Data?.Differs(pod.Name) == true);
+    public static bool IsRepair(OperationView view)
+    {
+        ObservedPod[] namedPods = FindPods(view, view.Operation.Pets ?? []);
+        return namedPods.Length > 0 && namedPods.All(pod => !IsHealthy(view, pod) || HasDifferentData(pod));
+
+        bool HasDifferentData(ObservedPod pod) => view.Observation.Data is { } data && data.Differs(pod.Name);
+    }
 
     public static OperationDecision Decide(OperationView view, IReadOnlyList<string> servers)
     {
         // A server that did not start after an earlier run restarts first. After a reset, one that did not join gets
         // another empty volume, because the first one can contain a wrong gossip key.
-        ObservedPod[] outdated = [.. view.Set.Pods.Where(view.IsPending)];
-        ObservedPod[] stuck =
+        ObservedPod[] pendingPods = [.. view.Set.Pods.Where(view.IsPending)];
+        ObservedPod[] stuckPods =
         [
-            .. Named(view, servers)
+            .. FindPods(view, servers)
                 .Where(pod =>
                     (OperationView.IsStuck(pod) || HasNotJoined(view, pod))
-                    && view.Set.Taken - pod.Created >= LongestStart
+                    && view.Set.Taken - pod.Created >= StartTimeout
                 ),
         ];
-        if (view.State.Run != view.Operation.Run && stuck.Except(outdated).Any())
+        if (view.State.Run != view.Operation.Run && stuckPods.Except(pendingPods).Any())
         {
-            return Record(view, view.State with { Run = view.Operation.Run }, [.. outdated.Union(stuck)]);
+            return RecordOperation(
+                view,
+                view.State with
+                {
+                    Run = view.Operation.Run,
+                },
+                [.. pendingPods.Union(stuckPods)]
+            );
         }
 
-        ObservedPod[] left = [.. outdated.Where(static pod => !pod.Deleting)];
-        if (left.Length > 0)
+        ObservedPod[] remainingPods = [.. pendingPods.Where(static pod => !pod.Deleting)];
+        if (remainingPods.Length > 0)
         {
-            ObservedPod next = left.OrderBy(pod => Priority(view, pod))
+            ObservedPod nextPod = remainingPods
+                .OrderBy(pod => GetRank(view, pod))
                 .ThenBy(pod => servers.ToList().IndexOf(pod.Name))
                 .First();
-            ServerChange change = NeedsRaft(view, next) ? ServerChange.RestartNamed : ServerChange.RestartNamedStuck;
-            return OperationGates.Check(view, change, next)?.ToDecision(view)
-                ?? DeleteClaim(view, next)
-                ?? view.Delete(next, "restart");
+            ServerChange change = NeedsQuorumCheck(view, nextPod)
+                ? ServerChange.RestartNamed
+                : ServerChange.RestartNamedStuck;
+            return OperationGates.Check(view, change, nextPod)?.ToDecision(view)
+                ?? DeleteClaim(view, nextPod)
+                ?? view.Delete(nextPod, "restart");
         }
 
-        Blocker? blocker = view.Operation.NoWait ? null : VerifyServers(view, servers, outdated);
-        return blocker?.ToDecision(view) ?? view.Release(Result(view, servers));
+        Blocker? blocker = view.Operation.NoWait ? null : VerifyServers(view, servers, pendingPods);
+        return blocker?.ToDecision(view) ?? view.Release(DescribeResult(view, servers));
     }
 
     /// <summary>
     /// Returns the end of a restart that has not stopped any server, so that nothing has to be completed later.
     /// </summary>
-    public static OperationStep? Cancellation(OperationView view) =>
-        view.State.Pets is { } servers
-        && view.State.InitialPods.All(uid => view.Set.Pods.Any(pod => pod.Uid == uid && !pod.Deleting))
-        && view.State.InitialClaims.All(uid => view.Set.Claims.Any(claim => claim.Uid == uid && !claim.Deleting))
-            ? view.Release(
-                $"The {view.State.Kind.ToString().ToLowerInvariant()} of {string.Join(", ", servers)} is canceled."
-            ).Step
-            : null;
+    public static OperationStep? Cancellation(OperationView view)
+    {
+        OperationState state = view.State;
+        bool hasAllPods = state.InitialPods.All(uid => view.Set.Pods.Any(pod => pod.Uid == uid && !pod.Deleting));
+        bool hasAllClaims = state.InitialClaims.All(uid =>
+            view.Set.Claims.Any(claim => claim.Uid == uid && !claim.Deleting)
+        );
+        if (state.Pets is null || !hasAllPods || !hasAllClaims)
+        {
+            return null;
+        }
+
+        return view.Release($"The {Describe(state.Kind)} of {string.Join(", ", state.Pets)} is canceled.").Step;
+    }
+
+    // Returns the unfinished operation that can continue after this one.
+    private static OperationState? FindOperationToResume(OperationView view, IReadOnlyList<string> servers)
+    {
+        if (view.Observation.State is not { } state)
+        {
+            return null;
+        }
+
+        if (OperationContinuation.Continues(view.Operation, view.Observation))
+        {
+            return state.Replaced;
+        }
+
+        bool coversAllItsServers = state.Pets is not null && state.Pets.All(servers.Contains);
+        return coversAllItsServers ? null : state;
+    }
+
+    private static bool IsConfirmed(OperationView view, ObservedPod pod) =>
+        view.Operation.ConfirmedPods is null || view.Operation.ConfirmedPods.Contains(pod.Uid);
 
     private static Blocker? VerifyServers(OperationView view, IReadOnlyList<string> servers, ObservedPod[] previousPods)
     {
@@ -163,42 +209,45 @@ internal static class ServerRestart
             ?? SameData.Check(view, ServerChange.Continue);
     }
 
-    private static OperationDecision Record(OperationView view, OperationState state, ObservedPod[] pods) =>
-        HealthGates.ControllerIsCurrent(view)?.ToDecision(view)
-        ?? view.Write(
-            OperationStepKind.AnnotateOperation,
-            $"record the {view.Operation.Kind.ToString().ToLowerInvariant()} in",
-            state with
-            {
-                InitialPods = [.. pods.Select(static pod => pod.Uid)],
-
-                // A claim that an earlier run recorded can be without a Pod at the moment.
-                InitialClaims =
-                [
-                    .. from claim in view.Set.Claims
-                    where
-                        view.Operation.Kind == OperationKind.Reset
-                        && (state.InitialClaims.Contains(claim.Uid) || pods.Select(view.DataClaim).Contains(claim))
-                    select claim.Uid,
-                ],
-                InitialServers = [.. state.InitialServers.Union(pods.Select(view.IdOf).OfType<string>())],
-            }
-        );
-
-    private static PlanRefusal? Refusal(OperationView view, string server)
+    private static OperationDecision RecordOperation(OperationView view, OperationState state, ObservedPod[] pods)
     {
-        if (Named(view, [server]) is not [var pod, ..])
+        if (HealthGates.ControllerIsCurrent(view) is { } blocker)
+        {
+            return blocker.ToDecision(view);
+        }
+
+        // A claim that an earlier run recorded can be without a Pod at the moment.
+        IEnumerable<string> claimUids =
+            from claim in view.Set.Claims
+            where state.InitialClaims.Contains(claim.Uid) || pods.Select(view.DataClaim).Contains(claim)
+            select claim.Uid;
+        OperationState nextState = state with
+        {
+            InitialPods = [.. pods.Select(static pod => pod.Uid)],
+            InitialClaims = view.Operation.Kind == OperationKind.Reset ? [.. claimUids] : [],
+            InitialServers = [.. state.InitialServers.Union(pods.Select(view.IdOf).OfType<string>())],
+        };
+        return view.Write(
+            OperationStepKind.AnnotateOperation,
+            $"record the {Describe(view.Operation.Kind)} in",
+            nextState
+        );
+    }
+
+    private static PlanRefusal? CheckServer(OperationView view, string server)
+    {
+        if (FindPods(view, [server]) is not [var pod, ..])
         {
             return ConsulPreconditions.PetNotFound(server, view.Set);
         }
 
         if (view.Operation.Kind == OperationKind.Reset && view.DataClaim(pod) is null)
         {
-            return view.Set.ClaimsRefusal is { } unreadable
+            return view.Set.ClaimsRefusal is { } readError
                 ? new PlanRefusal(
-                    unreadable.ErrorId,
-                    $"Cannot read the volumes of '{server}'. {unreadable.Message}",
-                    unreadable.Advice
+                    readError.ErrorId,
+                    $"Cannot read the volumes of '{server}'. {readError.Message}",
+                    readError.Advice
                 )
                 : new PlanRefusal(
                     ErrorId.PetSetHasNoVolumes,
@@ -210,35 +259,39 @@ internal static class ServerRestart
                 );
         }
 
-        if ((AdmissionGates.FindPodRejection(view) ?? AdmissionGates.EmptyServerRefusal(view, pod)) is { } noReturn)
+        PlanRefusal? admissionRefusal = AdmissionGates.FindPodRejection(view)
+            ?? AdmissionGates.EmptyServerRefusal(view, pod);
+        if (admissionRefusal is not null)
         {
-            return noReturn;
+            return admissionRefusal;
         }
 
         // Neither a restart nor an empty volume connects it. With -Force, the user knows that its data is damaged.
-        if (
-            !view.Operation.Waivers.Limits
-            && GossipRejoin
-                .Alone(view.Set)
-                .Any(other => other.Pod == pod.Name && (other.HasData || view.Operation.Kind == OperationKind.Restart))
-        )
+        if (!view.Operation.Waivers.Limits && WouldStayIsolated(view, pod))
         {
             return PlanRefusal.Suggest(
                 view.Workload,
                 ErrorId.ServersNotConnected,
                 $"'{pod.Name}' runs, but is not connected to the other servers. "
-                    + $"A {view.Operation.Kind.ToString().ToLowerInvariant()} does not change that.",
+                    + $"A {Describe(view.Operation.Kind)} does not change that.",
                 ("connect it", new Suggestion.Repair())
             );
         }
 
-        if (!NeedsRaft(view, pod))
-        {
-            return null;
-        }
+        return NeedsQuorumCheck(view, pod) ? CheckRaft(view, pod, server) : null;
+    }
 
-        PlanRefusal? unknown = view.Guards(OperationGate.KnownState) ? ConsulPreconditions.Refusal(view.Set) : null;
-        if ((unknown ?? QuorumGates.QuorumRefusal(view, pod)) is { } refusal)
+    private static bool WouldStayIsolated(OperationView view, ObservedPod pod) =>
+        GossipRejoin
+            .Alone(view.Set)
+            .Where(server => server.Pod == pod.Name)
+            .Any(server => server.HasData || view.Operation.Kind == OperationKind.Restart);
+
+    private static PlanRefusal? CheckRaft(OperationView view, ObservedPod pod, string server)
+    {
+        PlanRefusal? refusal = view.Guards(OperationGate.KnownState) ? ConsulPreconditions.Refusal(view.Set) : null;
+        refusal ??= QuorumGates.QuorumRefusal(view, pod);
+        if (refusal is not null)
         {
             return refusal;
         }
@@ -246,7 +299,7 @@ internal static class ServerRestart
         bool isJoining =
             view.Matcher.Member(pod) is { Status: ConsulMemberStatus.Alive } member
             && !view.Consul!.HasItsRole(member.NodeId)
-            && view.Set.Taken - pod.Created < LongestJoin;
+            && view.Set.Taken - pod.Created < JoinTimeout;
         return isJoining && !view.Operation.Waivers.Limits
             ? new PlanRefusal(
                 ErrorId.PetIsJoining,
@@ -275,9 +328,16 @@ internal static class ServerRestart
     // A server that cannot start and does not vote can restart without asking Raft. A Pod that has just stopped can
     // still be a healthy voter to Raft. Without a leader, the volume of a server can contain the only data that is
     // left.
-    private static bool NeedsRaft(OperationView view, ObservedPod pod) =>
-        view.Operation.Kind == OperationKind.Reset
-        || (!view.IsOnlyServer && ((pod.Running && !StoppedVolumes.AreRefused(pod)) || view.IsHealthyVoter(pod)));
+    private static bool NeedsQuorumCheck(OperationView view, ObservedPod pod)
+    {
+        if (view.Operation.Kind == OperationKind.Reset)
+        {
+            return true;
+        }
+
+        bool isRunning = pod.Running && !StoppedVolumes.AreRefused(pod);
+        return !view.IsOnlyServer && (isRunning || view.IsHealthyVoter(pod));
+    }
 
     private static bool HasNotJoined(OperationView view, ObservedPod pod) =>
         view.Operation.Kind == OperationKind.Reset
@@ -286,7 +346,7 @@ internal static class ServerRestart
     private static bool IsHealthy(OperationView view, ObservedPod pod) =>
         view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id);
 
-    private static int Priority(OperationView view, ObservedPod pod)
+    private static int GetRank(OperationView view, ObservedPod pod)
     {
         if (view.IsLeader(pod))
         {
@@ -296,9 +356,14 @@ internal static class ServerRestart
         return view.IsHealthyVoter(pod) ? 1 : 0;
     }
 
-    private static ObservedPod[] Named(OperationView view, IReadOnlyList<string> servers) =>
+    private static ObservedPod[] FindPods(OperationView view, IReadOnlyList<string> servers) =>
         [.. view.Set.Pods.Where(pod => servers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase))];
 
-    private static string Result(OperationView view, IReadOnlyList<string> servers) =>
-        $"{string.Join(", ", servers)}: {(view.Operation.NoWait ? "restarting" : "restarted and healthy")}.";
+    private static string DescribeResult(OperationView view, IReadOnlyList<string> servers)
+    {
+        string status = view.Operation.NoWait ? "restarting" : "restarted and healthy";
+        return $"{string.Join(", ", servers)}: {status}.";
+    }
+
+    private static string Describe(OperationKind kind) => kind.ToString().ToLowerInvariant();
 }

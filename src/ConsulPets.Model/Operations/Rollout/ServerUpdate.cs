@@ -11,44 +11,50 @@ internal sealed record ServerNeed(ChangeWay Way, string Reason, bool IsImage = f
 /// <summary>What one server needs to run a template.</summary>
 internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
 {
-    /// <summary>The cheapest way that is enough for all needs.</summary>
-    public ChangeWay Way => Needs.Select(static need => need.Way).DefaultIfEmpty().Max();
+    /// <summary>The cheapest update method that meets all requirements.</summary>
+    public ChangeWay Way => Needs.Select(static requirement => requirement.Way).DefaultIfEmpty().Max();
 
-    public string Reason => Needs.FirstOrDefault(need => need.Way == Way)?.Reason ?? "it already runs this revision";
+    public string Reason =>
+        Needs.FirstOrDefault(requirement => requirement.Way == Way)?.Reason ?? "it already runs this revision";
 
-    public bool ChangesImage => Needs.Any(static need => need.IsImage);
+    public bool ChangesImage => Needs.Any(static requirement => requirement.IsImage);
 
     /// <summary>Whether new files must arrive in the Pod first.</summary>
     public bool NeedsFiles { get; init; }
 
-    /// <summary>Whether the memory limit gets lower, or is new. That can end the server.</summary>
+    /// <summary>Whether the memory limit gets lower, or is new. That can kill the server.</summary>
     public bool LimitsMemory { get; init; }
 
     /// <summary>Why Consul cannot restart inside the Pod. Null if it can, or if only its resources change.</summary>
     public string? RestartObstacle { get; init; }
 
-    /// <summary>Why the Pod cannot change at all while it runs. Null if a trial has succeeded.</summary>
+    /// <summary>Why the Pod cannot change at all while it runs. Null if a dry run has succeeded.</summary>
     public string? PodObstacle { get; init; }
 
-    public static ServerUpdate Of(ChangeWay way, string reason) => new([new(way, reason)]);
+    public static ServerUpdate Of(ChangeWay method, string reason) => new([new(method, reason)]);
 
-    public bool Has(ChangeWay way) => Needs.Any(need => need.Way == way);
+    public bool Has(ChangeWay method) => Needs.Any(requirement => requirement.Way == method);
 
-    public ServerUpdate With(ChangeWay way, string reason) => this with { Needs = [.. Needs, new(way, reason)] };
+    public ServerUpdate With(ChangeWay method, string reason) => this with { Needs = [.. Needs, new(method, reason)] };
 
     /// <summary>Adds what an interrupted change of the Pod needed, because nobody knows how far it got.</summary>
-    public ServerUpdate After(InPlaceChange? earlier) =>
-        earlier is { IsComplete: false }
-            ? this with
-            {
-                Needs =
-                [
-                    .. Needs,
-                    .. earlier.Ways.Select(static way => new ServerNeed(way, "an earlier change was interrupted")
-                    {
-                        Delay = way == ChangeWay.Reload ? CheapestWay.Later : default,
-                    }),
-                ],
-            }
-            : this;
+    public ServerUpdate After(InPlaceChange? previousChange)
+    {
+        if (previousChange is null || previousChange.IsComplete)
+        {
+            return this;
+        }
+
+        List<ServerNeed> requirements = [.. Needs];
+        foreach (ChangeWay method in previousChange.Ways)
+        {
+            TimeSpan delay = method == ChangeWay.Reload ? CheapestWay.Later : TimeSpan.Zero;
+            requirements.Add(new ServerNeed(method, "an earlier change was interrupted") { Delay = delay });
+        }
+
+        return this with
+        {
+            Needs = requirements,
+        };
+    }
 }

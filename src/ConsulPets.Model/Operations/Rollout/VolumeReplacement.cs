@@ -34,73 +34,74 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
     public static VolumeReplacement Plan(
         OperationRequest reset,
         string? canary,
-        StorageSettings wanted,
+        StorageSettings desiredSettings,
         StorageObservation storage,
         OperationObservation observation
     )
     {
-        IReadOnlyList<string> servers = StoragePlanner.ToReplace(wanted, storage.Volumes);
-        IReadOnlyList<string>? unfinished = observation.State is { Kind: OperationKind.Reset } state
+        IReadOnlyList<string> servers = StoragePlanner.ToReplace(desiredSettings, storage.Volumes);
+        IReadOnlyList<string>? unfinishedServers = observation.State is { Kind: OperationKind.Reset } state
             ? state.Pets
             : null;
-        OperationRequest first = For(reset, canary, unfinished ?? servers);
-        bool checksAgain = unfinished is not null && canary is null;
+        OperationRequest firstReset = For(reset, canary, unfinishedServers ?? servers);
+        bool checksAgain = unfinishedServers is not null && canary is null;
 
         // New volumes need a new StatefulSet, and an unfinished operation needs the present one.
-        PlanRefusal? obstacle =
-            unfinished is not null ? null
-            : observation.State is { Kind: not OperationKind.Reset } other
-                ? OperationContinuation.RefuseOther(observation.Set.Workload, other)
-            : OperationPlanner.Decide(first, observation).Refusal;
-        var plan = new VolumeReplacement(first, checksAgain ? servers : []) { ChecksAgain = checksAgain };
-        if (first.Pets!.Count > 0)
+        PlanRefusal? obstacle = null;
+        if (observation.State is { Kind: not OperationKind.Reset } otherOperation)
         {
-            ConsulPetPlan? preview = obstacle is null ? OperationPreview.Of(first, observation) : null;
+            obstacle = OperationContinuation.RefuseOther(observation.Set.Workload, otherOperation);
+        }
+        else if (unfinishedServers is null)
+        {
+            obstacle = OperationPlanner.Decide(firstReset, observation).Refusal;
+        }
+        var plan = new VolumeReplacement(firstReset, checksAgain ? servers : []) { ChecksAgain = checksAgain };
+        if (firstReset.Pets!.Count > 0)
+        {
+            ConsulPetPlan? preview = obstacle is null ? OperationPreview.Of(firstReset, observation) : null;
             return plan with { Preview = preview, Refusal = obstacle ?? preview!.Refusal };
         }
 
         // Without a leader or during an operation, volumes can still be expanded. A full one can be the reason.
-        PlanRefusal? busy = obstacle?.ErrorId == ErrorId.OperationInProgress ? obstacle : null;
-        bool isDone = StoragePlanner.Decide(wanted, storage).IsDone;
-        return plan with
+        PlanRefusal? busyRefusal = obstacle?.ErrorId == ErrorId.OperationInProgress ? obstacle : null;
+        bool isDone = StoragePlanner.Decide(desiredSettings, storage).IsDone;
+        plan = plan with { Busy = busyRefusal, IsDone = isDone };
+        if (obstacle is { ErrorId: ErrorId.PetSetIsSuspended })
         {
-            Busy = busy,
-            IsDone = isDone,
-            Refusal =
-                obstacle?.ErrorId == ErrorId.PetSetIsSuspended ? obstacle
-                : isDone ? busy
-                : null,
-        };
+            return plan with { Refusal = obstacle };
+        }
+
+        return isDone ? plan with { Refusal = busyRefusal } : plan;
     }
 
     /// <summary>Returns the reset of these servers, or only of the canary if it is one of them.</summary>
-    public static OperationRequest For(OperationRequest reset, string? canary, IReadOnlyList<string> servers) =>
-        reset with
-        {
-            Pets = servers.FirstOrDefault(server => server.Equals(canary, StringComparison.OrdinalIgnoreCase))
-                is { } only
-                ? [only]
-                : servers,
-        };
+    public static OperationRequest For(OperationRequest reset, string? canary, IReadOnlyList<string> servers)
+    {
+        string? canaryServer = servers.FirstOrDefault(server =>
+            server.Equals(canary, StringComparison.OrdinalIgnoreCase)
+        );
+        return reset with { Pets = canaryServer is null ? servers : [canaryServer] };
+    }
 
     /// <summary>
     /// Returns the reset that follows an interrupted one, and the error to report afterwards for volumes that the
     /// prompt did not name.
     /// </summary>
     public (OperationRequest Reset, PlanRefusal? Unconfirmed) Remaining(
-        StorageSettings wanted,
+        StorageSettings desiredSettings,
         StorageObservation storage
     )
     {
-        IReadOnlyList<string> left = StoragePlanner.ToReplace(wanted, storage.Volumes);
-        string[] unconfirmed = [.. left.Except(Servers, StringComparer.OrdinalIgnoreCase)];
+        IReadOnlyList<string> remainingServers = StoragePlanner.ToReplace(desiredSettings, storage.Volumes);
+        string[] unconfirmedServers = [.. remainingServers.Except(Servers, StringComparer.OrdinalIgnoreCase)];
         string message =
             "The volumes changed after you confirmed. These servers also need an empty volume: "
-            + $"{string.Join(", ", unconfirmed)}.";
-        OperationRequest reset = First with { Pets = [.. left.Except(unconfirmed)] };
+            + $"{string.Join(", ", unconfirmedServers)}.";
+        OperationRequest reset = First with { Pets = [.. remainingServers.Except(unconfirmedServers)] };
         return (
             reset,
-            unconfirmed.Length == 0
+            unconfirmedServers.Length == 0
                 ? null
                 : new PlanRefusal(ErrorId.PetSetChanged, message, "Run the command again, and check its plan.")
         );

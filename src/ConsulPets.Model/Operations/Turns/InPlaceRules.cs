@@ -8,35 +8,83 @@ internal static class InPlaceRules
 {
     // The kubelet doubles its delay with each restart, from 10 s on, until a container has run for 10 minutes or gets
     // another image.
-    private const int MostRestarts = 3;
+    private const int MaxRestarts = 3;
     private static readonly TimeSpan BackOffReset = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns why a server needs a new Pod. Null if it can restart in place.</summary>
-    /// <param name="handsOver">Whether the server is about to transfer leadership.</param>
-    public static string? Obstacle(OperationView view, ObservedPod pod, bool handsOver = false) =>
-        pod switch
+    /// <param name="willTransfer">Whether the server is about to transfer leadership.</param>
+    public static string? Obstacle(OperationView view, ObservedPod pod, bool willTransfer = false)
+    {
+        if (view.State.ReplacesPods)
         {
-            _ when view.State.ReplacesPods => "the rollout started with -ReplacePods",
-            { Running: false } => "its container does not run",
-            _ when pod.Restarted?.Container == pod.ContainerId => "Consul did not stop on SIGINT",
-            _ when view.UpdateOf(pod) is null => "it has not responded",
-            _ when view.UpdateOf(pod) is { Way: ChangeWay.NewPod } update => update.Reason,
-            _ when !view.IsHealthyInRole(pod) => "it is not a healthy voter",
-            { Restarts: >= MostRestarts }
-                when view.Set.Taken - pod.LastStopped < BackOffReset && !view.UpdateOf(pod)!.ChangesImage =>
-                "the kubelet would delay another restart",
-            _ when view.IsOnlyServer => null,
-            _ when AllowedWriters.ChangeLocksOut(view) =>
-                "the changed servers refuse this command's writes to Autopilot",
-            _ when !view.IsGuarded(pod) && ObstacleWithoutGuard(view, pod) is { } obstacle => obstacle,
-            _ when view.ToleranceWithout(pod) < 0 => "the other servers keep quorum only if this server leaves Raft",
-            _ when view.IsLeader(pod) && !handsOver => "it cannot transfer leadership",
-            _ => null,
-        };
+            return "the rollout started with -ReplacePods";
+        }
 
-    // A server that has left joins only after its start. One that has stayed drops the writes that it has missed, and
-    // serves sidecars without them.
-    private static string? ObstacleWithoutGuard(OperationView view, ObservedPod pod) =>
+        if (FindServerObstacle(view, pod) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        return view.IsOnlyServer ? null : FindClusterObstacle(view, pod, willTransfer);
+    }
+
+    private static string? FindServerObstacle(OperationView view, ObservedPod pod)
+    {
+        if (!pod.Running)
+        {
+            return "its container does not run";
+        }
+
+        if (pod.Restarted?.Container == pod.ContainerId)
+        {
+            return "Consul did not stop on SIGINT";
+        }
+
+        ServerUpdate? update = view.UpdateOf(pod);
+        if (update is null)
+        {
+            return "it has not responded";
+        }
+
+        if (update.Way == ChangeWay.NewPod)
+        {
+            return update.Reason;
+        }
+
+        if (!view.IsHealthyInRole(pod))
+        {
+            return "it is not a healthy voter";
+        }
+
+        bool stoppedRecently = pod.LastStopped is { } stopTime && view.Set.Taken - stopTime < BackOffReset;
+        bool wouldBackOff = pod.Restarts >= MaxRestarts && stoppedRecently && !update.ChangesImage;
+        return wouldBackOff ? "the kubelet would delay another restart" : null;
+    }
+
+    private static string? FindClusterObstacle(OperationView view, ObservedPod pod, bool willTransfer)
+    {
+        if (AllowedWriters.ChangeLocksOut(view))
+        {
+            return "the changed servers refuse this command's writes to Autopilot";
+        }
+
+        if (!view.IsGuarded(pod) && FindObstacleWithoutGuard(view, pod) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        if (view.ToleranceWithout(pod) is { } tolerance && tolerance < 0)
+        {
+            return "the other servers keep quorum only if this server leaves Raft";
+        }
+
+        return view.IsLeader(pod) && !willTransfer ? "it cannot transfer leadership" : null;
+    }
+
+    // A server that leaves the cluster when it stops joins again only after its start is complete. A server that
+    // restarts in place stays in the cluster, so it drops the writes that it has missed, and serves sidecars without
+    // them.
+    private static string? FindObstacleWithoutGuard(OperationView view, ObservedPod pod) =>
         view.Observation.Data switch
         {
             { LacksMemory: true } => "the servers lack the memory to compare their data",

@@ -22,37 +22,58 @@ internal static class PodReplacement
         OperationState state = view.State;
         if (view.DeletesPods)
         {
-            return view.Delete(pod, state.TemplateHash is null ? "restart" : "replace").Step!;
+            string action = state.TemplateHash is null ? "restart" : "replace";
+            return view.Delete(pod, action).Step!;
         }
 
         int index = view.Place(pod);
-        return view.Pets.Any(other => view.IsPending(other) && view.Place(other) > index)
-            ? new(OperationStepKind.SetOnDelete, pod.Name, "prepare to replace")
+        bool isOutOfOrder = view.Pets.Any(other => view.IsPending(other) && view.Place(other) > index);
+        if (isOutOfOrder)
+        {
+            return new OperationStep(OperationStepKind.SetOnDelete, pod.Name, "prepare to replace")
             {
                 State = state.WithOnDelete() with { Window = pod.Name },
-            }
-            : new(OperationStepKind.SetPartition, pod.Name, "replace")
-            {
-                State = state.WithPartition(index),
-                Number = index,
             };
+        }
+
+        return new OperationStep(OperationStepKind.SetPartition, pod.Name, "replace")
+        {
+            State = state.WithPartition(index),
+            Number = index,
+        };
     }
 
-    /// <summary>Withdraws an order to the controller if the server must not be replaced now.</summary>
+    /// <summary>
+    /// Raises the partition again if the controller is about to replace a server that must not stop now.
+    /// </summary>
     /// <param name="except">The server that restarts anyway.</param>
-    public static OperationDecision? Withdraw(OperationView view, string? except = null) =>
-        view.Guards(OperationGate.Withdraw)
-        && Ordered(view) is { Deleting: false } pod
-        && pod.Name != except
-        && TurnGates.CheckStop(view, pod) is { } reason
-            ? Pause(view, OperationStepKind.FreezePartition, reason.ToDecision(view).Message)
-            : null;
+    public static OperationDecision? Withdraw(OperationView view, string? except = null)
+    {
+        if (!view.Guards(OperationGate.Withdraw))
+        {
+            return null;
+        }
 
-    /// <summary>Returns the Pod that the controller was told to replace.</summary>
-    public static ObservedPod? Ordered(OperationView view) =>
-        view.IsStatefulSet && view.State is { TemplateHash: not null, Written.OnDelete: false }
-            ? view.Pets.FirstOrDefault(pod => view.IsPending(pod) && view.Place(pod) >= view.State.Written.Partition)
-            : null;
+        ObservedPod? pod = Ordered(view);
+        if (pod is null || pod.Deleting || pod.Name == except)
+        {
+            return null;
+        }
+
+        return PauseIfBlocked(view, pod);
+    }
+
+    /// <summary>Returns the outdated Pod at or above the partition, which the controller replaces next.</summary>
+    public static ObservedPod? Ordered(OperationView view)
+    {
+        bool usesPartition = view.IsStatefulSet && view.State is { TemplateHash: not null, Written.OnDelete: false };
+        if (!usesPartition)
+        {
+            return null;
+        }
+
+        return view.Pets.FirstOrDefault(pod => view.IsPending(pod) && view.Place(pod) >= view.State.Written.Partition);
+    }
 
     public static OperationDecision WaitForOrder(OperationView view, ObservedPod pod)
     {
@@ -61,18 +82,19 @@ internal static class PodReplacement
             return OperationDecision.Hold(OperationGate.Controller, $"{pod.Name} is stopping");
         }
 
-        if (Withdraw(view) is { } withdrawal)
+        if (Withdraw(view) is { } cancellation)
         {
-            return withdrawal;
+            return cancellation;
         }
 
         // The controller waits for a Pod that cannot become ready: always with OrderedReady, and from Kubernetes 1.35
         // on with Parallel (kubernetes#67250, prometheus-operator#8205). It also waits for the minReadySeconds of the
         // previous Pod, whose vote the gates have seen already.
-        return
+        bool isControllerWaiting =
             OperationView.IsStuck(pod)
             || pod.HangsInShutdown(view.Set.Taken)
-            || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true }
+            || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true };
+        return isControllerWaiting
             ? Delete(view, pod)
             : OperationDecision.Hold(OperationGate.Controller, $"the controller has not replaced {pod.Name} yet");
     }
@@ -94,9 +116,18 @@ internal static class PodReplacement
             return OperationDecision.Hold(OperationGate.Controller, $"{server} is stopping");
         }
 
-        return TurnGates.CheckStop(view, pod) is { } reason
-            ? Pause(view, OperationStepKind.FreezePartition, reason.ToDecision(view).Message)
-            : Delete(view, pod);
+        return PauseIfBlocked(view, pod) ?? Delete(view, pod);
+    }
+
+    private static OperationDecision? PauseIfBlocked(OperationView view, ObservedPod pod)
+    {
+        Blocker? blocker = TurnGates.CheckStop(view, pod);
+        if (blocker is null)
+        {
+            return null;
+        }
+
+        return Pause(view, OperationStepKind.FreezePartition, blocker.ToDecision(view).Message);
     }
 
     // The partition is above all outdated servers: the updated ones keep the new template, and the others do not
@@ -104,15 +135,8 @@ internal static class PodReplacement
     private static OperationDecision Pause(OperationView view, OperationStepKind kind, string reason)
     {
         int partition = view.Pets.Where(view.IsPending).Select(pod => view.Place(pod) + 1).DefaultIfEmpty(0).Max();
-        return view.Write(
-            kind,
-            $"pause the rollout ({reason}) of",
-            view.State.WithPartition(partition) with
-            {
-                Window = null,
-            },
-            partition
-        );
+        OperationState state = view.State.WithPartition(partition) with { Window = null };
+        return view.Write(kind, $"pause the rollout ({reason}) of", state, partition);
     }
 
     private static OperationDecision Delete(OperationView view, ObservedPod pod) =>

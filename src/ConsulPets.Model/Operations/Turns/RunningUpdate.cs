@@ -9,16 +9,34 @@ internal static class RunningUpdate
     /// <summary>Returns whether an operation can start without stopping any of the servers that respond.</summary>
     public static bool IsEnough(OperationView view)
     {
-        ServerUpdate[] known = [.. view.Pets.Select(view.UpdateOf).OfType<ServerUpdate>()];
-        return view.Operation is { InPlace: true, TemplateHash: not null }
-            && (known.Any(static update => update.Needs.Count > 0) || view.Observation.State is { StopsNoServer: true })
-            && known.All(static update => update.Way < ChangeWay.Restart);
+        ServerUpdate[] updates = [.. view.Pets.Select(view.UpdateOf).OfType<ServerUpdate>()];
+        if (!view.Operation.InPlace || view.Operation.TemplateHash is null)
+        {
+            return false;
+        }
+
+        bool changesAnyServer = updates.Any(static update => update.Needs.Count > 0);
+        bool isInProgress = view.Observation.State is { StopsNoServer: true };
+        bool needsRestart = updates.Any(static update => update.Way >= ChangeWay.Restart);
+        return (changesAnyServer || isInProgress) && !needsRestart;
     }
 
-    // One of two voters must leave Raft before it ends, and a server that exceeds its memory limit cannot.
-    public static bool IsEnoughFor(OperationView view, ObservedPod pod) =>
-        view is { Operation.InPlace: true, State.ReplacesPods: false }
-        && view.UpdateOf(pod) is { Way: < ChangeWay.Restart } update
-        && !pod.HangsInShutdown(view.Set.Taken)
-        && !(update.LimitsMemory && view.Workload.Replicas == 2);
+    /// <summary>Returns whether a server can get its change without stopping.</summary>
+    public static bool IsEnoughFor(OperationView view, ObservedPod pod)
+    {
+        if (!view.Operation.InPlace || view.State.ReplacesPods)
+        {
+            return false;
+        }
+
+        ServerUpdate? update = view.UpdateOf(pod);
+        if (update is null || update.Way >= ChangeWay.Restart || pod.HangsInShutdown(view.Set.Taken))
+        {
+            return false;
+        }
+
+        // One of two voters must leave Raft before it stops, and a server that is killed at its memory limit cannot.
+        bool risksQuorum = update.LimitsMemory && view.Workload.Replicas == 2;
+        return !risksQuorum;
+    }
 }

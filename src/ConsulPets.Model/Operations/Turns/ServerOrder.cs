@@ -8,26 +8,34 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class ServerOrder
 {
-    public static OperationDecision Next(OperationView view, ObservedPod[] pending)
+    public static OperationDecision Next(OperationView view, ObservedPod[] pendingPods)
     {
         // Until a server has all of the change, nobody knows whether the change works.
-        ObservedPod? begun = pending.FirstOrDefault(pod => KeepsTurn(view, pod));
-        if (begun is not null && RunningUpdateGates.WaitIfSilent(view, begun) is { } wait)
+        ObservedPod? startedPod = pendingPods.FirstOrDefault(pod => MustFinishFirst(view, pod));
+        if (startedPod is not null && RunningUpdateGates.WaitIfSilent(view, startedPod) is { } blocker)
         {
-            return wait.ToDecision(view);
+            return blocker.ToDecision(view);
         }
 
-        IEnumerable<ObservedPod> candidates =
-            begun is not null && view.UpdateOf(begun) is not null ? [begun] : BeforePause(view, pending);
-        if (candidates.FirstOrDefault(pod => RunningUpdate.IsEnoughFor(view, pod)) is { } running)
+        bool canFinishStartedPod = startedPod is not null && view.UpdateOf(startedPod) is not null;
+        IEnumerable<ObservedPod> candidates = canFinishStartedPod
+            ? [startedPod!]
+            : GetPodsBeforePause(view, pendingPods);
+        if (candidates.FirstOrDefault(pod => RunningUpdate.IsEnoughFor(view, pod)) is { } runningPod)
         {
-            return TurnPlanner.Next(view, running);
+            return TurnPlanner.Next(view, runningPod);
         }
 
-        ObservedPod first = pending[0];
-        if (HarmfulChange.CanStop(view, pending).MinBy(pod => Priority(view, pod)) is not { } next)
+        return DecideNextStop(view, pendingPods);
+    }
+
+    private static OperationDecision DecideNextStop(OperationView view, ObservedPod[] pendingPods)
+    {
+        ObservedPod firstPod = pendingPods[0];
+        ObservedPod? nextPod = HarmfulChange.CanStop(view, pendingPods).MinBy(pod => GetRank(view, pod));
+        if (nextPod is null)
         {
-            string message = $"{first.Name} has to restart to get the previous revision.";
+            string message = $"{firstPod.Name} has to restart to get the previous revision.";
             return OperationDecision.Refuse(
                 PlanRefusal.Suggest(
                     view.Workload,
@@ -38,77 +46,89 @@ internal static class ServerOrder
             );
         }
 
-        if (!view.CanTransfer && view.Operation.StopAfter == first.Name && next != first && view.IsLeader(first))
+        bool skipsCanary = view.Operation.StopAfter == firstPod.Name && nextPod != firstPod;
+        if (skipsCanary && !view.CanTransfer && view.IsLeader(firstPod))
         {
             return OperationDecision.Refuse(
                 ErrorId.CanaryIsLeader,
-                $"'{first.Name}' is the leader, so it restarts last and cannot be the canary. "
+                $"'{firstPod.Name}' is the leader, so it restarts last and cannot be the canary. "
                     + $"Consul before {LeaderTransferPlanner.FirstVersion} cannot transfer leadership.",
                 "Specify another server with -StopAfter."
             );
         }
 
-        return TurnPlanner.Next(view, next);
+        return TurnPlanner.Next(view, nextPod);
     }
 
     // The servers that can change before the rollout pauses, in their order.
-    private static IEnumerable<ObservedPod> BeforePause(OperationView view, ObservedPod[] pending)
+    private static IEnumerable<ObservedPod> GetPodsBeforePause(OperationView view, ObservedPod[] pendingPods)
     {
-        if (view.Operation.Canary && pending.FirstOrDefault(pod => pod.Name == view.State.Canary) is { } canary)
+        if (view.Operation.Canary && pendingPods.FirstOrDefault(pod => pod.Name == view.State.Canary) is { } canary)
         {
             return [canary];
         }
 
-        int last = Array.FindIndex(pending, pod => pod.Name == view.Operation.StopAfter);
-        return last < 0 ? pending : pending.Take(last + 1);
+        int lastIndex = Array.FindIndex(pendingPods, pod => pod.Name == view.Operation.StopAfter);
+        return lastIndex < 0 ? pendingPods : pendingPods.Take(lastIndex + 1);
     }
 
-    private static int Priority(OperationView view, ObservedPod pod) =>
+    // The server with the lowest rank stops first.
+    private static int GetRank(OperationView view, ObservedPod pod) =>
         pod switch
         {
-            _ when view.Guards(OperationGate.Leader) && view.IsLeader(pod) && LeaderGoesLast(view, pod) => 4,
+            _ when view.Guards(OperationGate.Leader) && view.IsLeader(pod) && ShouldLeaderGoLast(view, pod) => 4,
             _ when view.CostsNothing(pod) => 0,
             _ when TurnGates.GoesFirst(view, pod) => 1,
-            _ when KeepsTurn(view, pod) => 2,
+            _ when MustFinishFirst(view, pod) => 2,
             _ => 3,
         };
 
-    // Each transfer of leadership can fail writes, so the leader waits until a server is done that can take over for
-    // good.
-    private static bool LeaderGoesLast(OperationView view, ObservedPod leader)
+    // Each transfer of leadership can fail writes, so the leader waits until an updated server can take over
+    // permanently.
+    private static bool ShouldLeaderGoLast(OperationView view, ObservedPod leader)
     {
         if (!view.CanTransfer)
         {
             return true;
         }
 
-        if (view.Operation.StopAfter == leader.Name || TurnGates.GoesFirst(view, leader) || KeepsTurn(view, leader))
+        if (
+            view.Operation.StopAfter == leader.Name
+            || TurnGates.GoesFirst(view, leader)
+            || MustFinishFirst(view, leader)
+        )
         {
             return false;
         }
 
+        if (view.DeletesPods)
+        {
+            return true;
+        }
+
         // Only the order of the partition keeps a lost Pod from returning with another version, and a pause follows
         // that order too.
-        return view.DeletesPods
-            || (
-                view.Operation is { Canary: false, StopAfter: null }
-                && view.Pets.All(view.IsPending)
-                && Leadership.KeepsVersion(view)
-            )
-            || view.Pets.All(other =>
-                other.Name == leader.Name || !view.IsPending(other) || view.Set.NeedsNoVote(other)
-            );
+        bool willPause = view.Operation.Canary || view.Operation.StopAfter is not null;
+        if (!willPause && view.Pets.All(view.IsPending) && Leadership.KeepsVersion(view))
+        {
+            return true;
+        }
+
+        IEnumerable<ObservedPod> otherPendingPods = view.Pets.Where(pod =>
+            pod.Name != leader.Name && view.IsPending(pod)
+        );
+        return otherPendingPods.All(view.Set.NeedsNoVote);
     }
 
     // A server with a part of a change, or with a harmful one, comes before the others. A leader may have to restart
     // last anyway.
-    private static bool KeepsTurn(OperationView view, ObservedPod pod)
+    private static bool MustFinishFirst(OperationView view, ObservedPod pod)
     {
         bool isChanging =
             view.TurnOf(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod };
-        bool isHarmed =
-            (!view.IsHealthy(pod) && HarmfulChange.HasHarmed(view, pod))
-            || (view.Operation is { Canary: false, StopAfter: null } && ServingGate.HasStoppedServing(view, pod));
+        bool willPause = view.Operation.Canary || view.Operation.StopAfter is not null;
+        bool becameUnhealthy = !view.IsHealthy(pod) && HarmfulChange.HasHarmed(view, pod);
+        bool isHarmed = becameUnhealthy || (!willPause && ServingGate.HasStoppedServing(view, pod));
         bool restartsLast =
             !view.CanTransfer && view.IsLeader(pod) && view.UpdateOf(pod) is { Way: >= ChangeWay.Restart };
         return view.Guards(OperationGate.PartialChange) && (isChanging || isHarmed) && !restartsLast;

@@ -13,121 +13,146 @@ internal sealed record ObservedServices(IReadOnlyList<string> Leavable, IReadOnl
 internal static class ServiceExit
 {
     // By default, kube-proxy applies changes at most once a second.
-    private static readonly TimeSpan Propagation = TimeSpan.FromSeconds(1.2);
+    private static readonly TimeSpan PropagationDelay = TimeSpan.FromSeconds(1.2);
 
     /// <summary>
     /// Returns the step that takes a server out of its Services. Null if it is outside, or has to stay.
     /// </summary>
     public static OperationStep? Leave(OperationView view, ObservedPod pod)
     {
-        ObservedPod? staying = view
-            .Pets.Where(other => other.Name != pod.Name && other is { Ready: true, IsLabeledInside: not false })
-            .MaxBy(view.IsLeader);
-        if (
-            !view.Guards(OperationGate.Service)
-            || view.Observation.Services is not { Leavable.Count: > 0 }
-            // An earlier run can have been killed between the Pod and the Service.
-            || (pod.IsOutsideService && view.Written(OperationStepKind.LeaveService, pod) is not null)
-            || staying is null
-            || view.Observation.Outcomes.Any(static outcome =>
-                outcome is { Step.Kind: OperationStepKind.LeaveService, Error: not null }
-            )
-        )
+        if (!view.Guards(OperationGate.Service) || view.Observation.Services is not { Leavable.Count: > 0 })
+        {
+            return null;
+        }
+
+        // The Pod alone proves nothing: an earlier run can have been killed after it changed the Pod, and before it
+        // changed the Service.
+        bool hasLeft = pod.IsOutsideService && view.Written(OperationStepKind.LeaveService, pod) is not null;
+        if (hasLeft || FindFailure(view, OperationStepKind.LeaveService) is not null)
+        {
+            return null;
+        }
+
+        ObservedPod[] servingPods =
+        [
+            .. view.Pets.Where(other =>
+                other.Name != pod.Name && other is { Ready: true, IsLabeledInside: true or null }
+            ),
+        ];
+        ObservedPod? remainingPod = servingPods.FirstOrDefault(view.IsLeader) ?? servingPods.FirstOrDefault();
+        if (remainingPod is null)
         {
             return null;
         }
 
         // Until an update has given all Pods the label, only the name of a Pod is safe to select.
-        return new(OperationStepKind.LeaveService, pod.Name, "stop new connections to")
+        return new OperationStep(OperationStepKind.LeaveService, pod.Name, "stop new connections to")
         {
             Uid = pod.Uid,
-            OnlyServer = ServiceLabel.IsOnAll(view.Workload, view.Set.Pods) ? null : staying.Name,
+            OnlyServer = ServiceLabel.IsOnAll(view.Workload, view.Set.Pods) ? null : remainingPod.Name,
         };
     }
 
-    /// <summary>Holds until the nodes have stopped sending new connections to a server.</summary>
-    public static OperationDecision? Wait(OperationView view, ObservedPod pod) =>
-        view.Set.Taken - view.Written(OperationStepKind.LeaveService, pod) < Propagation
-            ? OperationDecision.Hold(OperationGate.Service, $"{pod.Name} is leaving its Service")
-            : null;
+    /// <summary>Waits until the nodes have stopped sending new connections to a server.</summary>
+    public static OperationDecision? Wait(OperationView view, ObservedPod pod)
+    {
+        DateTimeOffset? leaveTime = view.Written(OperationStepKind.LeaveService, pod);
+        if (leaveTime is null || view.Set.Taken - leaveTime.Value >= PropagationDelay)
+        {
+            return null;
+        }
+
+        return OperationDecision.Hold(OperationGate.Service, $"{pod.Name} is leaving its Service");
+    }
 
     /// <summary>Returns the step that puts any server back. Null if none is outside.</summary>
-    public static OperationDecision? Return(OperationView view) =>
-        view.Set.Pods.FirstOrDefault(pod =>
+    public static OperationDecision? Return(OperationView view)
+    {
+        ObservedPod? outsidePod = view.Set.Pods.FirstOrDefault(pod =>
             pod is { IsOutsideService: true, Deleting: false } && CanReturn(view.Observation, pod)
-        )
-            is { } pod
-            ? OperationDecision.Do(
-                new OperationStep(OperationStepKind.ReturnToService, pod.Name, "allow new connections to")
-                {
-                    Uid = pod.Uid,
-                }
-            )
-            : null;
+        );
+        if (outsidePod is null)
+        {
+            return null;
+        }
+
+        var step = new OperationStep(OperationStepKind.ReturnToService, outsidePod.Name, "allow new connections to")
+        {
+            Uid = outsidePod.Uid,
+        };
+        return OperationDecision.Do(step);
+    }
 
     /// <summary>
     /// Returns the step that gives the client Service its normal selector. Null if the Service has it.
     /// </summary>
-    public static OperationDecision? Restore(OperationView view) =>
-        view.Observation.Selector is { } selector
-            ? OperationDecision.Do(
-                new OperationStep(OperationStepKind.RestoreSelector, selector.Service, "restore the selector of")
-                {
-                    Reason = "an interrupted command has changed it",
-                }
-            )
-            : null;
+    public static OperationDecision? Restore(OperationView view)
+    {
+        if (view.Observation.Selector is not { } selector)
+        {
+            return null;
+        }
+
+        var step = new OperationStep(OperationStepKind.RestoreSelector, selector.Service, "restore the selector of")
+        {
+            Reason = "an interrupted command has changed it",
+        };
+        return OperationDecision.Do(step);
+    }
 
     /// <summary>Returns what the plan of a restart in place says about the Services.</summary>
     public static IEnumerable<string> Notes(PetSetObservation set, ObservedServices services)
     {
         if (services.Leavable.Count > 0)
         {
-            yield return $"Each server leaves {Named(services.Leavable)} before it restarts. "
+            yield return $"Each server leaves {DescribeServices(services.Leavable)} before it restarts. "
                 + "Connections that are open to it end.";
         }
 
         if (services.Others.Count > 0)
         {
-            string cure = ServiceLabel.IsOnAll(set.Workload, set.Pods)
+            string remedy = ServiceLabel.IsOnAll(set.Workload, set.Pods)
                 ? $"To avoid that, add '{ServiceLabel.Name}: \"true\"' to the selector."
                 : "No selector can leave out a single server of this set. "
                     + "New Pods take longer, but avoid these failures.";
-            yield return $"While a server restarts, some new connections through {Named(services.Others)} fail. {cure}";
+            string serviceNames = DescribeServices(services.Others);
+            yield return $"While a server restarts, some new connections through {serviceNames} fail. {remedy}";
         }
 
-        static string Named(IReadOnlyList<string> names) =>
-            $"the Service{(names.Count > 1 ? "s" : null)} "
-            + $"{Phrases.List([.. names.Select(static name => $"'{name}'")])}";
+        static string DescribeServices(IReadOnlyList<string> names)
+        {
+            string quotedNames = Phrases.List([.. names.Select(static name => $"'{name}'")]);
+            return names.Count > 1 ? $"the Services {quotedNames}" : $"the Service {quotedNames}";
+        }
     }
 
     /// <summary>
     /// Puts a server back, or restores the selector if its Pod is gone. If the account cannot, the selected server must
     /// keep running.
     /// </summary>
-    /// <param name="staysOutside">The UID of the Pod that may stay outside.</param>
-    public static OperationDecision? ReturnBefore(OperationDecision planned, OperationView view, string? staysOutside)
+    /// <param name="excludedPodUid">The UID of the Pod that may stay outside.</param>
+    public static OperationDecision? ReturnBefore(
+        OperationDecision decision,
+        OperationView view,
+        string? excludedPodUid
+    )
     {
-        if (Return(view) is { } back)
+        if (Return(view) is { } addition)
         {
-            return back.Step!.Uid == staysOutside ? null : back;
+            return addition.Step!.Uid == excludedPodUid ? null : addition;
         }
 
-        StepOutcome? denied = view.Observation.Outcomes.FirstOrDefault(static outcome =>
-            outcome is { Step.Kind: OperationStepKind.RestoreSelector, Error: not null }
-        );
-        if (denied is null || view.Observation.Selector is not { } selector)
+        StepOutcome? failure = FindFailure(view, OperationStepKind.RestoreSelector);
+        if (failure is null || view.Observation.Selector is not { } selector)
         {
             return Restore(view);
         }
 
         string problem =
-            $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {denied.Message}";
+            $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {failure.Message}";
         Advice advice = Advice.Run("With an account that can change the Service", selector.Fix.For(view.Workload));
-        if (
-            planned.Step is { } step
-            && view.Pets.Any(pod => pod.Name == selector.OnlyServer && pod.Ready && Stops(view, step, pod))
-        )
+        ObservedPod? selectedPod = view.Pets.FirstOrDefault(pod => pod.Name == selector.OnlyServer && pod.Ready);
+        if (decision.Step is not null && selectedPod is not null && StopsServer(view, decision.Step, selectedPod))
         {
             return OperationDecision.Refuse(
                 ErrorId.ServiceWouldBeEmpty,
@@ -136,7 +161,7 @@ internal static class ServiceExit
             );
         }
 
-        bool wasOnlyStep = planned.Kind == OperationDecisionKind.Done && view.Observation.State is null;
+        bool wasOnlyStep = decision.Kind == OperationDecisionKind.Done && view.Observation.State is null;
         return wasOnlyStep ? OperationDecision.Leave($"{problem} {advice}") : null;
     }
 
@@ -144,20 +169,24 @@ internal static class ServiceExit
     public static IEnumerable<string> Warnings(OperationObservation observation) =>
         from pod in observation.Set.Pods
         where pod is { IsOutsideService: true, Deleting: false } && !CanReturn(observation, pod)
-        let restart = new Suggestion.Restart([pod.Name]).Text(observation.Set.Workload)
+        let restartCommand = new Suggestion.Restart([pod.Name]).Text(observation.Set.Workload)
         select $"Services that select the label '{ServiceLabel.Name}' leave {pod.Name} out, because an admission "
-            + $"webhook would restart that server if its label changed. To give it a new Pod, run: {restart}";
+            + $"webhook would restart that server if its label changed. To give it a new Pod, run: {restartCommand}";
+
+    private static StepOutcome? FindFailure(OperationView view, OperationStepKind kind) =>
+        view.Observation.Outcomes.FirstOrDefault(outcome => outcome.Step.Kind == kind && outcome.Error is not null);
 
     private static bool CanReturn(OperationObservation observation, ObservedPod pod) =>
         !observation.Outcomes.Any(outcome =>
             outcome.Step.Uid == pod.Uid && outcome.Error == ErrorId.AdmissionWouldRestart
         );
 
-    private static bool Stops(OperationView view, OperationStep step, ObservedPod pod) =>
+    private static bool StopsServer(OperationView view, OperationStep step, ObservedPod pod) =>
         step.Kind switch
         {
             OperationStepKind.SetReplicas => view.Operation.Kind == OperationKind.Resize
-                && step.Number <= view.Place(pod),
+                && step.Number is { } replicas
+                && replicas <= view.Place(pod),
             OperationStepKind.DeleteClaim => step.Target == pod.DataClaim,
             OperationStepKind.UpdateRunning or OperationStepKind.TransferLeadership or OperationStepKind.JoinGossip =>
                 false,

@@ -116,7 +116,7 @@ internal sealed class TurnPlanner
         }
 
         bool canRestartInPlace =
-            view.Operation.InPlace && InPlaceRules.Obstacle(view, pod, handsOver: transfer is not null) is null;
+            view.Operation.InPlace && InPlaceRules.Obstacle(view, pod, willTransfer: transfer is not null) is null;
         return canRestartInPlace ? ChangeWay.Restart : ChangeWay.NewPod;
     }
 

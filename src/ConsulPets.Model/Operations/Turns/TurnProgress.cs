@@ -8,37 +8,29 @@ internal static class TurnProgress
 {
     public static ServerTurn Confirm(OperationView view, OperationState state, ObservedPod pod)
     {
-        ServerTurn turn = state.Turns.FirstOrDefault(one => one.Pod == pod.Uid)
+        ServerTurn turn = state.Turns.FirstOrDefault(storedTurn => storedTurn.Pod == pod.Uid)
             ?? EarlierState.Turn(state, pod, view.NameOf(pod))
-            ?? new(view.NameOf(pod), pod.Uid, ChangeWay.NewPod, TurnPhase.Waiting);
-        ChangeWay? applied = AppliedInside(view, state, pod);
-        if (LacksChange(view, state, pod, applied))
+            ?? new ServerTurn(view.NameOf(pod), pod.Uid, ChangeWay.NewPod, TurnPhase.Waiting);
+        ChangeWay? appliedMethod = FindMethodAppliedInPlace(view, state, pod);
+        if (LacksChange(view, state, pod, appliedMethod))
         {
-            // A failed step or a replaced operation can have left a part of a change.
-            if (
-                pod.Changed is { IsComplete: false } partial
-                && turn is not { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod }
-            )
-            {
-                return turn with
-                {
-                    Way = turn.Phase == TurnPhase.Leaving ? turn.Way : partial.Way,
-                    Phase = TurnPhase.Preparing,
-                };
-            }
-
-            return turn.Phase < TurnPhase.Verifying ? turn : turn with { Phase = TurnPhase.Waiting };
+            return ConfirmPendingTurn(turn, pod);
         }
 
-        TurnPhase phase = turn switch
+        turn = turn with { Way = appliedMethod ?? ChangeWay.NewPod };
+        if (!IsAffected(view, state, pod))
         {
-            _ when !Concerns(view, state, pod) => TurnPhase.Skipped,
-            _ when state.Rejoins?.GetValueOrDefault(pod.Uid, -1) == pod.Restarts => TurnPhase.Rejoining,
-            { Phase: TurnPhase.Done } => TurnPhase.Done,
-            _ when applied == ChangeWay.Restart && InPlaceReturn.IsVerified(view, pod) => TurnPhase.Done,
-            _ => TurnPhase.Verifying,
-        };
-        return turn with { Way = applied ?? ChangeWay.NewPod, Phase = phase };
+            return turn with { Phase = TurnPhase.Skipped };
+        }
+
+        if (state.IsRejoining(pod))
+        {
+            return turn with { Phase = TurnPhase.Rejoining };
+        }
+
+        bool isDone =
+            turn.Phase == TurnPhase.Done || (turn.Way == ChangeWay.Restart && InPlaceReturn.IsVerified(view, pod));
+        return turn with { Phase = isDone ? TurnPhase.Done : TurnPhase.Verifying };
     }
 
     /// <summary>Returns <see cref="OperationState.ExistingPods"/> for an operation that starts.</summary>
@@ -70,30 +62,45 @@ internal static class TurnProgress
         return turn.HasChange && (hasNewPod || turn.Way == ChangeWay.Restart);
     }
 
-    // The last request of a change inside a Pod writes one of these annotations.
-    private static ChangeWay? AppliedInside(OperationView view, OperationState state, ObservedPod pod)
+    private static ServerTurn ConfirmPendingTurn(ServerTurn turn, ObservedPod pod)
     {
-        if (
-            pod.Restarted?.Run == state.Run
-            && state.Pets is null
-            && (pod.Restarted.Container != pod.ContainerId || pod.WasSignaledLately(view.Set.Taken))
-        )
+        // A failed step or a replaced operation can have left a part of a change.
+        bool isChangingInPlace = turn is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod };
+        if (pod.Changed is { IsComplete: false } partialChange && !isChangingInPlace)
         {
-            return ChangeWay.Restart;
+            ChangeWay method = turn.Phase == TurnPhase.Leaving ? turn.Way : partialChange.Way;
+            return turn with { Way = method, Phase = TurnPhase.Preparing };
         }
 
-        return pod.Changed is { IsComplete: true, Way: < ChangeWay.Restart } change && change.Run == state.Run
-            ? change.Way
-            : null;
+        return turn.Phase < TurnPhase.Verifying ? turn : turn with { Phase = TurnPhase.Waiting };
     }
 
-    private static bool LacksChange(OperationView view, OperationState state, ObservedPod pod, ChangeWay? applied)
+    // The last request of a change inside a Pod writes one of these annotations.
+    private static ChangeWay? FindMethodAppliedInPlace(OperationView view, OperationState state, ObservedPod pod)
+    {
+        if (pod.Restarted is { } restart && restart.Run == state.Run && state.Pets is null)
+        {
+            bool hasNewContainer = restart.Container != pod.ContainerId;
+            if (hasNewContainer || pod.WasSignaledLately(view.Set.Taken))
+            {
+                return ChangeWay.Restart;
+            }
+        }
+
+        if (pod.Changed is not { } change || change.Run != state.Run)
+        {
+            return null;
+        }
+
+        return change.IsComplete && change.Way < ChangeWay.Restart ? change.Way : null;
+    }
+
+    private static bool LacksChange(OperationView view, OperationState state, ObservedPod pod, ChangeWay? appliedMethod)
     {
         if (view.IsStatefulSet && state.TemplateHash is not null)
         {
-            bool lacksSettings =
-                view.Operation.OutdatedSettings.Contains(pod.Uid)
-                && !(pod.Changed is { IsComplete: true } last && last.By == view.Operation.Run);
+            bool wasChangedByThisRun = pod.Changed is { IsComplete: true } change && change.By == view.Operation.Run;
+            bool lacksSettings = view.Operation.OutdatedSettings.Contains(pod.Uid) && !wasChangedByThisRun;
             return pod.Revision != view.Workload.UpdateRevision || lacksSettings || pod.HangsInShutdown(view.Set.Taken);
         }
 
@@ -103,14 +110,14 @@ internal static class TurnProgress
             view.DataClaim(pod) is { } claim
             && state.InitialClaims.Contains(claim.Uid)
             && (!claim.Deleting || pod.Node is not null);
-        return hasPreviousVolume || (state.InitialPods.Contains(pod.Uid) && applied is null);
+        return hasPreviousVolume || (state.InitialPods.Contains(pod.Uid) && appliedMethod is null);
     }
 
-    private static bool Concerns(OperationView view, OperationState state, ObservedPod pod) =>
+    private static bool IsAffected(OperationView view, OperationState state, ObservedPod pod) =>
         state.Kind switch
         {
             OperationKind.Suspend => false,
             OperationKind.Resize or OperationKind.Resume => view.Place(pod) >= state.FromReplicas,
-            _ => state.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false,
+            _ => state.Pets is null || state.Pets.Contains(pod.Name, StringComparer.OrdinalIgnoreCase),
         };
 }

@@ -4,59 +4,53 @@ namespace ConsulPets.Operations;
 internal static class TurnSteps
 {
     // A server's memory grows between two garbage collections.
-    private static readonly TimeSpan MemoryTrial = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MemoryWatchDuration = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns a step that first records the phase to which it belongs. That ends the previous turn.</summary>
     public static OperationDecision Enter(
         OperationView view,
         ObservedPod pod,
-        ChangeWay way,
+        ChangeWay method,
         TurnPhase phase,
         OperationStep step
     )
     {
-        var turn = new ServerTurn(view.NameOf(pod), pod.Uid, way, phase)
+        var turn = new ServerTurn(view.NameOf(pod), pod.Uid, method, phase)
         {
             From = pod.CompleteRevision,
             WasHealthy = WasHealthy(view, pod),
         };
-        if (step.State is null && view.Observation.State!.Turns is [.., var stored] && stored == turn)
+        bool isRecorded = step.State is null && view.Observation.State!.Turns is [.., var lastTurn] && lastTurn == turn;
+        if (isRecorded)
         {
             return OperationDecision.Do(step);
         }
 
         OperationState state = step.State ?? view.State;
-        IEnumerable<ServerTurn> others =
-            from other in state.Turns
-            where other.Server != turn.Server
-            select other.HasChange ? other with { Phase = TurnPhase.Done } : other;
+        IEnumerable<ServerTurn> otherTurns =
+            from otherTurn in state.Turns
+            where otherTurn.Server != turn.Server
+            select otherTurn.HasChange ? otherTurn with { Phase = TurnPhase.Done } : otherTurn;
 
         // A server of a DaemonSet can have joined since the start.
-        string[] servers = [.. state.InitialServers.Append(view.IdOf(pod)).OfType<string>().Distinct()];
-        return OperationDecision.Do(
-            step with
-            {
-                State = state with { Turns = [.. others, turn], InitialServers = servers },
-            }
-        );
+        string[] serverIds = [.. state.InitialServers.Append(view.IdOf(pod)).OfType<string>().Distinct()];
+        OperationState nextState = state with { Turns = [.. otherTurns, turn], InitialServers = serverIds };
+        return OperationDecision.Do(step with { State = nextState });
     }
 
     /// <summary>Returns a step that changes a server inside its Pod.</summary>
     public static OperationStep Inside(OperationView view, ObservedPod pod, OperationStepKind kind, string action)
     {
         ServerUpdate update = view.UpdateOf(pod)!;
-        var change = new InPlaceChange(
-            view.State.Run,
-            view.Operation.Run,
-            [.. update.Needs.Select(static need => need.Way).Distinct()]
-        )
+        ChangeWay[] methods = [.. update.Needs.Select(static need => need.Way).Distinct()];
+        var change = new InPlaceChange(view.State.Run, view.Operation.Run, methods)
         {
             From = pod.CompleteRevision,
             WasHealthy = WasHealthy(view, pod),
             LimitsMemory = update.LimitsMemory,
             FilesOf = pod.Changed?.FilesOf,
         };
-        return new(kind, pod.Name, action) { Uid = pod.Uid, Change = change };
+        return new OperationStep(kind, pod.Name, action) { Uid = pod.Uid, Change = change };
     }
 
     public static OperationStep UpdateRunning(OperationView view, ObservedPod pod)
@@ -69,13 +63,12 @@ internal static class TurnSteps
             (false, true) => "reload the settings of",
             _ => "record the new revision in",
         };
+        bool canExceedLimit = update.LimitsMemory && !view.Operation.HasAmpleMemory;
+        TimeSpan longestDelay = update.Needs.Select(static need => need.Delay).DefaultIfEmpty().Max();
         return Inside(view, pod, OperationStepKind.UpdateRunning, action) with
         {
             Reason = $"without a restart, because {update.Reason}",
-            Delay =
-                update.LimitsMemory && !view.Operation.HasAmpleMemory
-                    ? MemoryTrial
-                    : update.Needs.Select(static need => need.Delay).DefaultIfEmpty().Max(),
+            Delay = canExceedLimit ? MemoryWatchDuration : longestDelay,
         };
     }
 

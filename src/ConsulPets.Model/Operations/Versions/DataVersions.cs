@@ -17,25 +17,34 @@ internal sealed record DataVersions(IReadOnlyList<Version> Seen, Version? Last)
     /// <summary>Reads one list of words for each volume. Returns null if none has a version.</summary>
     public static DataVersions? Parse(IEnumerable<string> volumes)
     {
-        DataVersions[] all = [.. volumes.Select(OfVolume).Where(static versions => versions.Seen.Count > 0)];
-        Version[] seen = [.. all.SelectMany(static versions => versions.Seen).Distinct().Order()];
+        DataVersions[] versionsByVolume =
+        [
+            .. volumes.Select(ParseVolume).Where(static versions => versions.Seen.Count > 0),
+        ];
+        Version[] allVersions = [.. versionsByVolume.SelectMany(static versions => versions.Seen).Distinct().Order()];
 
         // A volume from before a resize can have older data.
-        Version? last = all.Max(static versions => versions.Last);
-        return seen.Length == 0
-            ? null
-            : new(seen, all.Any(versions => versions.Last is null && versions.Newest > last) ? null : last);
+        Version? lastVersion = versionsByVolume.Max(static versions => versions.Last);
+        if (allVersions.Length == 0)
+        {
+            return null;
+        }
+
+        IEnumerable<DataVersions> unorderedVolumes = versionsByVolume.Where(static versions => versions.Last is null);
+        bool isOrderUnknown = lastVersion is null || unorderedVolumes.Any(versions => versions.Newest > lastVersion);
+        return new DataVersions(allVersions, isOrderUnknown ? null : lastVersion);
     }
 
-    private static DataVersions OfVolume(string output)
+    private static DataVersions ParseVolume(string output)
     {
         string[] words = output.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-        Version[] seen =
+        Version[] allVersions =
         [
             .. words
                 .Select(static word => Version.TryParse(word, out Version? version) ? version : null)
                 .OfType<Version>(),
         ];
-        return new(seen, words.Contains(Unordered) && seen.Distinct().Count() > 1 ? null : seen.LastOrDefault());
+        bool isOrderUnknown = words.Contains(Unordered) && allVersions.Distinct().Count() > 1;
+        return new DataVersions(allVersions, isOrderUnknown ? null : allVersions.LastOrDefault());
     }
 }

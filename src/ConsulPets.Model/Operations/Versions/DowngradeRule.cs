@@ -15,53 +15,41 @@ internal static class DowngradeRule
         ObservedWorkload workload,
         IReadOnlyList<ObservedPod> pods,
         string image,
-        string? reported,
+        string? reportedVersion,
         bool isNamed
     )
     {
-        // A server that never started has written no data. Without a leader, no server is ready. Without Pods, the set
-        // is suspended.
-        bool hasReady = pods.Any(static pod => pod.Ready);
-        IEnumerable<string> current =
-            pods.Count == 0
-                ? [workload.Image]
-                : pods.Where(pod =>
-                        isNamed ? pod.Running || pod.Restarts > 0
-                        : hasReady ? pod.Ready
-                        : pod.Running
-                    )
-                    .Select(static pod => pod.Image);
+        // Without Pods, the set is suspended.
+        IEnumerable<string> currentImages =
+            pods.Count == 0 ? [workload.Image] : GetStartedPods(pods, isNamed).Select(static pod => pod.Image);
 
         // The tag of another image need not be a version of Consul.
-        return reported is not null
-                ? Refusal(
-                    workload.Name,
-                    current.Where(static one => ImageReference.Parse(one).IsConsul),
-                    $"consul:{reported}"
-                )
-            : ImageReference.Parse(image).IsConsul || ImageRules.CanSkip([workload.Image], image)
-                ? Refusal(workload.Name, current, image)
-            : null;
+        if (reportedVersion is not null)
+        {
+            IEnumerable<string> consulImages = currentImages.Where(static name => ImageReference.Parse(name).IsConsul);
+            return Refusal(workload.Name, consulImages, $"consul:{reportedVersion}");
+        }
+
+        bool canCompareTags = ImageReference.Parse(image).IsConsul || ImageRules.CanSkip([workload.Image], image);
+        return canCompareTags ? Refusal(workload.Name, currentImages, image) : null;
     }
 
     /// <summary>Returns the refusal; null if the new image is not older, or if its tag contains no version.</summary>
     /// <param name="currentImages">The images that the servers run.</param>
-    public static PlanRefusal? Refusal(string set, IEnumerable<string> currentImages, string newImage)
+    public static PlanRefusal? Refusal(string setName, IEnumerable<string> currentImages, string newImage)
     {
-        if (
-            currentImages.Select(VersionOf).Max() is not { } current
-            || VersionOf(newImage) is not { } requested
-            || !IsOlder(requested, current)
-        )
+        Version? currentVersion = currentImages.Select(ParseVersion).Max();
+        Version? requestedVersion = ParseVersion(newImage);
+        if (currentVersion is null || requestedVersion is null || !IsOlder(requestedVersion, currentVersion))
         {
             return null;
         }
 
         return new PlanRefusal(
             ErrorId.ConsulDowngrade,
-            $"Consul {requested} is older than {current}, which '{set}' runs. "
+            $"Consul {requestedVersion} is older than {currentVersion}, which '{setName}' runs. "
                 + "Older servers can fail to start on the data of newer ones.",
-            $"Choose version {current} or later, or use -Force to downgrade anyway."
+            $"Choose version {currentVersion} or later, or use -Force to downgrade anyway."
         );
     }
 
@@ -71,27 +59,43 @@ internal static class DowngradeRule
         ObservedWorkload workload,
         string image,
         IEnumerable<ConsulRevision> revisions
-    ) =>
-        RevisionHistory.LastHealthy(revisions.Where(revision => revision.Image == image)) is { Revision: var number }
-            ? refusal with
-            {
-                Advice =
-                    refusal.Advice
-                    + Advice.Run(
-                        $" To return to revision {number}, which ran this image",
-                        new Suggestion.Undo(number).For(workload)
-                    ),
-            }
-            : refusal;
+    )
+    {
+        IEnumerable<ConsulRevision> revisionsWithImage = revisions.Where(revision => revision.Image == image);
+        if (RevisionHistory.LastHealthy(revisionsWithImage) is not { } target)
+        {
+            return refusal;
+        }
 
-    private static Version? VersionOf(string image) => ImageReference.Parse(image).Version;
+        Advice rollbackAdvice = Advice.Run(
+            $" To return to revision {target.Revision}, which ran this image",
+            new Suggestion.Undo(target.Revision).For(workload)
+        );
+        return refusal with { Advice = refusal.Advice + rollbackAdvice };
+    }
+
+    // A server that never started has written no data.
+    private static IEnumerable<ObservedPod> GetStartedPods(IReadOnlyList<ObservedPod> pods, bool includeCrashed)
+    {
+        if (includeCrashed)
+        {
+            return pods.Where(static pod => pod.Running || pod.Restarts > 0);
+        }
+
+        // Without a leader, no server is ready.
+        bool hasReadyPod = pods.Any(static pod => pod.Ready);
+        return pods.Where(pod => hasReadyPod ? pod.Ready : pod.Running);
+    }
+
+    private static Version? ParseVersion(string image) => ImageReference.Parse(image).Version;
 
     // The tag "1.22" means the latest 1.22 version.
-    private static bool IsOlder(Version requested, Version current)
+    private static bool IsOlder(Version requestedVersion, Version currentVersion)
     {
-        bool hasPatches = requested.Build >= 0 && current.Build >= 0;
+        bool hasPatches = requestedVersion.Build >= 0 && currentVersion.Build >= 0;
         return hasPatches
-            ? requested < current
-            : new Version(requested.Major, requested.Minor) < new Version(current.Major, current.Minor);
+            ? requestedVersion < currentVersion
+            : new Version(requestedVersion.Major, requestedVersion.Minor)
+                < new Version(currentVersion.Major, currentVersion.Minor);
     }
 }

@@ -24,7 +24,7 @@ internal sealed record ImageCheck(string? Version, string Problem = "", bool IsC
 /// <summary>Decides whether servers can get a new image, and which one was probably meant.</summary>
 internal static class ImageRules
 {
-    private const int LongestMistake = 2;
+    private const int MaxEditDistance = 2;
 
     // How Consul reports bad syntax, an unknown key, or a value of the wrong type: from 1.9 on, and before.
     private static readonly string[] ParserErrors = ["failed to parse", "Error parsing"];
@@ -41,12 +41,12 @@ internal static class ImageRules
         bool hasStuckServer = false
     )
     {
-        if (check.Complaint is { } complaint)
+        if (check.Complaint is { } configError)
         {
             return new PlanRefusal(
                 ErrorId.ImageNotUsable,
                 $"Consul {check.Version} refuses the configuration of '{workload.FullName}': "
-                    + $"{complaint.TrimEnd('.')}. Nothing was changed.",
+                    + $"{configError.TrimEnd('.')}. Nothing was changed.",
                 "Correct the setting, then retry."
             );
         }
@@ -56,7 +56,7 @@ internal static class ImageRules
             return null;
         }
 
-        string running = currentImages.Count == 0 ? string.Empty : $" The servers run '{currentImages[0]}'.";
+        string currentImageNote = currentImages.Count == 0 ? string.Empty : $" The servers run '{currentImages[0]}'.";
         if (!check.IsConclusive)
         {
             return CanSkip(currentImages, image)
@@ -64,16 +64,16 @@ internal static class ImageRules
                 : new PlanRefusal(
                     ErrorId.ImageNotChecked,
                     $"Cannot check whether the image '{image}' runs Consul: "
-                        + $"{check.Problem.TrimEnd('.')}.{running} Nothing was changed.",
+                        + $"{check.Problem.TrimEnd('.')}.{currentImageNote} Nothing was changed.",
                     "Fix the reported problem, then retry. To skip this check, use -Force, "
                         + "but only if the image runs Consul."
                 );
         }
 
         string message =
-            $"'{workload.FullName}' cannot use the image '{image}': {check.Problem.TrimEnd('.')}.{running} "
+            $"'{workload.FullName}' cannot use the image '{image}': {check.Problem.TrimEnd('.')}.{currentImageNote} "
             + "Nothing was changed.";
-        if (image == workload.Image && currentImages.Any(current => current != image))
+        if (image == workload.Image && currentImages.Any(currentImage => currentImage != image))
         {
             // Another tool has changed the template.
             return PlanRefusal.Suggest(
@@ -84,12 +84,12 @@ internal static class ImageRules
             );
         }
 
-        return Meant(image, currentImages) is { } meant
+        return Meant(image, currentImages) is { } suggestedImage
             ? PlanRefusal.Suggest(
                 workload,
                 ErrorId.ImageNotUsable,
                 message,
-                ($"use '{meant}'", new Suggestion.Update(meant, hasStuckServer))
+                ($"use '{suggestedImage}'", new Suggestion.Update(suggestedImage, hasStuckServer))
             )
             : new PlanRefusal(
                 ErrorId.ImageNotUsable,
@@ -112,7 +112,7 @@ internal static class ImageRules
         bool areWritten = true
     )
     {
-        if (check.Complaint is not { } complaint || !RefusesFiles(check, isStartKnown))
+        if (check.Complaint is not { } configError || !RefusesFiles(check, isStartKnown))
         {
             return null;
         }
@@ -121,7 +121,7 @@ internal static class ImageRules
         return new PlanRefusal(
             ErrorId.ServerConfigInvalid,
             $"Consul {check.Version} refuses the changed settings of '{workload.FullName}': "
-                + $"{complaint.TrimEnd('.')}. This command has stopped no server.",
+                + $"{configError.TrimEnd('.')}. This command has stopped no server.",
             areWritten
                 ? $"Correct the setting in {source} now, because a server that restarts reads the same files. "
                     + "Then retry. To skip this check, use -Force."
@@ -130,12 +130,12 @@ internal static class ImageRules
     }
 
     /// <summary>
-    /// Returns whether a complaint is sure to stop a server. An unknown script can complete the files, but it does not
-    /// correct their syntax.
+    /// Returns whether a configuration error is sure to stop a server. An unknown script can complete the files, but it
+    /// does not correct their syntax.
     /// </summary>
     public static bool RefusesFiles(ImageCheck check, bool isStartKnown) =>
-        check.Complaint is { } complaint
-        && (isStartKnown || ParserErrors.Any(error => complaint.Contains(error, StringComparison.OrdinalIgnoreCase)));
+        check.Complaint is { } configError
+        && (isStartKnown || ParserErrors.Any(error => configError.Contains(error, StringComparison.OrdinalIgnoreCase)));
 
     /// <summary>
     /// Refuses an image that running Pods would accept without getting it, and that the next new Pod would wait for.
@@ -152,16 +152,15 @@ internal static class ImageRules
     /// Returns the result that counts for several nodes. A node without room for the check does not outweigh one that
     /// ran the image.
     /// </summary>
-    public static ImageCheck Worst(IEnumerable<ImageCheck> checks) =>
-        checks.MinBy(static check => (!check.IsConclusive, check.Version is not null, check.Complaint is null))!;
+    public static ImageCheck Worst(IEnumerable<ImageCheck> checks) => checks.MinBy(GetRank)!;
 
     /// <summary>
     /// Returns whether an update without the check is acceptable: only the tag changes. A wrong one stops the update at
     /// the first server.
     /// </summary>
     public static bool CanSkip(IEnumerable<string> currentImages, string image) =>
-        currentImages.Any(current =>
-            ImageReference.Parse(current).Repository == ImageReference.Parse(image).Repository
+        currentImages.Any(currentImage =>
+            ImageReference.Parse(currentImage).Repository == ImageReference.Parse(image).Repository
         );
 
     /// <summary>
@@ -170,21 +169,37 @@ internal static class ImageRules
     /// </summary>
     public static string? Meant(string image, IReadOnlyList<string> currentImages)
     {
-        ImageReference typed = ImageReference.Parse(image);
-        foreach (ImageReference current in currentImages.Select(ImageReference.Parse))
+        ImageReference specifiedImage = ImageReference.Parse(image);
+        foreach (ImageReference currentImage in currentImages.Select(ImageReference.Parse))
         {
-            bool isTag = typed is { Tag: null, Digest: null } && ImageReference.Parse($":{image}").Version is not null;
+            bool isTag =
+                specifiedImage is { Tag: null, Digest: null } && ImageReference.Parse($":{image}").Version is not null;
             bool isSimilar =
-                Spelling.Distance(typed.Name.ToLowerInvariant(), current.Name)
-                <= Math.Min(LongestMistake, current.Name.Length / 3);
-            string? tag = isTag ? image : typed.Tag;
-            string meant = $"{current.Repository}:{(current.IsConsul ? tag?.TrimStart('v') : tag) ?? current.Tag}";
-            if ((isTag || isSimilar) && meant != image && !meant.EndsWith(':'))
+                Spelling.Distance(specifiedImage.Name.ToLowerInvariant(), currentImage.Name)
+                <= Math.Min(MaxEditDistance, currentImage.Name.Length / 3);
+            string? tag = isTag ? image : specifiedImage.Tag;
+            if (currentImage.IsConsul)
             {
-                return meant;
+                tag = tag?.TrimStart('v');
+            }
+
+            tag ??= currentImage.Tag;
+            string suggestedImage = $"{currentImage.Repository}:{tag}";
+            if ((isTag || isSimilar) && suggestedImage != image && !suggestedImage.EndsWith(':'))
+            {
+                return suggestedImage;
             }
         }
 
         return null;
+    }
+
+    // The worst result has the lowest rank. Each criterion matters only if those before it are equal.
+    private static (int, int, int) GetRank(ImageCheck check)
+    {
+        int conclusiveFirst = check.IsConclusive ? 0 : 1;
+        int failedStartFirst = check.Version is null ? 0 : 1;
+        int configErrorFirst = check.Complaint is not null ? 0 : 1;
+        return (conclusiveFirst, failedStartFirst, configErrorFirst);
     }
 }

@@ -16,15 +16,23 @@ internal sealed record ObservedLicense(DateTimeOffset Expires, DateTimeOffset? T
     /// </summary>
     public string? Secret { get; init; }
 
-    /// <param name="built">The build date of a new image. Null if the image stays, or if its date is unknown.</param>
-    public RolloutFinding Finding(ObservedWorkload workload, DateTimeOffset now, DateTimeOffset? built = null)
+    /// <param name="buildDate">
+    /// The build date of a new image. Null if the image stays, or if its date is unknown.
+    /// </param>
+    public RolloutFinding Finding(ObservedWorkload workload, DateTimeOffset now, DateTimeOffset? buildDate = null)
     {
-        string? problem =
-            Terminates < now ? Invariant($"ended on {Terminates:yyyy-MM-dd}")
-            : built > Expires
-                ? Invariant($"expired on {Expires:yyyy-MM-dd}, before the new version was built on {built:yyyy-MM-dd}")
-            : null;
-        if (problem is null)
+        string problem;
+        if (Terminates is not null && Terminates.Value < now)
+        {
+            problem = Invariant($"ended on {Terminates:yyyy-MM-dd}");
+        }
+        else if (buildDate is not null && buildDate.Value > Expires)
+        {
+            problem = Invariant(
+                $"expired on {Expires:yyyy-MM-dd}, before the new version was built on {buildDate:yyyy-MM-dd}"
+            );
+        }
+        else
         {
             return RolloutFinding.None;
         }

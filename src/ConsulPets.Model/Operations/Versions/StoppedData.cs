@@ -17,120 +17,143 @@ internal static class StoppedData
         pods.Where(static pod => pod.Running).MaxBy(static pod => ImageReference.Parse(pod.Image).Version)?.Image;
 
     /// <summary>Refuses to resume a set whose version of Consul has changed since its servers stopped.</summary>
-    /// <param name="last">The image that the servers ran. Null if it is unknown.</param>
-    public static PlanRefusal? ResumeRefusal(ObservedWorkload workload, string? last) =>
-        last is null || IsSameVersion(last, workload.Image)
+    /// <param name="lastImage">The image that the servers ran. Null if it is unknown.</param>
+    public static PlanRefusal? ResumeRefusal(ObservedWorkload workload, string? lastImage) =>
+        lastImage is null || IsSameVersion(lastImage, workload.Image)
             ? null
             : new PlanRefusal(
                 ErrorId.PetSetIsUpdating,
-                $"The servers of '{workload.Name}' ran {last} when they stopped, but would start with "
+                $"The servers of '{workload.Name}' ran {lastImage} when they stopped, but would start with "
                     + $"{workload.Image}. No snapshot would be saved, and the change of version would not be checked.",
-                $"Set the image back to {last} in {workload.Tool ?? "the StatefulSet"}, and resume the set. "
+                $"Set the image back to {lastImage} in {workload.Tool ?? "the StatefulSet"}, and resume the set. "
                     + $"Then change the image with Update-ConsulPetSet. To start the other image anyway, use -Force."
             );
 
     /// <summary>
-    /// Chooses and judges the image of a new set that adopts volumes. The data counts more than the record, which other
+    /// Chooses and checks the image of a new set that adopts volumes. The data counts more than the record, which other
     /// tools do not update.
     /// </summary>
-    /// <param name="recorded">The image that the volumes record. Null if they record none.</param>
+    /// <param name="recordedImage">The image that the volumes record. Null if they record none.</param>
     /// <param name="data">Null if the data was not read, or shows no version.</param>
-    /// <param name="specified">The image that the user specified. Null for none.</param>
+    /// <param name="specifiedImage">The image that the user specified. Null for none.</param>
     public static (string? Image, RolloutFinding Finding) Adoption(
-        string set,
-        string? recorded,
+        string setName,
+        string? recordedImage,
         DataVersions? data,
-        string? specified,
+        string? specifiedImage,
         bool force
     )
     {
         // The tag of another image need not be a version of Consul.
-        string known = recorded ?? specified ?? ConsulRelease.Image;
-        if (data is null || BuildOf(known) is null)
+        string baseImage = recordedImage ?? specifiedImage ?? ConsulRelease.Image;
+        if (data is null || ParseBuild(baseImage) is null)
         {
-            return (specified ?? recorded, Judge(set, recorded, specified, force));
+            return (specifiedImage ?? recordedImage, CheckImage(setName, recordedImage, specifiedImage, force));
         }
 
         // The last entry can be from a server that a rollout has not reached yet.
-        bool hasNewest = Has(known, data.Newest) && (data.Last is null || recorded is not null);
-        string last = ImageWith(known, hasNewest ? data.Newest : data.Last ?? data.Newest);
-        string versions =
-            $"The data of '{set}' has entries of Consul {string.Join(" and ", data.Seen)}, "
+        bool hasNewest = HasVersion(baseImage, data.Newest) && (data.Last is null || recordedImage is not null);
+        Version lastVersion = hasNewest || data.Last is null ? data.Newest : data.Last;
+        string lastImage = WithVersion(baseImage, lastVersion);
+        string ambiguityNote =
+            $"The data of '{setName}' has entries of Consul {string.Join(" and ", data.Seen)}, "
             + "and does not show which version ran last.";
-        if (data.Last is not null || Has(specified ?? known, data.Newest))
+        if (data.Last is not null || HasVersion(specifiedImage ?? baseImage, data.Newest))
         {
-            string[] notes = data.Last is null ? [$"{versions} The servers start with the newest."] : [];
-            return (specified ?? last, Judge(set, last, specified, force) with { Notes = notes });
+            string[] notes = data.Last is null ? [$"{ambiguityNote} The servers start with the newest."] : [];
+            return (
+                specifiedImage ?? lastImage,
+                CheckImage(setName, lastImage, specifiedImage, force) with
+                {
+                    Notes = notes,
+                }
+            );
         }
 
-        RolloutFinding finding =
-            specified is null ? RolloutFinding.Refuse(new(ErrorId.LeftoverVolumes, versions, SpecifyImage))
-            : data.Seen.Any(version => Has(specified, version))
-                ? new() { Risks = [$"{versions} If a newer one did, {specified} can fail to start."] }
-            : Judge(set, last, specified, force);
-        return (specified, finding);
+        if (specifiedImage is null)
+        {
+            return (null, RolloutFinding.Refuse(new PlanRefusal(ErrorId.LeftoverVolumes, ambiguityNote, SpecifyImage)));
+        }
+
+        if (data.Seen.Any(version => HasVersion(specifiedImage, version)))
+        {
+            string risk = $"{ambiguityNote} If a newer one did, {specifiedImage} can fail to start.";
+            return (specifiedImage, new RolloutFinding { Risks = [risk] });
+        }
+
+        return (specifiedImage, CheckImage(setName, lastImage, specifiedImage, force));
     }
 
     // The tag "1.22" means any 1.22 version.
-    private static bool Has(string image, Version version) =>
-        BuildOf(image)?.Number is { } tag && (tag == version || tag == new Version(version.Major, version.Minor));
+    private static bool HasVersion(string image, Version version) =>
+        ParseBuild(image)?.Number is { } tag && (tag == version || tag == new Version(version.Major, version.Minor));
 
-    private static string ImageWith(string image, Version version) =>
-        Has(image, version) ? image : ImageReference.Parse(image).WithVersion(version);
+    private static string WithVersion(string image, Version version) =>
+        HasVersion(image, version) ? image : ImageReference.Parse(image).WithVersion(version);
 
-    private static RolloutFinding Judge(string set, string? last, string? specified, bool force)
+    private static RolloutFinding CheckImage(string setName, string? lastImage, string? specifiedImage, bool force)
     {
-        if (last is null)
+        if (lastImage is null)
         {
-            var unknown = new PlanRefusal(
+            var refusal = new PlanRefusal(
                 ErrorId.LeftoverVolumes,
-                $"Cannot read which version of Consul wrote the data on the volumes of '{set}', "
+                $"Cannot read which version of Consul wrote the data on the volumes of '{setName}', "
                     + "and the default image might have a newer version.",
                 SpecifyImage
             );
-            return RolloutFinding.Refuse(specified is null ? unknown : null);
+            return RolloutFinding.Refuse(specifiedImage is null ? refusal : null);
         }
 
-        if (specified is null || IsSameVersion(last, specified))
+        if (specifiedImage is null || IsSameVersion(lastImage, specifiedImage))
         {
             return RolloutFinding.None;
         }
 
         string risk =
-            $"The data of '{set}' is from {last}, but the servers start with {specified}, "
+            $"The data of '{setName}' is from {lastImage}, but the servers start with {specifiedImage}, "
             + "and no snapshot is saved first. You might not be able to return to the previous version.";
-        return new() { Refusal = force ? null : StepRefusal(set, last, specified), Risks = [risk] };
+        return new RolloutFinding
+        {
+            Refusal = force ? null : CheckVersionStep(setName, lastImage, specifiedImage),
+            Risks = [risk],
+        };
     }
 
-    private static PlanRefusal? StepRefusal(string set, string last, string next)
+    private static PlanRefusal? CheckVersionStep(string setName, string lastImage, string nextImage)
     {
         const string Action =
             "Omit -Image. Then change the version with Update-ConsulPetSet. "
             + "To start the other image anyway, use -Force.";
-        if (DowngradeRule.Refusal(set, [last], next) is not null)
+        if (DowngradeRule.Refusal(setName, [lastImage], nextImage) is not null)
         {
-            return new(
+            return new PlanRefusal(
                 ErrorId.ConsulDowngrade,
-                $"The data of '{set}' is from {last}. The older image {next} can fail to start with this data.",
+                $"The data of '{setName}' is from {lastImage}. "
+                    + $"The older image {nextImage} can fail to start with this data.",
                 Action
             );
         }
 
-        return
-            BuildOf(last) is { } from
-            && BuildOf(next) is { } to
-            && (from.IsEnterprise != to.IsEnterprise || UpgradeSteps.Between(from, to).Count > 1)
-            ? new(
+        if (ParseBuild(lastImage) is not { } lastBuild || ParseBuild(nextImage) is not { } nextBuild)
+        {
+            return null;
+        }
+
+        bool isUnsupported =
+            lastBuild.IsEnterprise != nextBuild.IsEnterprise || UpgradeSteps.Between(lastBuild, nextBuild).Count > 1;
+        return isUnsupported
+            ? new PlanRefusal(
                 ErrorId.UpgradeNotSupported,
-                $"The data of '{set}' is from {last}, and Consul does not support a direct upgrade to {next}.",
+                $"The data of '{setName}' is from {lastImage}, and Consul does not support a direct "
+                    + $"upgrade to {nextImage}.",
                 Action
             )
             : null;
     }
 
     // The same version can come from another registry.
-    private static bool IsSameVersion(string last, string next) =>
-        last == next || (BuildOf(last) is { } build && build == BuildOf(next));
+    private static bool IsSameVersion(string lastImage, string nextImage) =>
+        lastImage == nextImage || (ParseBuild(lastImage) is { } build && build == ParseBuild(nextImage));
 
-    private static ConsulBuild? BuildOf(string image) => VersionChange.BuildOf(image, reported: null);
+    private static ConsulBuild? ParseBuild(string image) => VersionChange.BuildOf(image, reported: null);
 }

@@ -12,84 +12,82 @@ internal static class UpgradeRules
             return null;
         }
 
-        string set = change.Workload.Name;
-        (ImageReference present, ImageReference next) = (
-            ImageReference.Parse(change.FromImage),
-            ImageReference.Parse(change.Image)
-        );
-        string before = Edition(change.From.IsEnterprise, present.IsFips);
-        string after = Edition(change.To?.IsEnterprise ?? change.From.IsEnterprise, next.IsFips);
-        if (before != after && (change.To is not null || next.IsConsul))
+        string setName = change.Workload.Name;
+        ImageReference currentImage = ImageReference.Parse(change.FromImage);
+        ImageReference nextImage = ImageReference.Parse(change.Image);
+        string currentEdition = DescribeEdition(change.From.IsEnterprise, currentImage.IsFips);
+        string nextEdition = DescribeEdition(change.To?.IsEnterprise ?? change.From.IsEnterprise, nextImage.IsFips);
+        if (currentEdition != nextEdition && (change.To is not null || nextImage.IsConsul))
         {
             return Refuse(
-                $"'{set}' runs {before}, and '{change.Image}' is {after}.",
+                $"'{setName}' runs {currentEdition}, and '{change.Image}' is {nextEdition}.",
                 change.To is null ? null : UpgradeSteps.Between(change.From, change.To)[0]
             );
         }
 
-        if (change is not { IsPending: true, To: { } to })
+        if (change is not { IsPending: true, To: { } target })
         {
             return null;
         }
 
-        if (UpgradeSteps.Between(change.From, to) is [var first, _, ..] steps)
+        if (UpgradeSteps.Between(change.From, target) is [var firstStep, _, ..] steps)
         {
             return Refuse(
-                $"Consul does not support a direct upgrade from {change.From} to {to}. "
-                    + $"'{set}' needs {steps.Count} steps: {string.Join(", ", steps)}.",
-                first
+                $"Consul does not support a direct upgrade from {change.From} to {target}. "
+                    + $"'{setName}' needs {steps.Count} steps: {string.Join(", ", steps)}.",
+                firstStep
             );
         }
 
-        return Defect(to, affectsAll: true) is { } defect ? Refuse(defect, StopOf(to)) : null;
+        return FindDefect(target, affectsAll: true) is { } defect ? Refuse(defect, GetRecommendedBuild(target)) : null;
 
-        PlanRefusal Refuse(string message, ConsulBuild? instead)
+        PlanRefusal Refuse(string message, ConsulBuild? supportedBuild)
         {
+            string editionAndVersion = $"{currentEdition} {supportedBuild?.Number}".Trim();
             Advice action =
-                instead is not null && present.IsConsul
+                supportedBuild is not null && currentImage.IsConsul
                     ? Advice.Run(
                         "To update to a supported version",
-                        new Suggestion.Update(present.WithVersion(instead.Number)).For(change.Workload)
+                        new Suggestion.Update(currentImage.WithVersion(supportedBuild.Number)).For(change.Workload)
                     )
-                    : $"Specify an image with {$"{before} {instead?.Number}".Trim()}.";
-            return new(ErrorId.UpgradeNotSupported, message, "To update anyway, use -Force. " + action);
+                    : $"Specify an image with {editionAndVersion}.";
+            return new PlanRefusal(ErrorId.UpgradeNotSupported, message, "To update anyway, use -Force. " + action);
         }
     }
 
     /// <summary>Returns what the user must know about a step that is not refused.</summary>
     public static IEnumerable<string> Warnings(VersionChange change)
     {
-        if (change is not { IsPending: true, To: { } to })
+        if (change is not { IsPending: true, To: { } target })
         {
             yield break;
         }
 
-        if (Array.Find([to, change.From], static build => !ConsulVersions.IsKnown(build)) is { } unknown)
+        if (Array.Find([target, change.From], static build => !ConsulVersions.IsKnown(build)) is { } unknownBuild)
         {
-            yield return $"ConsulPets does not know Consul {unknown.Series}. "
-                + $"Check in its upgrade notes whether it supports a direct upgrade from {change.From} to {to}.";
+            yield return $"ConsulPets does not know Consul {unknownBuild.Series}. "
+                + $"Check in its upgrade notes whether it supports a direct upgrade from {change.From} to {target}.";
         }
 
-        if (Defect(to, affectsAll: false) is { } defect)
+        if (FindDefect(target, affectsAll: false) is { } defect)
         {
-            yield return $"{defect} To avoid this, use {StopOf(to)}.";
+            yield return $"{defect} To avoid this, use {GetRecommendedBuild(target)}.";
         }
 
-        foreach (
-            (Version series, string task) in ConsulVersions.EnterpriseTasks.Where(row =>
-                to.IsEnterprise && change.From.Series < row.Series && to.Series >= row.Series
-            )
-        )
+        foreach ((Version series, string task) in ConsulVersions.EnterpriseTasks)
         {
-            yield return $"Before an update to Consul Enterprise {series} or later, {task}. "
-                + "Otherwise, the servers do not start.";
+            if (target.IsEnterprise && change.From.Series < series && target.Series >= series)
+            {
+                yield return $"Before an update to Consul Enterprise {series} or later, {task}. "
+                    + "Otherwise, the servers do not start.";
+            }
         }
     }
 
     /// <summary>Returns what clients notice. These are not warnings, because they apply only to some users.</summary>
     public static IEnumerable<string> Notes(VersionChange change) =>
         from row in ConsulVersions.Effects
-        where change.From.Series < row.Series && change.To?.Series >= row.Series
+        where change.From.Series < row.Series && change.To is not null && change.To.Series >= row.Series
         select $"With Consul {row.Series}, {row.Effect}.";
 
     /// <summary>
@@ -102,18 +100,20 @@ internal static class UpgradeRules
             return null;
         }
 
-        Version? oldest = wan
+        Version? primaryVersion = wan
             .Members.Where(member => member.Datacenter == primary && member.Status == ConsulMemberStatus.Alive)
             .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
-        return oldest is not null && change.To?.Number > oldest
-            ? $"The primary datacenter '{primary}' still runs Consul {oldest}. "
+        bool overtakesPrimary =
+            primaryVersion is not null && change.To is not null && change.To.Number > primaryVersion;
+        return overtakesPrimary
+            ? $"The primary datacenter '{primary}' still runs Consul {primaryVersion}. "
                 + "Upgrade the primary before this secondary datacenter."
             : null;
     }
 
-    /// <summary>Returns what the user must know about the place of the snapshot before the step.</summary>
-    public static string? SnapshotRemark(string? specifiedPlace, bool isInPipeline) =>
-        specifiedPlace is null && isInPipeline
+    /// <summary>Returns what the user must know about where the snapshot before the upgrade is saved.</summary>
+    public static string? SnapshotRemark(string? specifiedPath, bool isInPipeline) =>
+        specifiedPath is null && isInPipeline
             ? "The snapshot is saved on this CI runner. A hosted runner deletes it after the job, "
                 + "and on a shared runner others can read its secrets. To save the snapshot in a safe place, "
                 + "specify -SnapshotPath."
@@ -137,19 +137,21 @@ internal static class UpgradeRules
                 + "If you have another recent snapshot, use -SkipSnapshot."
         );
 
-    private static ConsulBuild StopOf(ConsulBuild build) =>
+    private static ConsulBuild GetRecommendedBuild(ConsulBuild build) =>
         ConsulVersions.Series.First(series => series.Number == build.Series).StopFor(build.IsEnterprise);
 
-    private static string? Defect(ConsulBuild build, bool affectsAll) =>
-        Array
-            .Find(ConsulVersions.Defects, row =>
-                row.AffectsAll == affectsAll && row.Versions.Contains($"{build.Number}")
-            )
-            .Problem
-            is { } problem
-            ? $"Consul {build.Number} {problem}."
-            : null;
+    private static string? FindDefect(ConsulBuild build, bool affectsAll)
+    {
+        string version = $"{build.Number}";
+        return ConsulVersions
+            .Defects.Where(defect => defect.AffectsAll == affectsAll && defect.Versions.Contains(version))
+            .Select(defect => $"Consul {version} {defect.Problem}.")
+            .FirstOrDefault();
+    }
 
-    private static string Edition(bool isEnterprise, bool isFips) =>
-        $"Consul {(isEnterprise ? "Enterprise" : "Community")}{(isFips ? " with FIPS" : string.Empty)}";
+    private static string DescribeEdition(bool isEnterprise, bool isFips)
+    {
+        string edition = isEnterprise ? "Consul Enterprise" : "Consul Community";
+        return isFips ? $"{edition} with FIPS" : edition;
+    }
 }

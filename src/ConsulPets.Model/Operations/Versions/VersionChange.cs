@@ -23,7 +23,7 @@ internal sealed record VersionChange(
     public bool IsPending => !Servers.Any(server => server.Pod.Image == Image || server.Build == To);
 
     /// <summary>Whether the servers get a newer version, which none of them runs yet.</summary>
-    public bool IsUpgrade => IsPending && To?.Number > From.Number;
+    public bool IsUpgrade => IsPending && To is not null && To.Number > From.Number;
 
     /// <summary>
     /// Whether a rollback can be an upgrade. With an unknown version, it can if the last upgrade started from the
@@ -32,45 +32,63 @@ internal sealed record VersionChange(
     public bool CanBeUpgrade => IsUpgrade || (IsPending && To is null && Workload.UpgradeSnapshot?.Image == FromImage);
 
     /// <summary>Returns the change. Null if no server works, so that the present version is unknown.</summary>
-    /// <param name="reported">What the Consul program in the image reports. Null to rely on the tag.</param>
-    public static VersionChange? Of(PetSetObservation set, string image, string? reported = null)
+    /// <param name="reportedVersion">What the Consul program in the image reports. Null to rely on the tag.</param>
+    public static VersionChange? Of(PetSetObservation set, string image, string? reportedVersion = null)
     {
         var matcher = new ServerMatcher(set);
         (ObservedPod Pod, ConsulBuild Build)[] servers =
         [
             .. from pod in set.Pods
-            let member = pod.Running && matcher.Member(pod) is { Status: ConsulMemberStatus.Alive } alive ? alive : null
-            let build = member is not null || pod.Ready ? BuildOf(pod.Image, member?.Build) : null
+            let build = FindRunningBuild(matcher, pod)
             where build is not null
             orderby build.Number
             select (pod, build),
         ];
-        if (servers is not [var oldest, ..])
+        if (servers is not [var oldestServer, ..])
         {
             return null;
         }
 
         // If the present name does not show the edition, the new one need not show it either.
         bool hidesEdition =
-            ConsulBuild.Parse(reported) is null
-            && oldest.Build.IsEnterprise
-            && !ImageReference.Parse(oldest.Pod.Image).IsEnterprise;
-        string? recorded = set.Workload.UpgradeSnapshot is { } saved && saved.Image == image ? saved.Version : null;
-        ConsulBuild? to = BuildOf(image, reported)
-            ?? BuildOf(image, recorded)
+            ConsulBuild.Parse(reportedVersion) is null
+            && oldestServer.Build.IsEnterprise
+            && !ImageReference.Parse(oldestServer.Pod.Image).IsEnterprise;
+        string? recordedVersion =
+            set.Workload.UpgradeSnapshot is { } snapshot && snapshot.Image == image ? snapshot.Version : null;
+        ConsulBuild? targetBuild = BuildOf(image, reportedVersion)
+            ?? BuildOf(image, recordedVersion)
             ?? servers.FirstOrDefault(server => server.Pod.Image == image).Build;
-        return new(set.Workload, servers, image, hidesEdition && to is not null ? to with { IsEnterprise = true } : to)
+        if (hidesEdition && targetBuild is not null)
         {
-            HasLeader = set.Consul?.HasLeader == true,
+            targetBuild = targetBuild with { IsEnterprise = true };
+        }
+
+        return new VersionChange(set.Workload, servers, image, targetBuild)
+        {
+            HasLeader = set.Consul is { HasLeader: true },
         };
     }
 
     /// <summary>Returns the version in an image. Null if neither its program nor its tag shows it.</summary>
     public static ConsulBuild? BuildOf(string image, string? reported)
     {
-        ImageReference name = ImageReference.Parse(image);
-        ConsulBuild? build = ConsulBuild.Parse(reported)
-            ?? (name is { IsConsul: true, Version: { } tag } ? new(tag) : null);
-        return build is not null && name.IsEnterprise ? build with { IsEnterprise = true } : build;
+        ImageReference reference = ImageReference.Parse(image);
+        ConsulBuild? build = ConsulBuild.Parse(reported);
+        if (build is null && reference is { IsConsul: true, Version: { } version })
+        {
+            build = new ConsulBuild(version);
+        }
+        return build is not null && reference.IsEnterprise ? build with { IsEnterprise = true } : build;
+    }
+
+    private static ConsulBuild? FindRunningBuild(ServerMatcher matcher, ObservedPod pod)
+    {
+        if (pod.Running && matcher.Member(pod) is { Status: ConsulMemberStatus.Alive } member)
+        {
+            return BuildOf(pod.Image, member.Build);
+        }
+
+        return pod.Ready ? BuildOf(pod.Image, reported: null) : null;
     }
 }
