@@ -144,7 +144,7 @@ public partial class HarmfulChangeTests
             ? observation
             : observation with
             {
-                State = OperationStart.NewState(new(Update, observation), observation.Shape),
+                State = InitialState.Create(new(Update, observation), observation.Shape),
             };
         pod = pod with
         {
@@ -280,8 +280,8 @@ public partial class HarmfulChangeTests
         observation = observation with
         {
             Updates = observation.Updates!.ToDictionary(
-                static one => one.Key,
-                static one => one.Value with { LimitsMemory = true }
+                static entry => entry.Key,
+                static entry => entry.Value with { LimitsMemory = true }
             ),
         };
 
@@ -464,7 +464,7 @@ public partial class HarmfulChangeTests
         };
         return observation with
         {
-            State = OperationStart.NewState(new OperationView(request ?? Update, observation), observation.Shape),
+            State = InitialState.Create(new OperationView(request ?? Update, observation), observation.Shape),
         };
     }
 }

@@ -9,7 +9,10 @@ namespace ConsulPets.Model.Tests.Simulation;
 internal sealed partial class SimCluster
 {
     private static readonly Dictionary<string, string> NoLabels = [];
-    private static readonly Dictionary<string, string> WithLabel = new() { [ServiceLabel.Name] = ServiceLabel.Inside };
+    private static readonly Dictionary<string, string> ServiceLabels = new()
+    {
+        [ServiceLabel.Name] = ServiceLabel.Inside,
+    };
 
     // Created once, for millions of observations. A set deletes each claim only a few times.
     private static readonly ObservedClaim[][] KnownClaims =
@@ -55,7 +58,7 @@ internal sealed partial class SimCluster
 
     public static DateTimeOffset At(int second) => Given.Now.AddSeconds(second);
 
-    public OperationObservation Observe(PetSetObservation? earlier, Action? inBetween)
+    public OperationObservation Observe(PetSetObservation? earlierObservation, Action? betweenReads)
     {
         var workload = new ObservedWorkload
         {
@@ -73,7 +76,8 @@ internal sealed partial class SimCluster
             Image = scenario.KeepsVersion ? "consul" : Template,
             ClaimTemplates = scenario.IsDaemonSet ? [] : ["data"],
             Selector = "app=consul",
-            TemplateLabels = scenario.HasServiceLabel ? WithLabel : NoLabels,
+            HasGuard = scenario.HasGuard,
+            TemplateLabels = scenario.HasServiceLabel ? ServiceLabels : NoLabels,
             Created = At(-3600),
         };
         ObservedPod[] pods = [.. Pods.OrderBy(static pod => pod.Place).Select(ToObserved)];
@@ -84,8 +88,8 @@ internal sealed partial class SimCluster
                 .Select(claim => KnownClaims[claim.Key][ClaimVersions.GetValueOrDefault(claim.Key)]),
         ];
         (string template, bool onDelete, OperationState? state) = (Template, OnDelete, State);
-        inBetween?.Invoke();
-        ObservedConsul? consul = Consul();
+        betweenReads?.Invoke();
+        ObservedConsul? consul = ObserveConsul();
         return new OperationObservation
         {
             Set = new PetSetObservation
@@ -97,7 +101,7 @@ internal sealed partial class SimCluster
                 Consul = consul,
                 ConsulProblem = consul is null ? "nobody answers" : null,
             },
-            Earlier = earlier,
+            Earlier = earlierObservation,
             TemplateHash = template,
             OnDelete = onDelete,
             Autopilot = consul?.Health is null
@@ -108,22 +112,17 @@ internal sealed partial class SimCluster
                 },
             Bootstrap = new([BootstrapExpect], null),
             State = state,
-            Updates = scenario.InPlace ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, UpdateOf) : null,
+            Updates = scenario.InPlace
+                ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, ChooseUpdate)
+                : null,
             Reads =
                 scenario.Harm != SimHarm.None || scenario.Seed % 4 == 1
-                    ? Pods.ToDictionary(static pod => pod.Uid, ReadsOf)
+                    ? Pods.ToDictionary(static pod => pod.Uid, ObserveReads)
                     : null,
             Services = scenario.HasService ? ClientService : null,
             Selector = Service.Selector,
-            Following =
-                scenario.InPlace && Leader is not null
-                    ?
-                    [
-                        .. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince))
-                            .Select(static pod => pod.Name),
-                    ]
-                    : [],
-            Data = scenario.DropsWrites ? Compare(pods) : null,
+            Following = ListServersFollowingLeader(),
+            Data = scenario.DropsWrites ? CompareData(pods) : null,
             PodRefusal = scenario.RejectsPods ? Rejection : null,
             GossipKeys = scenario.GossipKeyDiffers ? OtherKey : null,
             LeavesOnTerminate = scenario.LeavesOnTerminate,
@@ -132,29 +131,60 @@ internal sealed partial class SimCluster
     }
 
     // A server that has started since Kubernetes was read is not compared yet.
-    private DataComparison Compare(ObservedPod[] pods) =>
-        new()
+    private DataComparison CompareData(ObservedPod[] pods)
+    {
+        string[] servers = [.. pods.Select(static pod => pod.Name)];
+        bool hasJustStarted = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now);
+        var comparison = new DataComparison
         {
-            Compared = [.. pods.Select(static pod => pod.Name)],
-            Waiting = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now)
-                ? "a server has just started"
-                : null,
-            Gaps =
-            [
-                .. Pods.Where(static pod => pod.Server is { LacksData: true, IsAlive: true })
-                    .Select(static pod => new DataGap(pod.Name, new("service-intentions", "db"), null, default)),
-            ],
+            Guarded = scenario.HasGuard ? servers : [],
+            HasMeshData = true,
+            MeshIsChanging = scenario.MeshIsChanging,
+            Waiting = hasJustStarted ? "a server has just started" : null,
         };
+        if (scenario.LacksMemory)
+        {
+            return comparison with { LacksMemory = true, Obstacle = "a server lacks memory" };
+        }
+
+        IEnumerable<DataGap> gaps = Pods.Where(static pod => pod.Server is { LacksData: true, IsAlive: true })
+            .Select(static pod => new DataGap(pod.Name, new("service-intentions", "db"), null, default));
+        return comparison with { Compared = servers, Gaps = [.. gaps] };
+    }
 
     // The Engine asks a server again after a step has failed.
     private static bool HasResponded(SimPod pod) => pod.Server.Answers || pod.Changed is not { IsComplete: false };
 
-    private ObservedReads ReadsOf(SimPod pod) =>
-        !pod.Server.Answers ? new(ReadResult.Silent)
-        : IsHarmful(pod.Loaded) ? new(ReadResult.Throttled) { Lasting = TimeSpan.FromSeconds(Now - pod.LoadedAt) }
-        : new(ReadResult.Answered);
+    private ObservedReads ObserveReads(SimPod pod)
+    {
+        if (!pod.Server.Answers)
+        {
+            return new ObservedReads(ReadResult.Silent);
+        }
 
-    private ServerUpdate UpdateOf(SimPod pod) =>
+        if (IsHarmful(pod.Loaded))
+        {
+            return new ObservedReads(ReadResult.Throttled) { Lasting = TimeSpan.FromSeconds(Now - pod.LoadedAt) };
+        }
+
+        return new ObservedReads(ReadResult.Answered);
+    }
+
+    private string[] ListServersFollowingLeader()
+    {
+        if (!scenario.InPlace || Leader is null)
+        {
+            return [];
+        }
+
+        return
+        [
+            .. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince))
+                .Select(static pod => pod.Name),
+        ];
+    }
+
+    private ServerUpdate ChooseUpdate(SimPod pod) =>
         scenario.Seed % 7 == (ulong)pod.Place
             ? ServerUpdate.Of(ChangeWay.NewPod, "it has no shell")
             : ServerUpdate.Of(scenario.Way, "the scenario says so") with
@@ -170,27 +200,34 @@ internal sealed partial class SimCluster
     private ObservedPod ToObserved(SimPod pod)
     {
         SimServer server = pod.Server;
-        bool mustAsk =
+        bool mustQueryAgent =
             server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving && server.Address != pod.Address;
-        string? detail =
-            pod.IsRunning ? null
-            : pod.IsStuck ? "Back-off pulling image"
-            : Now < StuckNodeUntil ? "no node has room"
-            : null;
+        string agentNodeId = pod.IsRunning && server.Answers ? server.Id : string.Empty;
+        string phase = pod switch
+        {
+            { IsDeleting: true } => "Terminating",
+            { IsRunning: true } => "Running",
+            _ => "Pending",
+        };
+        string? detail = pod switch
+        {
+            { IsRunning: true } => null,
+            { IsStuck: true } => "Back-off pulling image",
+            _ when Now < StuckNodeUntil => "no node has room",
+            _ => null,
+        };
         return new ObservedPod
         {
             Name = pod.Name,
             Uid = pod.Uid,
-            Phase =
-                pod.IsDeleting ? "Terminating"
-                : pod.IsRunning ? "Running"
-                : "Pending",
+            Phase = phase,
             PhaseDetail = detail,
             Ready = pod.IsReady || (Now < pod.LooksWellUntil && !pod.IsDeleting),
             Running = pod.IsRunning || Now < pod.LooksWellUntil,
             Restarted = pod.Restarted,
             Changed = pod.Changed,
-            Restarts = pod.Restarted is null ? 0 : pod.Starts,
+            HasGuard = scenario.HasGuard,
+            Restarts = pod.Restarted is null && !scenario.LacksMemory ? 0 : pod.Starts,
             ContainerId = pod.Restarted is null ? string.Empty : $"{pod.Starts}",
             Deleting = pod.IsDeleting,
             PodIP = pod.Address,
@@ -204,16 +241,13 @@ internal sealed partial class SimCluster
             Claims = scenario.IsDaemonSet ? [] : MountedClaims[scenario.FirstOrdinal + pod.Place],
             DataClaim = scenario.IsDaemonSet ? null : ClaimName(scenario.FirstOrdinal + pod.Place),
             ConsulPort = new ConsulPort("http", 8500),
-            AgentNodeId =
-                !mustAsk ? null
-                : pod.IsRunning && server.Answers ? server.Id
-                : string.Empty,
-            AgentAddress = mustAsk && pod.IsRunning && server.Answers ? pod.Address : null,
+            AgentNodeId = mustQueryAgent ? agentNodeId : null,
+            AgentAddress = mustQueryAgent && pod.IsRunning && server.Answers ? pod.Address : null,
             Created = At(pod.CreatedAt),
         };
     }
 
-    private ObservedConsul? Consul()
+    private ObservedConsul? ObserveConsul()
     {
         if (!Servers.Exists(static server => server.Answers))
         {

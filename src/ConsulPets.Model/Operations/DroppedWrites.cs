@@ -1,0 +1,135 @@
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// Plans the steps that keep unguarded servers from dropping writes, and those that bring the writes back.
+/// </summary>
+internal static class DroppedWrites
+{
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it
+    /// applies its log.
+    /// </summary>
+    public static OperationDecision? ReplaceHanging(OperationView view)
+    {
+        ObservedPod? hangingPod = view.Pets.FirstOrDefault(pod =>
+            IsStuckInShutdown(view, pod) && HasLeftRaft(view, pod)
+        );
+        if (hangingPod is null)
+        {
+            return null;
+        }
+
+        PlanRefusal? rejection = AdmissionGates.FindPodRejection(view);
+        return rejection is not null
+            ? OperationDecision.Refuse(rejection)
+            : view.Delete(hangingPod, "replace the hanging server");
+    }
+
+    /// <summary>
+    /// Adds a snapshot to a step after which servers can apply their logs before their start is complete.
+    /// </summary>
+    public static OperationDecision WithSnapshots(OperationDecision decision, OperationView view)
+    {
+        if (decision.Step is not { } step || view.Observation.Data is not { } data)
+        {
+            return decision;
+        }
+
+        bool canHaveMeshData = data.HasMeshData || data.Obstacle is not null;
+        if (!canHaveMeshData)
+        {
+            return decision;
+        }
+
+        // A server that elects itself, or that starts together with all others, cannot be compared with one that kept
+        // running.
+        IEnumerable<ObservedPod> stoppingPods = step.Kind switch
+        {
+            OperationStepKind.SetReplicas when step.Number == 0 => view.Pets,
+            OperationStepKind.RestartInPlace => view.Pets.Where(pod => pod.Name == step.Target),
+            OperationStepKind.DeletePod or OperationStepKind.SetPartition when view.IsOnlyServer => view.Pets.Where(
+                pod => pod.Name == step.Target
+            ),
+            _ => [],
+        };
+
+        string[] servers =
+        [
+            .. stoppingPods.Where(pod => NeedsSnapshot(view, data, pod)).Select(static pod => pod.Name),
+        ];
+        return servers.Length == 0 ? decision : OperationDecision.Do(step with { SnapshotsFirst = servers });
+    }
+
+    /// <summary>Returns the step in which a server leaves the cluster and restarts, to apply its log again.</summary>
+    public static OperationDecision Rejoin(OperationView view, ObservedPod pod, string reason)
+    {
+        Dictionary<string, int> rejoins = view.State.Rejoins?.ToDictionary() ?? [];
+        rejoins[pod.Uid] = pod.Restarts;
+
+        // A server that still lacks the change keeps its phase.
+        ServerTurn turn = view.TurnOf(pod);
+        if (turn.HasChange)
+        {
+            turn = turn with { Phase = TurnPhase.Rejoining };
+        }
+
+        IEnumerable<ServerTurn> otherTurns = view.State.Turns.Where(other => other.Server != turn.Server);
+        var step = new OperationStep(OperationStepKind.Rejoin, pod.Name, "reload the Raft log of")
+        {
+            Uid = pod.Uid,
+            Number = pod.Restarts,
+            Reason = $"it leaves the cluster and restarts, because {reason}",
+            State = view.State with { Rejoins = rejoins, Turns = [.. otherTurns, turn] },
+        };
+        return OperationDecision.Do(step);
+    }
+
+    private static bool NeedsSnapshot(OperationView view, DataComparison data, ObservedPod pod)
+    {
+        if (view.IsGuarded(pod) && view.NewPodsHaveGuard)
+        {
+            return false;
+        }
+
+        // A snapshot would make a gap in the data permanent.
+        if (data.Differs(pod.Name))
+        {
+            return false;
+        }
+
+        // If a gap cannot be ruled out, the next start is the greater risk, unless the server has differed before.
+        return data.Compared.Contains(pod.Name) || (data.Obstacle is not null && !HasDifferedBefore(view, pod));
+    }
+
+    private static bool HasDifferedBefore(OperationView view, ObservedPod pod) =>
+        view.State.Rejoins is { } rejoins && rejoins.ContainsKey(pod.Uid);
+
+    private static bool IsStuckInShutdown(OperationView view, ObservedPod pod)
+    {
+        if (view.Observation.State is not { } state || !state.IsRejoining(pod))
+        {
+            return false;
+        }
+
+        bool isOverdue = pod.ReadyChanged is { } unreadySince && view.Set.Taken - unreadySince >= ShutdownTimeout;
+        return pod is { Running: true, Ready: false, Deleting: false } && isOverdue;
+    }
+
+    private static bool HasLeftRaft(OperationView view, ObservedPod pod)
+    {
+        if (view.Consul is not { Leader: not null, Peers: { } peers })
+        {
+            return false;
+        }
+
+        if (view.IdOf(pod) is { } nodeId)
+        {
+            return view.Matcher.Peer(nodeId) is null;
+        }
+
+        // Without an ID, the server has left if each peer belongs to another Pod.
+        return peers.All(peer => view.Pets.Any(other => view.IdOf(other) == peer.Id));
+    }
+}

@@ -1,0 +1,48 @@
+using System.Globalization;
+using ConsulPets.Keys;
+using static System.FormattableString;
+
+namespace ConsulPets.Operations;
+
+/// <summary>Checks that Kubernetes accepts a new Pod, and that its server can join the others.</summary>
+internal static class AdmissionGates
+{
+    /// <summary>Refuses to stop a server if Kubernetes would reject its new Pod.</summary>
+    public static Blocker? PodIsAccepted(OperationView view) => Blocker.FromRefusal(FindPodRejection(view));
+
+    public static PlanRefusal? FindPodRejection(OperationView view) =>
+        view.Guards(OperationGate.Admission) ? view.Observation.PodRefusal : null;
+
+    /// <summary>Refuses to add a server that Kubernetes would reject, or that could not join the others.</summary>
+    public static Blocker? NewServerIsAccepted(OperationView view)
+    {
+        if (PodIsAccepted(view) is { } blocker)
+        {
+            return blocker;
+        }
+
+        if (!view.Guards(OperationGate.GossipKey) || view.Operation.Kind != OperationKind.Resize)
+        {
+            return null;
+        }
+
+        PlanRefusal? refusal = NewServerKey.Refusal(view.Workload, view.Observation.GossipKeys, isRequired: false);
+        return Blocker.FromRefusal(refusal);
+    }
+
+    /// <summary>Refuses to restart a server without its data if it could not join the others again.</summary>
+    public static PlanRefusal? EmptyServerRefusal(OperationView view, ObservedPod server)
+    {
+        bool losesData = view.Operation.Kind == OperationKind.Reset || !server.KeepsData;
+        if (!view.Guards(OperationGate.GossipKey) || !losesData)
+        {
+            return null;
+        }
+
+        return NewServerKey.Refusal(
+            view.Workload,
+            view.Observation.GossipKeys,
+            isRequired: view.IsHealthyInRole(server)
+        );
+    }
+}

@@ -1,0 +1,60 @@
+using static System.FormattableString;
+
+namespace ConsulPets.Operations;
+
+/// <summary>The change that the gates check.</summary>
+internal sealed class PlannedServerChange
+{
+    public const ServerChange AnyRestart =
+        ServerChange.Replace
+        | ServerChange.ReplaceUnhealthy
+        | ServerChange.ReplaceStuck
+        | ServerChange.RestartNamed
+        | ServerChange.RestartNamedStuck;
+
+    public const ServerChange AnyRemoval = ServerChange.StartRemoval | ServerChange.Remove;
+
+    public PlannedServerChange(OperationView view, ServerChange kind, ObservedPod? server)
+    {
+        View = view;
+        Kind = kind;
+        Server = server;
+
+        bool canRestartUnhealthyServer = (kind & AnyRestart & ~ServerChange.Replace) != 0;
+        bool isRemoval = (kind & AnyRemoval) != 0;
+        if (canRestartUnhealthyServer)
+        {
+            Excluded = server!.Name;
+        }
+        else if (isRemoval && (server is null || !view.IsHealthyVoter(server)))
+        {
+            // It costs no vote to remove an unhealthy server, or one that never joined.
+            int lastOrdinal = view.Workload.FirstOrdinal + view.Workload.Replicas - 1;
+            Excluded = Invariant($"{view.Workload.Name}-{lastOrdinal}");
+            string? nodeId = server is null ? null : view.IdOf(server);
+            ExcludedId = nodeId ?? view.Consul?.Members.FirstOrDefault(member => member.Name == Excluded)?.NodeId;
+        }
+
+        if (kind == ServerChange.RestartNamed)
+        {
+            IEnumerable<string> pendingServers = view
+                .Set.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting)
+                .Select(static pod => pod.Name);
+            Restarted = [.. view.State.Pets!.Except(pendingServers, StringComparer.OrdinalIgnoreCase)];
+        }
+    }
+
+    public OperationView View { get; }
+
+    public ServerChange Kind { get; }
+
+    public ObservedPod? Server { get; }
+
+    /// <summary>The server that may be unhealthy.</summary>
+    public string? Excluded { get; }
+
+    public string? ExcludedId { get; }
+
+    /// <summary>The named servers that have already restarted.</summary>
+    public string[] Restarted { get; } = [];
+}

@@ -1,0 +1,195 @@
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// The part of <see cref="ServingGate"/> that stops a rollout if a write that worked before fails now.
+/// </summary>
+internal static class WriteGate
+{
+    // A server that has just started denies the request for its settings until it knows the token.
+    private static readonly TimeSpan SettingsTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Returns whether a server is available for a test write. Otherwise, other gates wait for the server.
+    /// </summary>
+    public static bool CanTry(OperationView view, ObservedPod pod)
+    {
+        if (view.Consul is not { HasLeader: true } || !pod.Running || pod.Deleting)
+        {
+            return false;
+        }
+
+        bool isStopping = pod.WasSignaledLately(view.Set.Taken) && pod.Restarted!.Container == pod.ContainerId;
+        ObservedReads? reads = view.Observation.Reads?.GetValueOrDefault(pod.Uid);
+        return !isStopping && reads is not { Result: ReadResult.Silent or ReadResult.Failed };
+    }
+
+    /// <summary>
+    /// Returns what the set's operation has recorded, and adds the writes that work on further servers.
+    /// </summary>
+    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? Record(
+        OperationView view,
+        IEnumerable<ObservedPod> pods
+    )
+    {
+        var baseline = view.Observation.State?.Writable?.ToDictionary() ?? [];
+        foreach (ObservedPod pod in pods)
+        {
+            // A server in the middle of a change no longer shows what worked before.
+            if (pod.Changed is { IsComplete: false } || TrialOf(view, pod) is not { } probe)
+            {
+                continue;
+            }
+
+            if (probe.Writes.All(static write => write.Result != WriteResult.Silent))
+            {
+                IEnumerable<TriedWrite> acceptedWrites = probe.Writes.Where(static write =>
+                    write.Result == WriteResult.Works
+                );
+                baseline.TryAdd(view.NameOf(pod), [.. acceptedWrites.Select(static write => write.Endpoint)]);
+            }
+        }
+
+        return baseline.Count == 0 ? null : baseline;
+    }
+
+    /// <summary>
+    /// Returns whether a server refuses a write that worked before this operation or the one that it replaces.
+    /// </summary>
+    public static bool HasStoppedWriting(OperationView view, ObservedPod pod) => DescribeRefusal(view, pod) is not null;
+
+    /// <summary>Returns whether the rollout waits for another attempt with a server.</summary>
+    public static bool NeedsRetry(OperationView view, ObservedPod pod)
+    {
+        if (view.Observation.State is null || view.Operation.Waivers.Harm)
+        {
+            return false;
+        }
+
+        return view.TurnOf(pod).HasChange && (FindTransientFailure(view, pod) is not null || AwaitsSettings(view, pod));
+    }
+
+    /// <param name="changedPods">The servers that have the change.</param>
+    public static Blocker? Check(OperationView view, IEnumerable<ObservedPod> changedPods)
+    {
+        if (view.Observation.WriteTrials is null)
+        {
+            return null;
+        }
+
+        // The leader comes first, because its fault also fails the writes of the others.
+        IEnumerable<ObservedPod> leaders = changedPods.Where(view.IsLeader);
+        IEnumerable<ObservedPod> followers = changedPods.Where(pod => !view.IsLeader(pod));
+        return leaders
+            .Concat(followers)
+            .Select(pod => CheckServer(view, pod))
+            .FirstOrDefault(static blocker => blocker is not null);
+    }
+
+    public static WriteTrial? TrialOf(OperationView view, ObservedPod pod) =>
+        view.Observation.WriteTrials?.GetValueOrDefault(pod.Uid);
+
+    private static Blocker? CheckServer(OperationView view, ObservedPod pod)
+    {
+        if (!CanTry(view, pod) || GetRequiredEndpoints(view, pod).Count == 0)
+        {
+            return null;
+        }
+
+        if (DescribeRefusal(view, pod) is { } reason)
+        {
+            return ServingFailure.Stop(view, pod, reason, "writes");
+        }
+
+        if (!pod.Ready && !view.Observation.Following.Contains(pod.Name))
+        {
+            return null;
+        }
+
+        string waitReason = $"{pod.Name} has not accepted a write yet";
+        if (TrialOf(view, pod) is not { } probe || AwaitsSettings(view, pod))
+        {
+            return HarmfulChange.Hold(view, OperationGate.Serving, pod, waitReason);
+        }
+
+        if (FindTransientFailure(view, pod) is not { } failure)
+        {
+            return null;
+        }
+
+        return failure.Result == WriteResult.Failed && probe.Lasting >= ServingFailure.LongestErrors
+            ? ServingFailure.Stop(view, pod, failure.Message, "writes")
+            : HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{waitReason} ({failure.Message})");
+    }
+
+    private static bool AwaitsSettings(OperationView view, ObservedPod pod) =>
+        TrialOf(view, pod) is { LacksSettings: true } probe
+        && probe.Lasting < SettingsTimeout
+        && GetRequiredWrites(view, pod).Length < GetRequiredEndpoints(view, pod).Count;
+
+    private static string? DescribeRefusal(OperationView view, ObservedPod pod)
+    {
+        TriedWrite[] requiredWrites = GetRequiredWrites(view, pod);
+        TriedWrite[] refusedWrites = [.. requiredWrites.Where(static write => write.Result == WriteResult.Refused)];
+        if (refusedWrites.Length > 0)
+        {
+            string message = refusedWrites[0].Message;
+            string[] endpoints =
+            [
+                .. refusedWrites.Where(write => write.Message == message).Select(static write => write.Endpoint),
+            ];
+            return $"{message} ({Phrases.List(endpoints)})";
+        }
+
+        // Applications may still write, but the rest of the rollout needs writes too.
+        return requiredWrites.Length > 0 && !view.IsOnlyServer ? TrialOf(view, pod)!.Lockout : null;
+    }
+
+    private static TriedWrite? FindTransientFailure(OperationView view, ObservedPod pod)
+    {
+        // A server forwards its writes, so they cannot work before those of the leader do.
+        if (view.Pets.FirstOrDefault(view.IsLeader) is { } leader && leader.Uid != pod.Uid)
+        {
+            bool awaitsRollback = view.Operation.Kind == OperationKind.Undo && view.IsPending(leader);
+            if (awaitsRollback || TrialOf(view, leader) is { HasZeroRate: true } or { CanRecover: true })
+            {
+                return null;
+            }
+        }
+
+        return GetRequiredWrites(view, pod).FirstOrDefault(static write => write.CanRecover);
+    }
+
+    private static TriedWrite[] GetRequiredWrites(OperationView view, ObservedPod pod)
+    {
+        if (TrialOf(view, pod) is not { } probe)
+        {
+            return [];
+        }
+
+        IReadOnlyList<string> requiredEndpoints = GetRequiredEndpoints(view, pod);
+        return [.. probe.Writes.Where(write => requiredEndpoints.Contains(write.Endpoint))];
+    }
+
+    private static IReadOnlyList<string> GetRequiredEndpoints(OperationView view, ObservedPod pod)
+    {
+        if (Record(view, view.Pets.Where(view.IsPending)) is not { } baseline)
+        {
+            return [];
+        }
+
+        string name = view.NameOf(pod);
+        if (baseline.TryGetValue(name, out IReadOnlyList<string>? recordedEndpoints))
+        {
+            return recordedEndpoints;
+        }
+
+        // A server has no record if it was down, or if an earlier version started the operation.
+        // It must then accept what all others did.
+        bool mustServe = (view.State.MustServe ?? []).Contains(name);
+        return mustServe
+            ? baseline.Values.Aggregate(
+                static (commonEndpoints, endpoints) => [.. commonEndpoints.Intersect(endpoints)]
+            )
+            : [];
+    }
+}
