@@ -38,7 +38,7 @@ internal sealed record ApiRequest(string Method, string Path, string Query, stri
 internal sealed class ApiRelay : IDisposable
 {
     private readonly X509Certificate2 certificate = Background.NewCertificate();
-    private readonly X509Certificate2Collection trusted = [];
+    private readonly X509Certificate2Collection trustedCAs = [];
     private readonly HttpMessageInvoker client;
     private readonly WebApplication application;
     private readonly Uri server;
@@ -46,13 +46,13 @@ internal sealed class ApiRelay : IDisposable
     public ApiRelay(TestNamespace ns, string name)
     {
         server = ns.Cluster.Server;
-        trusted.ImportFromPem(ns.Cluster.CaCertificate);
+        trustedCAs.ImportFromPem(ns.Cluster.CaCertificate);
         var policy = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
         };
-        policy.CustomTrustStore.AddRange(trusted);
+        policy.CustomTrustStore.AddRange(trustedCAs);
         client = new HttpMessageInvoker(
             new SocketsHttpHandler
             {
@@ -80,7 +80,7 @@ internal sealed class ApiRelay : IDisposable
 
     public string KubeConfig { get; }
 
-    /// <summary>Decides about each request.</summary>
+    /// <summary>Returns whether and how a request fails.</summary>
     public Func<ApiRequest, ApiFailure> Fails { get; set; } = static _ => ApiFailure.None;
 
     /// <summary>
@@ -116,11 +116,15 @@ internal sealed class ApiRelay : IDisposable
         ApiFailure failure = Fails(request);
         if (failure != ApiFailure.Refused)
         {
-            var response = new Response(OnRequest(request), isPassed: failure == ApiFailure.None);
-            var patient = new ForwarderRequestConfig { ActivityTimeout = Wait.Limit, Version = HttpVersion.Version11 };
+            var transformer = new ResponseTransformer(OnRequest(request), forwardsResponse: failure == ApiFailure.None);
+            var requestConfig = new ForwarderRequestConfig
+            {
+                ActivityTimeout = Wait.Limit,
+                Version = HttpVersion.Version11,
+            };
             await application
                 .Services.GetRequiredService<IHttpForwarder>()
-                .SendAsync(context, $"{server}", client, patient, response);
+                .SendAsync(context, $"{server}", client, requestConfig, transformer);
         }
 
         if (failure == ApiFailure.LostResponse)
@@ -142,7 +146,7 @@ internal sealed class ApiRelay : IDisposable
         }
     }
 
-    private sealed class Response(Action? onAccepted, bool isPassed) : HttpTransformer
+    private sealed class ResponseTransformer(Action? onAccepted, bool forwardsResponse) : HttpTransformer
     {
         public override async ValueTask TransformRequestAsync(
             HttpContext httpContext,
@@ -161,12 +165,12 @@ internal sealed class ApiRelay : IDisposable
             CancellationToken cancellationToken
         )
         {
-            if (proxyResponse?.StatusCode < HttpStatusCode.MultipleChoices)
+            if (proxyResponse is not null && proxyResponse.StatusCode < HttpStatusCode.MultipleChoices)
             {
                 onAccepted?.Invoke();
             }
 
-            return isPassed && await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
+            return forwardsResponse && await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
         }
     }
 }

@@ -5,14 +5,14 @@ namespace ConsulPets.Cluster.Tests.Storms;
 /// <summary>An operator who does what Test-ConsulPetSet says, and nothing else.</summary>
 internal sealed class Healer : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan HealTimeout = TimeSpan.FromMinutes(8);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
     private readonly Timeline timeline;
     private readonly Referee referee;
     private readonly ApiRelay relay;
     private readonly Shell shell;
-    private int commands;
+    private int commandCount;
 
     public Healer(TestNamespace ns, Timeline timeline, Referee referee)
     {
@@ -31,41 +31,37 @@ internal sealed class Healer : IDisposable
     /// <summary>Runs a command, and returns whether it succeeds.</summary>
     public bool Run(string script)
     {
-        string name = $"H{++commands}";
+        string name = $"H{++commandCount}";
         relay.OnRequest = referee.Follow(name, isRunning: static () => false);
         timeline.Add($"{name}: {script}");
         ShellResult result = shell.Run(script);
-        timeline.Add(
-            $"{name}: {(result.Errors is [var error, ..] ? $"error: {result.ErrorId}: {error}" : "confirmed")}"
-        );
+        string outcome = result.Errors is [var error, ..] ? $"error: {result.ErrorId}: {error}" : "confirmed";
+        timeline.Add($"{name}: {outcome}");
         return result.Errors.Count == 0;
     }
 
     public void Heal()
     {
-        TimeSpan end = timeline.Now + Limit;
-        string? previous = null;
+        TimeSpan deadline = timeline.Now + HealTimeout;
+        string? previousText = null;
         while (shell.Ok("Test-ConsulPetSet consul").Output.Where(IsFinding).ToArray() is { Length: > 0 } findings)
         {
             PSObject finding = findings.FirstOrDefault(static check => check.Text("Fix").Length > 0) ?? findings[0];
             string text =
                 $"check {finding.Text("Name")} {finding.Text("Result")} {finding.Text("Cause")}: "
                 + $"{finding.Text("Detail")}";
-            Assert.True(timeline.Now < end, $"The advice does not heal the set: {text} {finding.Text("Fix")}");
-            if (text != previous)
+            Assert.True(timeline.Now < deadline, $"The advice does not heal the set: {text} {finding.Text("Fix")}");
+            if (text != previousText)
             {
                 timeline.Add(text);
-                previous = text;
+                previousText = text;
             }
 
             if (finding.Text("Fix") is { Length: > 0 } fix)
             {
-                // A fix that deletes data only lists it. The detail has the rest.
-                Run(
-                    finding.Text("Detail").Split("pipe the list to ") is [_, var rest]
-                        ? $"{fix} | {rest.TrimEnd('.')}"
-                        : fix
-                );
+                // A fix that deletes data only lists it. The detail names the command that deletes it.
+                string[] detailParts = finding.Text("Detail").Split("pipe the list to ");
+                Run(detailParts is [_, var deleteCommand] ? $"{fix} | {deleteCommand.TrimEnd('.')}" : fix);
             }
 
             Thread.Sleep(Pause);

@@ -5,10 +5,10 @@ namespace ConsulPets.Cluster.Tests.Storms;
 /// <summary>One command in its own PowerShell, which reaches the API server through a relay.</summary>
 internal sealed class Operator : IDisposable
 {
-    private static readonly TimeSpan LongestCommand = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(15);
 
     private readonly Process process;
-    private readonly Task<bool> reading;
+    private readonly Task<bool> outputTask;
     private int writes;
     private bool isKilled;
 
@@ -16,15 +16,15 @@ internal sealed class Operator : IDisposable
     {
         (Name, Command) = (name, command);
         Relay = new ApiRelay(ns, name);
-        Func<ApiRequest, Action?> judge = referee.Follow(
+        Func<ApiRequest, Action?> checkRequest = referee.Follow(
             name,
-            () => reading is { IsCompleted: false },
+            () => outputTask is { IsCompleted: false },
             command.TakesLease
         );
         Relay.OnRequest = request =>
         {
             Interlocked.Add(ref writes, request.IsWrite ? 1 : 0);
-            return judge(request);
+            return checkRequest(request);
         };
         timeline.Add($"{name}: {command.Script}");
         string script = $$"""
@@ -48,14 +48,14 @@ internal sealed class Operator : IDisposable
         start.Environment["KUBECONFIG"] = Relay.KubeConfig;
         start.Environment["POWERSHELL_TELEMETRY_OPTOUT"] = "1";
         process = Process.Start(start)!;
-        reading = Task.Run(async () =>
+        outputTask = Task.Run(async () =>
         {
             bool isConfirmed = false;
             while (await process.StandardOutput.ReadLineAsync() is { } line)
             {
                 isConfirmed |= line == "confirmed";
                 CanLeaveLease |= line.StartsWith($"error: {ErrorId.LeaseLost},", StringComparison.Ordinal);
-                if (line.StartsWith("error: ", StringComparison.Ordinal) && !IsDeclared(line))
+                if (line.StartsWith("error: ", StringComparison.Ordinal) && !IsDeclaredError(line))
                 {
                     timeline.AddViolation($"{name} ended with an error that the module does not declare: {line}");
                 }
@@ -100,9 +100,9 @@ internal sealed class Operator : IDisposable
     /// <summary>Waits for the end, and returns whether the command reported success.</summary>
     public bool IsConfirmed()
     {
-        Assert.True(process.WaitForExit(LongestCommand), $"{Name} does not end");
+        Assert.True(process.WaitForExit(CommandTimeout), $"{Name} does not end");
         Assert.True(isKilled || process.ExitCode == 0, $"{Name} has crashed with exit code {process.ExitCode}");
-        bool isConfirmed = reading.GetAwaiter().GetResult();
+        bool isConfirmed = outputTask.GetAwaiter().GetResult();
         Assert.False(isConfirmed && Command.MustFail, $"{Name} has accepted wrong arguments");
         return isConfirmed;
     }
@@ -110,10 +110,10 @@ internal sealed class Operator : IDisposable
     public void Dispose()
     {
         process.Kill(entireProcessTree: true);
-        reading.Wait();
+        outputTask.Wait();
         process.Dispose();
         Relay.Dispose();
     }
 
-    private static bool IsDeclared(string line) => Enum.TryParse<ErrorId>(line.Split(' ', ',', ':')[2], out _);
+    private static bool IsDeclaredError(string line) => Enum.TryParse<ErrorId>(line.Split(' ', ',', ':')[2], out _);
 }

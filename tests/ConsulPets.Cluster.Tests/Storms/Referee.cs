@@ -5,18 +5,18 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Cluster.Tests.Storms;
 
 /// <summary>
-/// Checks that no command stops a server that quorum needs, spreads harm, writes after its Lease, or takes turns with
-/// another command.
+/// Checks that no command stops a server that quorum needs, applies a harmful change to several servers, writes after
+/// its Lease has expired, or interleaves its writes with those of another command.
 /// </summary>
 internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch watch)
 {
     // The module cannot know more than Consul. Gossip and Autopilot need this long to report a server that has stopped
     // responding.
-    private static readonly TimeSpan Unnoticed = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FailureDetectionTime = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan Leaving = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LeaseAndTravel = TimeSpan.FromSeconds(15 + 3);
-    private static readonly string[] Guarded =
+    private static readonly TimeSpan LeaveTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaseDurationWithLatency = TimeSpan.FromSeconds(15 + 3);
+    private static readonly string[] PathsThatNeedLease =
     [
         "/statefulsets/",
         "/secrets/",
@@ -24,14 +24,16 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
         "/operator/keyring",
     ];
 
-    private readonly ConcurrentDictionary<string, TimeSpan> stops = new();
-    private readonly Turns turns = new();
+    private readonly ConcurrentDictionary<string, TimeSpan> stopTimes = new();
+    private readonly Turns writeChecker = new();
 
-    /// <summary>Returns the judge for the relay of one command. Each command needs its own name.</summary>
+    /// <summary>
+    /// Returns the function that checks the requests of one command. Each command needs its own name.
+    /// </summary>
     public Func<ApiRequest, Action?> Follow(string name, Func<bool> isRunning, bool takesLease = true)
     {
-        TimeSpan looked = timeline.Now;
-        TimeSpan? renewed = null;
+        TimeSpan observedAt = timeline.Now;
+        TimeSpan? leaseRenewedAt = null;
         return request =>
         {
             TimeSpan now = timeline.Now;
@@ -41,35 +43,36 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
                 && !request.Query.Contains("watch=", StringComparison.Ordinal)
             )
             {
-                looked = now;
+                observedAt = now;
             }
 
             if (request.IsWrite && request.Path.Contains("/leases", StringComparison.Ordinal))
             {
                 return () =>
                 {
-                    renewed = now;
-                    turns.WroteLease(name);
+                    leaseRenewedAt = now;
+                    writeChecker.WroteLease(name);
                 };
             }
 
-            string? stopped = StoppedBy(request);
-            if (stopped is null && !request.IsWrite)
+            string? stoppedServer = FindStoppedServer(request);
+            if (stoppedServer is null && !request.IsWrite)
             {
                 return null;
             }
 
             // The attempt counts, even if the disruption budget prevents it.
-            if (stopped is not null && IsNeeded(stopped, looked))
+            if (stoppedServer is not null && IsNeededForQuorum(stoppedServer, observedAt))
             {
-                timeline.AddViolation($"{name} asks to stop {stopped}, which quorum needs");
+                timeline.AddViolation($"{name} asks to stop {stoppedServer}, which quorum needs");
             }
 
-            bool isLate = now - renewed > LeaseAndTravel;
+            bool isLate = leaseRenewedAt is { } renewalTime && now - renewalTime > LeaseDurationWithLatency;
             return () =>
             {
-                bool isGuarded = takesLease && (stopped is not null || Guarded.Any(request.Path.Contains));
-                if (isGuarded && turns.Judge(name, isRunning) is { } violation)
+                bool needsLease =
+                    takesLease && (stoppedServer is not null || PathsThatNeedLease.Any(request.Path.Contains));
+                if (needsLease && writeChecker.Judge(name, isRunning) is { } violation)
                 {
                     timeline.AddViolation($"{violation}: {request.Method} {request.Path}");
                 }
@@ -77,10 +80,12 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
                 if (
                     request.Method == "PATCH"
                     && StormCommand.IsHarmful(request.Body)
-                    && HarmedServers() is { Length: > 1 } harmed
+                    && ListHarmedServers() is { Length: > 1 } harmedServers
                 )
                 {
-                    timeline.AddViolation($"{name} has given a harmful change to {string.Join(" and ", harmed)}");
+                    timeline.AddViolation(
+                        $"{name} has given a harmful change to {string.Join(" and ", harmedServers)}"
+                    );
                 }
 
                 if (isLate)
@@ -88,16 +93,16 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
                     timeline.AddViolation($"{name} wrote after the end of its Lease: {request.Method} {request.Path}");
                 }
 
-                if (stopped is not null)
+                if (stoppedServer is not null)
                 {
-                    stops[stopped] = timeline.Now;
-                    timeline.Add($"{name} stops {stopped}");
+                    stopTimes[stoppedServer] = timeline.Now;
+                    timeline.Add($"{name} stops {stoppedServer}");
                 }
             };
         };
     }
 
-    private string[] HarmedServers() =>
+    private string[] ListHarmedServers() =>
         [
             .. ns
                 .Api.List("pods")
@@ -108,28 +113,32 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
 
     // A server counts as a working voter if it was one at some time that the module can have seen, unless the module
     // has stopped it since.
-    private bool IsNeeded(string server, TimeSpan looked)
+    private bool IsNeededForQuorum(string server, TimeSpan observedAt)
     {
-        ServerSample[] samples = [.. watch.Since(looked - Unnoticed).Where(static sample => sample.Voters.Length > 0)];
-        string[] unnoticed =
+        ServerSample[] samples =
+        [
+            .. watch.Since(observedAt - FailureDetectionTime).Where(static sample => sample.Voters.Length > 0),
+        ];
+        string[] recentVoters =
         [
             .. from sample in samples
             from voter in sample.Voters.Intersect(sample.Working)
-            where voter != server && !(stops.TryGetValue(voter, out TimeSpan stop) && sample.Time < stop + Leaving)
+            where
+                voter != server && !(stopTimes.TryGetValue(voter, out TimeSpan stop) && sample.Time < stop + LeaveTime)
             select voter,
         ];
-        bool Needs(ServerSample sample) =>
+        bool NeedsServer(ServerSample sample) =>
             new ServerSample(
                 sample.Time,
-                [.. sample.Voters.Union(unnoticed)],
-                [.. sample.Working.Union(unnoticed)]
+                [.. sample.Voters.Union(recentVoters)],
+                [.. sample.Working.Union(recentVoters)]
             ).Needs(server);
 
         // A server can have become a voter since the last sample.
-        return samples.Length > 0 && Needs(samples[^1]) && Needs(watch.Ask());
+        return samples.Length > 0 && NeedsServer(samples[^1]) && NeedsServer(watch.Ask());
     }
 
-    private string? StoppedBy(ApiRequest request) =>
+    private string? FindStoppedServer(ApiRequest request) =>
         (request.Method, request.Path.Split($"/namespaces/{ns.Name}/")[^1].Split('/')) switch
         {
             (_, ["pods", var pod, "exec"]) when request.Query.Contains("kill -INT", StringComparison.Ordinal) => pod,
@@ -137,35 +146,34 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
             ("POST", ["pods", var pod, "eviction"]) => pod,
             ("DELETE", ["pods", var pod]) when StormFaults.IsServer(pod) => pod,
             ("PATCH", ["statefulsets", "consul"])
-                when JsonNode.Parse(request.Body) is JsonObject patch && !Suspends(patch) => StoppedByController(
-                patch["spec"]
-            ),
+                when JsonNode.Parse(request.Body) is JsonObject patch && !IsSuspension(patch) =>
+                FindServerStoppedByController(patch["spec"]),
             _ => null,
         };
 
     // A suspension stops all servers on purpose.
-    private static bool Suspends(JsonObject patch) =>
+    private static bool IsSuspension(JsonObject patch) =>
         (string?)patch["metadata"]?["annotations"]?["consulpets.io/operation"] is { } state
         && (string?)JsonNode.Parse(state)!["kind"] == "Suspend";
 
-    private string? StoppedByController(JsonNode? spec)
+    private string? FindServerStoppedByController(JsonNode? spec)
     {
         if (spec is null || ns.Api.List("statefulsets") is not [var set])
         {
             return null;
         }
 
-        if ((int?)spec["replicas"] is > 0 and var size && size < set.At("spec.replicas").GetInt32())
+        int size = (int?)spec["replicas"] ?? 0;
+        if (size > 0 && size < set.At("spec.replicas").GetInt32())
         {
             return $"consul-{size}";
         }
 
         string server = $"consul-{(int?)spec["updateStrategy"]?["rollingUpdate"]?["partition"]}";
         JsonElement[] pods = [.. ns.Api.List("pods").Where(pod => ClusterApi.NameOf(pod) == server)];
-        return pods.Any(pod =>
+        bool isOutdated = pods.Any(pod =>
             $"{pod.At("metadata.labels.controller-revision-hash")}" != $"{set.At("status.updateRevision")}"
-        )
-            ? server
-            : null;
+        );
+        return isOutdated ? server : null;
     }
 }

@@ -5,72 +5,80 @@ namespace ConsulPets.Cluster.Tests.Storms;
 internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee, int number, StormCommand rival)
     : IDisposable
 {
-    private static readonly TimeSpan BeyondLease = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan LeaseExpiryWait = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly StormFaults servers = new(ns, timeline);
-    private readonly Lock starting = new();
-    private Operator? first;
-    private Operator? second;
+    private readonly StormFaults serverFaults = new(ns, timeline);
+    private readonly Lock startLock = new();
+    private Operator? firstOperator;
+    private Operator? secondOperator;
 
-    public IEnumerable<Operator> Operators => ((Operator?[])[first, second]).OfType<Operator>();
+    public IEnumerable<Operator> Operators => ((Operator?[])[firstOperator, secondOperator]).OfType<Operator>();
 
     /// <summary>Returns when all commands and faults have ended.</summary>
     public (StormCommand Command, bool IsConfirmed)[] Run(StormCommand command, StormFault[] faults)
     {
-        List<Task> running = [.. faults.Where(static fault => fault.AfterWrites == 0).Select(Start)];
+        List<Task> faultTasks = [.. faults.Where(static fault => fault.AfterWrites == 0).Select(Start)];
         try
         {
-            Thread.Sleep(running.Count > 0 ? StormFault.Lead : TimeSpan.Zero);
-            first = new Operator(ns, $"A{number}", command, timeline, referee);
-            running.AddRange(faults.Where(static fault => fault.AfterWrites > 0).Select(Start));
+            Thread.Sleep(faultTasks.Count > 0 ? StormFault.Lead : TimeSpan.Zero);
+            firstOperator = new Operator(ns, $"A{number}", command, timeline, referee);
+            faultTasks.AddRange(faults.Where(static fault => fault.AfterWrites > 0).Select(Start));
         }
         finally
         {
-            Task.WaitAll(running);
+            Task.WaitAll(faultTasks);
         }
 
-        return [.. Operators.Select(static one => (one.Command, one.IsConfirmed()))];
+        return
+        [
+            .. Operators.Select(static commandOperator => (commandOperator.Command, commandOperator.IsConfirmed())),
+        ];
     }
 
     public void Dispose()
     {
-        first?.Dispose();
-        second?.Dispose();
+        firstOperator?.Dispose();
+        secondOperator?.Dispose();
     }
 
     private Task Start(StormFault fault) =>
-        Task.Factory.StartNew(() => Cause(fault), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(
+            () => InjectFault(fault),
+            default,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
-    private void Cause(StormFault fault)
+    private void InjectFault(StormFault fault)
     {
         SpinWait.SpinUntil(
-            () => fault.AfterWrites == 0 || first!.Writes >= fault.AfterWrites || first.HasEnded,
+            () => fault.AfterWrites == 0 || firstOperator!.Writes >= fault.AfterWrites || firstOperator.HasEnded,
             Wait.Limit
         );
         Thread.Sleep(fault.Delay);
         if (fault.Kind >= FaultKind.CrashServer)
         {
             // On a busy machine, the start of a command can outlast an early fault.
-            servers.Cause(fault, () =>
+            serverFaults.Cause(fault, () =>
             {
-                Wait.IsTrueWithin(LongestStart, () => first is { Writes: > 0 } or { HasEnded: true });
+                Wait.IsTrueWithin(StartTimeout, () => firstOperator is { Writes: > 0 } or { HasEnded: true });
                 Thread.Sleep(fault.Duration);
             });
         }
-        else if (first!.HasEnded)
+        else if (firstOperator!.HasEnded)
         {
             timeline.Add($"no fault {fault.Kind}: the command has ended");
         }
         else
         {
-            timeline.Add($"FAULT {fault.Kind} {first.Name}");
-            first.CanLeaveLease |= fault.Kind != FaultKind.SecondOperator;
-            Disturb(first, fault);
+            timeline.Add($"FAULT {fault.Kind} {firstOperator.Name}");
+            firstOperator.CanLeaveLease |= fault.Kind != FaultKind.SecondOperator;
+            InjectCommandFault(firstOperator, fault);
         }
     }
 
-    private void Disturb(Operator victim, StormFault fault)
+    private void InjectCommandFault(Operator victim, StormFault fault)
     {
         switch (fault.Kind)
         {
@@ -78,7 +86,7 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
                 victim.Signal("KILL");
                 return;
             case FaultKind.SecondOperator:
-                StartSecond();
+                StartSecondOperator();
                 return;
             case FaultKind.FailRequests:
                 // Writes are rare, and the cases that matter. So they fail more often than reads.
@@ -97,14 +105,14 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
                 break;
             case FaultKind.FreezeCommand:
                 victim.Signal("STOP");
-                Thread.Sleep(BeyondLease);
+                Thread.Sleep(LeaseExpiryWait);
                 victim.Signal("CONT");
                 break;
             default:
                 victim.Signal("STOP");
-                Operator other = StartSecond();
-                Thread.Sleep(BeyondLease);
-                Wait.IsTrueWithin(BeyondLease, () => other.Writes >= 3 || other.HasEnded);
+                Operator otherOperator = StartSecondOperator();
+                Thread.Sleep(LeaseExpiryWait);
+                Wait.IsTrueWithin(LeaseExpiryWait, () => otherOperator.Writes >= 3 || otherOperator.HasEnded);
                 victim.Signal("CONT");
                 break;
         }
@@ -112,11 +120,11 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
         timeline.Add($"end of {fault.Kind} {victim.Name}");
     }
 
-    private Operator StartSecond()
+    private Operator StartSecondOperator()
     {
-        lock (starting)
+        lock (startLock)
         {
-            return second ??= new Operator(ns, $"B{number}", rival, timeline, referee);
+            return secondOperator ??= new Operator(ns, $"B{number}", rival, timeline, referee);
         }
     }
 }

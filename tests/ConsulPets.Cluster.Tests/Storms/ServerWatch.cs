@@ -12,10 +12,17 @@ internal sealed record ServerSample(TimeSpan Time, string[] Voters, string[] Wor
     /// Whether quorum ends without a server, even if the server leaves Raft first. A single voter does not count as a
     /// quorum.
     /// </summary>
-    public bool Needs(string server) =>
-        Voters.Contains(server)
-        && Working.Contains(server)
-        && Voters.Count(Working.Contains) - 1 < Math.Max(2, ((Voters.Length - 1) / 2) + 1);
+    public bool Needs(string server)
+    {
+        if (!Voters.Contains(server) || !Working.Contains(server))
+        {
+            return false;
+        }
+
+        int otherWorkingVoters = Voters.Count(Working.Contains) - 1;
+        int quorumWithoutServer = Math.Max(2, ((Voters.Length - 1) / 2) + 1);
+        return otherWorkingVoters < quorumWithoutServer;
+    }
 
     public override string ToString() =>
         $"leader {Leader ?? "unknown"}, voters [{string.Join(' ', Voters)}], working [{string.Join(' ', Working)}]";
@@ -30,31 +37,34 @@ internal sealed class ServerWatch : IDisposable
     private readonly TestNamespace ns;
     private readonly Timeline timeline;
     private readonly ConcurrentQueue<ServerSample> samples = new();
-    private readonly CancellationTokenSource ending = new();
-    private readonly Task watching;
+    private readonly CancellationTokenSource stopSource = new();
+    private readonly Task watchTask;
 
     public ServerWatch(TestNamespace ns, Timeline timeline)
     {
         (this.ns, this.timeline) = (ns, timeline);
-        watching = Task.Factory.StartNew(Watch, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        watchTask = Task.Factory.StartNew(Watch, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     public ServerSample Ask()
     {
         string[] servers = [.. Enumerable.Range(0, 5).Select(static ordinal => $"consul-{ordinal}")];
         Task<string?>[] leaders = Array.ConvertAll(servers, server => Task.Run(() => ns.Api.Leader(server, Timeout)));
-        string[] working = [.. servers.Where((_, index) => leaders[index].Result is not null)];
+        string[] workingServers = [.. servers.Where((_, index) => leaders[index].Result is not null)];
         JsonElement[] peers =
         [
-            .. working
+            .. workingServers
                 .Select(server => ns.Api.TryAskConsul(HttpMethod.Get, server, "operator/raft/configuration", Timeout))
                 .OfType<JsonElement>()
                 .Take(1)
                 .SelectMany(static raft => raft.At("Servers").EnumerateArray()),
         ];
-        return new(timeline.Now, With("Voter"), working) { Leader = With("Leader").FirstOrDefault() };
+        return new(timeline.Now, GetNodesWithRole("Voter"), workingServers)
+        {
+            Leader = GetNodesWithRole("Leader").FirstOrDefault(),
+        };
 
-        string[] With(string role) =>
+        string[] GetNodesWithRole(string role) =>
             [.. peers.Where(peer => peer.At(role).GetBoolean()).Select(static peer => $"{peer.At("Node")}").Order()];
     }
 
@@ -62,22 +72,22 @@ internal sealed class ServerWatch : IDisposable
 
     public void Dispose()
     {
-        ending.Cancel();
-        watching.Wait();
-        ending.Dispose();
+        stopSource.Cancel();
+        watchTask.Wait();
+        stopSource.Dispose();
     }
 
     private void Watch()
     {
-        string? previous = null;
-        while (!ending.Token.WaitHandle.WaitOne(Pause))
+        string? previousText = null;
+        while (!stopSource.Token.WaitHandle.WaitOne(Pause))
         {
             ServerSample sample = Ask();
             samples.Enqueue(sample);
-            if ($"{sample}" != previous)
+            if ($"{sample}" != previousText)
             {
-                previous = $"{sample}";
-                timeline.Add($"  {previous.Replace("consul-", string.Empty, StringComparison.Ordinal)}");
+                previousText = $"{sample}";
+                timeline.Add($"  {previousText.Replace("consul-", string.Empty, StringComparison.Ordinal)}");
             }
         }
     }

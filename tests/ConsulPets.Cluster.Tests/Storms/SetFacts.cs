@@ -4,7 +4,10 @@ using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests.Storms;
 
-/// <summary>What a healthy set is, read without the module. Only a command that claims a fact may change it.</summary>
+/// <summary>
+/// The properties ("facts") of a healthy set, read without the module. A command may change only the facts that it
+/// declares in <see cref="StormCommand.Claims"/>.
+/// </summary>
 internal static class SetFacts
 {
     public const string Image = "image";
@@ -29,7 +32,7 @@ internal static class SetFacts
     public static readonly string[] OfTemplate = [Image, Setting, Reloaded, Unread, Memory, Annotation];
 
     // These describe the set. All others belong to an unfinished command.
-    private static readonly string[] LastingAnnotations =
+    private static readonly string[] PermanentAnnotations =
     [
         "authority",
         "ca-config-map",
@@ -60,14 +63,18 @@ internal static class SetFacts
         string[] secrets = ns.Api.Names("secrets");
         Dictionary<string, string> facts = new()
         {
-            [Image] = Joined(pods.Select(pod => ImageOf(ImageOf(pod).GetString() == mirroredImage ? template : pod))),
-            [Setting] = Joined(agents.Select(static agent => agent.At("DebugConfig.KVMaxValueSize"))),
-            [Reloaded] = Joined(agents.Select(static agent => Entry(agent, "Meta", "storm"))),
-            [Unread] = $"{Entry(Configuration(ns), "autopilot", "upgrade_version_tag")}",
-            [Memory] = Joined(
+            [Image] = JoinDistinct(
+                pods.Select(pod => ImageOf(ImageOf(pod).GetString() == mirroredImage ? template : pod))
+            ),
+            [Setting] = JoinDistinct(agents.Select(static agent => agent.At("DebugConfig.KVMaxValueSize"))),
+            [Reloaded] = JoinDistinct(agents.Select(static agent => GetEntryOrDefault(agent, "Meta", "storm"))),
+            [Unread] = $"{GetEntryOrDefault(ReadConfiguration(ns), "autopilot", "upgrade_version_tag")}",
+            [Memory] = JoinDistinct(
                 pods.Select(static pod => pod.At("status.containerStatuses")[0].At("resources.requests.memory"))
             ),
-            [Annotation] = Joined(pods.Select(static pod => Entry(pod.At("metadata"), "annotations", "storm"))),
+            [Annotation] = JoinDistinct(
+                pods.Select(static pod => GetEntryOrDefault(pod.At("metadata"), "annotations", "storm"))
+            ),
             [Size] = $"{voters}",
             [GossipKey] = secrets.Contains("consul-server-secrets") ? Hash(ns.GossipKey("consul")) : string.Empty,
             [CA] = secrets.Contains("consul-ca") ? Hash(ns.Api.Secret("consul-ca", "ca.key")) : string.Empty,
@@ -93,7 +100,7 @@ internal static class SetFacts
         foreach (string server in (string[])["consul-0", "consul-1", "consul-2"])
         {
             facts[VolumeOf(server)] = $"{ns.Api.Get("persistentvolumeclaims", $"data-{server}").At("metadata.uid")}";
-            facts[ContainerOf(server)] = Joined(
+            facts[ContainerOf(server)] = JoinDistinct(
                 pods.Where(pod => ClusterApi.NameOf(pod) == server)
                     .Select(static pod => pod.At("status.containerStatuses")[0].At("containerID"))
             );
@@ -119,13 +126,14 @@ internal static class SetFacts
                 static (run, claim) => (claim.Value, run.IsConfirmed)
             );
             bool isSame = value == before[fact];
-            bool isClaimed =
-                (!isSame && fact.StartsWith(ContainerOf(string.Empty), StringComparison.Ordinal))
-                || claims.Any(claim => claim.Value == value || claim.Value == Any || (claim.Value == Other && !isSame));
-            if (
-                value.Contains(" and ", StringComparison.Ordinal)
-                || !(isClaimed || (isSame && !claims.Any(static claim => claim.IsConfirmed)))
-            )
+            bool isRestart = !isSame && fact.StartsWith(ContainerOf(string.Empty), StringComparison.Ordinal);
+            bool isClaimed = claims.Any(claim =>
+                claim.Value == value || claim.Value == Any || (claim.Value == Other && !isSame)
+            );
+            bool mayStaySame = !claims.Any(static claim => claim.IsConfirmed);
+            bool isExplained = isRestart || isClaimed || (isSame && mayStaySame);
+            bool differsBetweenServers = value.Contains(" and ", StringComparison.Ordinal);
+            if (differsBetweenServers || !isExplained)
             {
                 yield return $"{fact} was {before[fact]}, and is {value}";
             }
@@ -137,7 +145,7 @@ internal static class SetFacts
         from item in ns.Api.List("statefulsets").Concat(ns.Api.List("secrets")).Concat(ns.Api.List("configmaps"))
         where item.At("metadata").TryGetProperty("annotations", out _)
         from annotation in item.At("metadata.annotations").EnumerateObject()
-        where annotation.Name.Split('/') is ["consulpets.io", var name] && !LastingAnnotations.Contains(name)
+        where annotation.Name.Split('/') is ["consulpets.io", var name] && !PermanentAnnotations.Contains(name)
         select $"{annotation.Name} of {ClusterApi.NameOf(item)}";
 
     /// <summary>Returns the Pods that belong neither to a server nor to a backup.</summary>
@@ -151,18 +159,18 @@ internal static class SetFacts
 
     private static JsonElement ImageOf(JsonElement pod) => pod.At("spec.containers")[0].At("image");
 
-    private static JsonElement Configuration(TestNamespace ns)
+    private static JsonElement ReadConfiguration(TestNamespace ns)
     {
         string map = $"{ns.Api.Get("statefulsets", "consul").At("spec.template.spec.volumes")[0].At("configMap.name")}";
         return JsonElement.Parse($"{ns.Api.Get("configmaps", map).At("data").GetProperty("server.json")}");
     }
 
-    private static JsonElement Entry(JsonElement owner, string map, string name) =>
+    private static JsonElement GetEntryOrDefault(JsonElement owner, string map, string name) =>
         owner.TryGetProperty(map, out JsonElement entries) && entries.TryGetProperty(name, out JsonElement value)
             ? value
             : default;
 
-    private static string Joined(IEnumerable<JsonElement> values) =>
+    private static string JoinDistinct(IEnumerable<JsonElement> values) =>
         string.Join(" and ", values.Select(static value => $"{value}").Distinct());
 
     private static string Hash(string secret) =>

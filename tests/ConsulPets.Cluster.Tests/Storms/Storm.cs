@@ -19,7 +19,7 @@ internal sealed class Storm : IDisposable
     private readonly Referee referee;
     private readonly Healer healer;
     private Dictionary<string, string> facts = [];
-    private string excusedHolder = string.Empty;
+    private string allowedLeaseHolder = string.Empty;
     private Witness? witness;
     private RegistryMirror? mirror;
 
@@ -44,16 +44,16 @@ internal sealed class Storm : IDisposable
         StormCommand rival = random.Next(3) == 0 ? command : commands[random.Next(commands.Length)];
 
         // After a removal, wrong arguments can be right.
-        rival =
-            (command.Sequel is not null && rival.MustFail) || (rival.Sequel is not null && command.MustFail)
-                ? command
-                : rival;
+        if ((command.Sequel is not null && rival.MustFail) || (rival.Sequel is not null && command.MustFail))
+        {
+            rival = command;
+        }
         return (command, rival, [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => StormFault.Draw(random))]);
     }
 
     public void Run(int rounds)
     {
-        Dictionary<string, string> wanted = new()
+        Dictionary<string, string> desiredFacts = new()
         {
             [SetFacts.Image] = ns.Cluster.ConsulImage,
             [SetFacts.Size] = "3",
@@ -61,7 +61,7 @@ internal sealed class Storm : IDisposable
             [SetFacts.GossipKey] = string.Empty,
             [SetFacts.CA] = int.IsOddInteger(seed) ? SetFacts.Any : string.Empty,
         };
-        Assert.True(healer.Run(StormCommand.Creation(wanted, ns.Name)), "Cannot create the set.");
+        Assert.True(healer.Run(StormCommand.Creation(desiredFacts, ns.Name)), "Cannot create the set.");
         ns.Api.PutKey("consul-0", "storm");
         var data = new UserData(ns);
         witness = new Witness(ns);
@@ -98,10 +98,10 @@ internal sealed class Storm : IDisposable
     {
         // Faster clients would take the processor from the storms that run at the same time.
         using var clients = new Applications(ns, pause: 800);
-        if (command.Prequel is { } prequel)
+        if (command.Prequel is { } setupScript)
         {
-            healer.Run(prequel);
-            witness!.AssertWorks(prequel);
+            healer.Run(setupScript);
+            witness!.AssertWorks(setupScript);
         }
 
         if ((command.RequiresGossipKey || rival.RequiresGossipKey) && facts[SetFacts.GossipKey].Length == 0)
@@ -120,37 +120,39 @@ internal sealed class Storm : IDisposable
             witness?.AssertWorks(command.Script);
         }
 
-        if (results.Select(static result => result.Command.Sequel).OfType<string>().FirstOrDefault() is { } sequel)
+        if (
+            results.Select(static result => result.Command.Sequel).OfType<string>().FirstOrDefault() is
+            { } recreateScript
+        )
         {
-            Recreate(sequel);
+            Recreate(recreateScript);
 
             // The new set can have the values from before the other command.
             results = [.. results.Select(static result => (result.Command, false))];
         }
 
-        TimeSpan end = timeline.Now + Wait.Limit;
+        TimeSpan deadline = timeline.Now + Wait.Limit;
 
         // Nobody can know yet of a fault that has only just happened.
         do
         {
             healer.Heal();
-        } while (
-            watch.Ask() is var sample
-            && (sample.Voters.Length < 3 || sample.Voters.Except(sample.Working).Any())
-            && timeline.Now < end
-        );
+        } while (!HasAllVoters(watch.Ask()) && timeline.Now < deadline);
 
         witness ??= new Witness(ns);
         witness.AssertWorks($"round {number}");
         data.AssertOnEveryServer();
-        Dictionary<string, string> after = SetFacts.Read(ns, mirror?.MirroredImage);
-        SetFacts.Unexplained(facts, after, results).ToList().ForEach(timeline.AddViolation);
+        Dictionary<string, string> newFacts = SetFacts.Read(ns, mirror?.MirroredImage);
+        SetFacts.Unexplained(facts, newFacts, results).ToList().ForEach(timeline.AddViolation);
         AssertNothingIsLeft(round);
         string history = clients.AssertValid();
         Assert.True(timeline.Violations.Count == 0, string.Join('\n', timeline.Violations));
-        facts = after;
+        facts = newFacts;
         timeline.Add($"ROUND {number} passed: {history}");
     }
+
+    private static bool HasAllVoters(ServerSample sample) =>
+        sample.Voters.Length >= 3 && sample.Voters.All(sample.Working.Contains);
 
     private void Recreate(string creation)
     {
@@ -167,16 +169,26 @@ internal sealed class Storm : IDisposable
                     lease.At("spec").TryGetProperty("holderIdentity", out JsonElement name) ? $"{name}" : null
                 )
         );
-        excusedHolder = round.Operators.Any(one =>
-            one.CanLeaveLease && holder.Contains($"process {one.ProcessId},", StringComparison.Ordinal)
-        )
-            ? holder
-            : excusedHolder;
-        Assert.True(holder.Length == 0 || holder == excusedHolder, $"The Lease is left to {holder}.");
-        string[] left = [];
-        bool isClean = Wait.IsTrueWithin(TimeSpan.FromMinutes(1), () =>
-            (left = [.. SetFacts.Annotations(ns), .. holder.Length == 0 ? SetFacts.HelperPods(ns) : []]) is []
+        bool mayRemain = round.Operators.Any(commandOperator =>
+            commandOperator.CanLeaveLease
+            && holder.Contains($"process {commandOperator.ProcessId},", StringComparison.Ordinal)
         );
-        Assert.True(isClean, $"These are left: {string.Join(", ", left)}");
+        if (mayRemain)
+        {
+            allowedLeaseHolder = holder;
+        }
+        Assert.True(holder.Length == 0 || holder == allowedLeaseHolder, $"The Lease is left to {holder}.");
+        string[] leftovers = [];
+        bool isClean = Wait.IsTrueWithin(TimeSpan.FromMinutes(1), () =>
+        {
+            leftovers = [.. SetFacts.Annotations(ns)];
+            if (holder.Length == 0)
+            {
+                leftovers = [.. leftovers, .. SetFacts.HelperPods(ns)];
+            }
+
+            return leftovers.Length == 0;
+        });
+        Assert.True(isClean, $"These are left: {string.Join(", ", leftovers)}");
     }
 }

@@ -4,16 +4,17 @@ namespace ConsulPets.Cluster.Tests.Storms;
 /// <param name="Claims">The values of <see cref="SetFacts"/> after the command. All others must stay.</param>
 internal sealed record StormCommand(string Script, params (string Fact, string Value)[] Claims)
 {
-    private const string Harmful = "harmful";
-    private const string Rejected = $"checks = @(@{{ name = '{Harmful}'; args = @('true'); interval = '10s' }})";
-    private const string Throttling =
-        $"node_meta = @{{ {Harmful} = 'yes' }}; limits = @{{ rpc_rate = 5; rpc_max_burst = 0 }}";
+    private const string HarmfulMarker = "harmful";
+    private const string RejectedSetting =
+        $"checks = @(@{{ name = '{HarmfulMarker}'; args = @('true'); interval = '10s' }})";
+    private const string ThrottlingSetting =
+        $"node_meta = @{{ {HarmfulMarker} = 'yes' }}; limits = @{{ rpc_rate = 5; rpc_max_burst = 0 }}";
     private const string TooManyCores = "900";
 
-    /// <summary>The command without which this one refuses. It runs without faults.</summary>
+    /// <summary>The command that must run before this one. It runs without faults.</summary>
     public string? Prequel { get; init; }
 
-    /// <summary>The command without which there is no set to heal. It runs without faults.</summary>
+    /// <summary>The command that creates the set again after a removal. It runs without faults.</summary>
     public string? Sequel { get; init; }
 
     public bool TakesLease { get; init; } = true;
@@ -29,7 +30,7 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     /// Returns whether the JSON of a Pod, or of its patch, has a change that a server rejects or that harms it.
     /// </summary>
     public static bool IsHarmful(string pod) =>
-        pod.Contains(Harmful, StringComparison.Ordinal)
+        pod.Contains(HarmfulMarker, StringComparison.Ordinal)
         || pod.Contains($"\"cpu\":\"{TooManyCores}\"", StringComparison.Ordinal);
 
     /// <summary>Returns the other name of the test cluster's Consul image.</summary>
@@ -39,10 +40,15 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     /// <summary>Returns the command that creates a set with these facts.</summary>
     public static string Creation(IReadOnlyDictionary<string, string> facts, string label)
     {
-        string protection =
-            facts[SetFacts.CA].Length > 0 ? "-Secure"
-            : facts[SetFacts.GossipKey].Length > 0 ? "-Gossip"
-            : string.Empty;
+        string protection = string.Empty;
+        if (facts[SetFacts.CA].Length > 0)
+        {
+            protection = "-Secure";
+        }
+        else if (facts[SetFacts.GossipKey].Length > 0)
+        {
+            protection = "-Gossip";
+        }
         string config = QuickServers.Replace(
             "-ServerConfig @{",
             $"-ServerConfig @{{ limits = @{{ kv_max_value_size = {facts[SetFacts.Setting]} }};",
@@ -66,37 +72,37 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     {
         string image = OtherName(facts[SetFacts.Image]);
         string size = facts[SetFacts.Size] == "3" ? "5" : "3";
-        int drawn = random.Next(10_000, 20_000);
-        string number = $"{drawn}";
+        int randomNumber = random.Next(10_000, 20_000);
+        string number = $"{randomNumber}";
         int ordinal = random.Next(3);
-        (string server, string next) = ($"consul-{ordinal}", $"consul-{(ordinal + 1) % 3}");
-        StormCommand[] stopping =
+        (string server, string nextServer) = ($"consul-{ordinal}", $"consul-{(ordinal + 1) % 3}");
+        StormCommand[] stoppingCommands =
         [
             new($"Update-ConsulPetSet consul -Image {image} -SnapshotPath $folder", (SetFacts.Image, image)),
-            Update(drawn, way: drawn % 5),
+            CreateUpdate(randomNumber, method: randomNumber % 5),
             new(
                 "Undo-ConsulPetSet consul -SkipSnapshot",
                 [.. SetFacts.OfTemplate.Select(static fact => (fact, SetFacts.Any))]
             ),
             new(
                 $"Restart-ConsulPetSet consul {(random.Next(2) == 0 ? "-InPlace" : null)}",
-                Restarts("consul-0", "consul-1", "consul-2")
+                ClaimRestarts("consul-0", "consul-1", "consul-2")
             ),
-            new($"Restart-ConsulPet {server} -Wait", Restarts(server)),
-            new($"Restart-ConsulPet {server}, {next}", Restarts(server, next)),
+            new($"Restart-ConsulPet {server} -Wait", ClaimRestarts(server)),
+            new($"Restart-ConsulPet {server}, {nextServer}", ClaimRestarts(server, nextServer)),
             new($"Reset-ConsulPet {server}", (SetFacts.VolumeOf(server), SetFacts.Other)),
             new(
                 $"Resize-ConsulPetSet consul {size} -VolumePolicy {(random.Next(2) == 0 ? "Delete" : "Retain")}",
                 (SetFacts.Size, size)
             ),
         ];
-        StormCommand[] others =
+        StormCommand[] otherCommands =
         [
             new(
                 $"Update-ConsulPetSet consul -Image {image} -SkipSnapshot -ReplacePods -Canary",
                 (SetFacts.Image, image)
             ),
-            new("Suspend-ConsulPetSet consul", Restarts("consul-0", "consul-1", "consul-2")) { StopsSet = true },
+            new("Suspend-ConsulPetSet consul", ClaimRestarts("consul-0", "consul-1", "consul-2")) { StopsSet = true },
             new("Resume-ConsulPetSet consul"),
             new(
                 "Remove-ConsulPetSet consul",
@@ -134,12 +140,14 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new("Import-ConsulPetSet consul"),
             new($"Get-ConsulRaftPeer consul | Where-Object Name -eq {server} | Remove-ConsulRaftPeer"),
         ];
-        StormCommand[] wrong =
+        StormCommand[] invalidCommands =
         [
             new($"Update-ConsulPetSet consul -Image {TestCluster.MissingImage} -SkipSnapshot"),
             new("Update-ConsulPetSet consul -ServerConfig @{ raft_trailing_logs = 'many' }"),
-            new($"Update-ConsulPetSet consul -ServerConfig @{{ {Rejected} }}"),
-            new($"Update-ConsulPetSet consul -ServerConfig @{{ {(canThrottle ? Throttling : Rejected)} }}"),
+            new($"Update-ConsulPetSet consul -ServerConfig @{{ {RejectedSetting} }}"),
+            new(
+                $"Update-ConsulPetSet consul -ServerConfig @{{ {(canThrottle ? ThrottlingSetting : RejectedSetting)} }}"
+            ),
             new(
                 $"Update-ConsulPetSet consul -Resources @{{ requests = @{{ cpu = {TooManyCores}; memory = '128Mi' }} }}"
             ),
@@ -147,24 +155,26 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new("Reset-ConsulPet consul-9"),
             new("New-ConsulPetSet consul -Image $image -Replicas 1 -PurgeVolumes"),
         ];
-        IEnumerable<StormCommand> ways = Enumerable.Range(2, 5).Select(way => Update(drawn, way % 5));
+        IEnumerable<StormCommand> updates = Enumerable
+            .Range(2, 5)
+            .Select(method => CreateUpdate(randomNumber, method % 5));
         return
         [
-            .. stopping,
-            .. stopping,
-            .. ways,
-            .. stopping[5..],
-            .. others,
-            .. wrong.Select(static command => command with { MustFail = true }),
+            .. stoppingCommands,
+            .. stoppingCommands,
+            .. updates,
+            .. stoppingCommands[5..],
+            .. otherCommands,
+            .. invalidCommands.Select(static command => command with { MustFail = true }),
         ];
     }
 
-    // Each way of an update: nothing, a reload, a resize, a restart in place, and new Pods. Half of them pause after a
+    // Each update method: nothing, a reload, a resize, a restart in place, and new Pods. Half of them pause after a
     // canary first.
-    private static StormCommand Update(int number, int way)
+    private static StormCommand CreateUpdate(int number, int method)
     {
         string memory = $"{130 + (number % 97)}Mi";
-        (string change, string fact, string value) = way switch
+        (string change, string fact, string value) = method switch
         {
             0 => (
                 $"-ServerConfig @{{ autopilot = @{{ upgrade_version_tag = 'tag{number}' }} }}",
@@ -180,6 +190,6 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         return new(int.IsEvenInteger(number / 5) ? update : $"{update} -Canary; {update}", (fact, value));
     }
 
-    private static (string, string)[] Restarts(params string[] servers) =>
+    private static (string, string)[] ClaimRestarts(params string[] servers) =>
         [.. servers.Select(static server => (SetFacts.ContainerOf(server), SetFacts.Other))];
 }

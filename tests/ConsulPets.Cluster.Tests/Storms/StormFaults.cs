@@ -61,12 +61,12 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
     }
 
     /// <param name="fault">The fault.</param>
-    /// <param name="last">Returns when the fault is to end.</param>
-    public void Cause(StormFault fault, Action last)
+    /// <param name="waitForFaultEnd">Returns when the fault is to end.</param>
+    public void Cause(StormFault fault, Action waitForFaultEnd)
     {
         JsonElement[] pods = [.. ns.Api.List("pods").Where(static pod => IsServer(ClusterApi.NameOf(pod)))];
         JsonElement pod = pods.Length == 0 ? default : pods[fault.Pick % pods.Length];
-        if (pods.Length == 0 || ProcessOf(pod) is not { } process)
+        if (pods.Length == 0 || FindProcessId(pod) is not { } processId)
         {
             timeline.Add($"no fault {fault.Kind}: the server does not run");
             return;
@@ -77,7 +77,7 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
         switch (fault.Kind)
         {
             case FaultKind.CrashServer:
-                Signal(process, "KILL");
+                Signal(processId, "KILL");
                 return;
             case FaultKind.DeletePod or FaultKind.KillPod:
                 new Kubectl(ns).Run(
@@ -86,16 +86,16 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
                 );
                 return;
             case FaultKind.FreezeServer:
-                Signal(process, "STOP");
-                last();
-                if (ProcessOf(pod) == process)
+                Signal(processId, "STOP");
+                waitForFaultEnd();
+                if (FindProcessId(pod) == processId)
                 {
-                    Signal(process, "CONT");
+                    Signal(processId, "CONT");
                 }
 
                 break;
             case FaultKind.CutOffServer:
-                CutOff(process, last);
+                CutOff(processId, waitForFaultEnd);
                 break;
             default:
                 Drain($"{pod.At("spec.nodeName")}");
@@ -107,12 +107,12 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
 
     // The API server still reaches the server. The handle keeps the network of the Pod, because the process can end
     // meanwhile.
-    private static void CutOff(int process, Action last)
+    private static void CutOff(int processId, Action waitForFaultEnd)
     {
         SafeFileHandle network;
         try
         {
-            network = File.OpenHandle($"/proc/{process}/ns/net");
+            network = File.OpenHandle($"/proc/{processId}/ns/net");
         }
         catch (IOException)
         {
@@ -121,12 +121,12 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
 
         using (network)
         {
-            Firewall("-A");
-            last();
-            Firewall("-D");
+            ChangeFirewall("-A");
+            waitForFaultEnd();
+            ChangeFirewall("-D");
         }
 
-        void Firewall(string change)
+        void ChangeFirewall(string change)
         {
             string script =
                 "for chain in INPUT OUTPUT; do for p in tcp udp; "
@@ -157,7 +157,7 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
     }
 
     // The address can already belong to another Pod, so the namespace must match too.
-    private int? ProcessOf(JsonElement pod)
+    private int? FindProcessId(JsonElement pod)
     {
         if (!pod.At("status").TryGetProperty("podIP", out JsonElement address))
         {

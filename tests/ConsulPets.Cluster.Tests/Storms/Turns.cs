@@ -4,9 +4,9 @@ namespace ConsulPets.Cluster.Tests.Storms;
 internal sealed class Turns
 {
     private readonly List<(string Name, Func<bool> IsRunning)> writers = [];
-    private volatile string? holder;
+    private volatile string? leaseHolder;
 
-    public void WroteLease(string name) => holder = name;
+    public void WroteLease(string name) => leaseHolder = name;
 
     /// <summary>Records that a command has changed the set, and returns the rule that this breaks.</summary>
     public string? Judge(string name, Func<bool> isRunning)
@@ -14,15 +14,15 @@ internal sealed class Turns
         lock (writers)
         {
             string? violation = null;
-            if (writers is [.., var last] && last.Name != name)
+            if (writers is [.., var lastWriter] && lastWriter.Name != name)
             {
                 if (writers.Exists(writer => writer.Name == name))
                 {
-                    violation = $"{name} changed the set again after {last.Name} did";
+                    violation = $"{name} changed the set again after {lastWriter.Name} did";
                 }
-                else if (last.IsRunning() && holder != name)
+                else if (lastWriter.IsRunning() && leaseHolder != name)
                 {
-                    violation = $"{name} changed the set without the Lease, while {last.Name} was working on it";
+                    violation = $"{name} changed the set without the Lease, while {lastWriter.Name} was working on it";
                 }
             }
 
