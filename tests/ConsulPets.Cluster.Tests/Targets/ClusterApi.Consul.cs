@@ -10,7 +10,7 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 public sealed partial class ClusterApi
 {
-    private readonly ConcurrentDictionary<string, (bool IsTls, string? Token)> sets = new();
+    private readonly ConcurrentDictionary<string, (bool IsTls, string? Token)> securityBySet = new();
     private readonly ConcurrentBag<string> secretsRead = [];
 
     /// <summary>All secret values that the test read. The Secrets may have other values now.</summary>
@@ -24,7 +24,7 @@ public sealed partial class ClusterApi
     {
         try
         {
-            (int code, string text) = AskConsul(HttpMethod.Put, pod, $"kv/{key}", value, isPlain: isPlain);
+            (int code, string text) = SendToConsul(HttpMethod.Put, pod, $"kv/{key}", value, isPlain: isPlain);
             return code == 200 && text.Trim() == "true";
         }
         catch (HttpRequestException)
@@ -40,11 +40,16 @@ public sealed partial class ClusterApi
     /// Returns the leader's IP address from the agent of a Pod, or null if the agent knows none or does not answer in
     /// time.
     /// </summary>
-    public string? Leader(string pod, TimeSpan timeout) =>
-        TryAskConsul(HttpMethod.Get, pod, "status/leader", timeout)?.GetString()!.Split(':')[0]
-            is { Length: > 0 } leader
-            ? leader
-            : null;
+    public string? Leader(string pod, TimeSpan timeout)
+    {
+        if (TryAskConsul(HttpMethod.Get, pod, "status/leader", timeout) is not { } response)
+        {
+            return null;
+        }
+
+        string address = response.GetString()!.Split(':')[0];
+        return address.Length > 0 ? address : null;
+    }
 
     /// <summary>
     /// Sends one request to the agent of a Pod, and returns the response, or null if the request fails or takes too
@@ -55,9 +60,8 @@ public sealed partial class ClusterApi
         using var timeoutSource = new CancellationTokenSource(timeout);
         try
         {
-            return AskConsul(method, pod, path, body, cancellationToken: timeoutSource.Token) is (200, var text)
-                ? JsonDocument.Parse(text).RootElement
-                : null;
+            (int code, string text) = SendToConsul(method, pod, path, body, cancellationToken: timeoutSource.Token);
+            return code == 200 ? JsonDocument.Parse(text).RootElement : null;
         }
         catch (Exception exception)
             when (exception is HttpRequestException or OperationCanceledException
@@ -75,18 +79,21 @@ public sealed partial class ClusterApi
         using var timeoutSource = new CancellationTokenSource(timeout);
         try
         {
-            return AskConsul(
-                    HttpMethod.Get,
-                    pod,
-                    "operator/raft/configuration?stale",
-                    cancellationToken: timeoutSource.Token
-                )
-                    is (200, var text)
-                && JsonDocument
-                    .Parse(text)
-                    .RootElement.At("Servers")
-                    .EnumerateArray()
-                    .Any(peer => peer.At("Node").GetString() == pod && peer.At("Voter").GetBoolean());
+            (int code, string text) = SendToConsul(
+                HttpMethod.Get,
+                pod,
+                "operator/raft/configuration?stale",
+                cancellationToken: timeoutSource.Token
+            );
+            if (code != 200)
+            {
+                return false;
+            }
+
+            JsonElement peers = JsonDocument.Parse(text).RootElement.At("Servers");
+            return peers
+                .EnumerateArray()
+                .Any(peer => peer.At("Node").GetString() == pod && peer.At("Voter").GetBoolean());
         }
         catch (Exception exception)
             when (exception is HttpRequestException or OperationCanceledException
@@ -102,13 +109,19 @@ public sealed partial class ClusterApi
     {
         try
         {
-            return AskConsul(HttpMethod.Get, pod, "operator/raft/configuration", isPlain: isPlain) is (200, var text)
-                ? JsonDocument
-                    .Parse(text)
-                    .RootElement.At("Servers")
-                    .EnumerateArray()
-                    .Count(static peer => peer.At("Voter").GetBoolean())
-                : null;
+            (int code, string text) = SendToConsul(
+                HttpMethod.Get,
+                pod,
+                "operator/raft/configuration",
+                isPlain: isPlain
+            );
+            if (code != 200)
+            {
+                return null;
+            }
+
+            JsonElement peers = JsonDocument.Parse(text).RootElement.At("Servers");
+            return peers.EnumerateArray().Count(static peer => peer.At("Voter").GetBoolean());
         }
         catch (HttpRequestException)
         {
@@ -127,24 +140,28 @@ public sealed partial class ClusterApi
     /// <summary>The same for an item that can be missing.</summary>
     public JsonElement? FindConsul(string pod, string path)
     {
-        (int Code, string Text) answer = (0, string.Empty);
+        (int Code, string Text) response = (0, string.Empty);
 
         // On a busy machine, an election can begin at any time.
         Wait.Until(
-            () => (answer = AskConsul(HttpMethod.Get, pod, path)).Code != 500,
-            () => $"{path} of {pod}: {answer.Text}"
+            () =>
+            {
+                response = SendToConsul(HttpMethod.Get, pod, path);
+                return response.Code != 500;
+            },
+            () => $"{path} of {pod}: {response.Text}"
         );
-        return answer.Code switch
+        return response.Code switch
         {
-            200 => JsonDocument.Parse(answer.Text).RootElement,
+            200 => JsonDocument.Parse(response.Text).RootElement,
             404 => null,
-            _ => throw new InvalidOperationException($"{path} of {pod}: {answer.Code} {answer.Text}"),
+            _ => throw new InvalidOperationException($"{path} of {pod}: {response.Code} {response.Text}"),
         };
     }
 
     /// <summary>Returns the HTTP status of a request with a token. An empty token is the anonymous one.</summary>
     public int ConsulStatus(string pod, string path, string token) =>
-        AskConsul(HttpMethod.Get, pod, path, token: token).Code;
+        SendToConsul(HttpMethod.Get, pod, path, token: token).Code;
 
     /// <summary>
     /// Sends a body to a path of Consul's HTTP API until Consul accepts it, and returns the response. New servers and
@@ -152,23 +169,31 @@ public sealed partial class ClusterApi
     /// </summary>
     public string PutConsul(string pod, string path, string body, string? token = null)
     {
-        (int Code, string Text) answer = (0, string.Empty);
+        (int Code, string Text) response = (0, string.Empty);
         Wait.Until(
-            () => (answer = TryPutConsul(pod, path, body, token)).Code == 200,
-            () => $"{path} of {pod}: {answer.Code} {answer.Text}"
+            () =>
+            {
+                response = TryPutConsul(pod, path, body, token);
+                return response.Code == 200;
+            },
+            () => $"{path} of {pod}: {response.Code} {response.Text}"
         );
-        return answer.Text;
+        return response.Text;
     }
 
     /// <summary>Posts a body until Consul accepts it, and returns the response.</summary>
     public string PostConsul(string pod, string path, string body)
     {
-        (int Code, string Text) answer = (0, string.Empty);
+        (int Code, string Text) response = (0, string.Empty);
         Wait.Until(
-            () => (answer = AskConsul(HttpMethod.Post, pod, path, body)).Code == 200,
-            () => $"{path} of {pod}: {answer.Code} {answer.Text}"
+            () =>
+            {
+                response = SendToConsul(HttpMethod.Post, pod, path, body);
+                return response.Code == 200;
+            },
+            () => $"{path} of {pod}: {response.Code} {response.Text}"
         );
-        return answer.Text;
+        return response.Text;
     }
 
     /// <summary>
@@ -177,32 +202,32 @@ public sealed partial class ClusterApi
     /// </summary>
     public string BootstrapAcls(string[] pods)
     {
-        (int Code, string Text) answer = (0, string.Empty);
+        (int Code, string Text) response = (0, string.Empty);
         Wait.Until(
             () =>
             {
-                answer = TryPutConsul(pods[0], "acl/bootstrap", string.Empty, string.Empty);
-                if (Regex.Match(answer.Text, @"(?<=reset index: )\d+") is { Success: true } index)
+                response = TryPutConsul(pods[0], "acl/bootstrap", string.Empty, string.Empty);
+                if (Regex.Match(response.Text, @"(?<=reset index: )\d+") is { Success: true } index)
                 {
                     Array.ForEach(pods, pod =>
                         Run(pod, "sh", "-c", $"echo {index} > /consul/data/acl-bootstrap-reset")
                     );
                 }
 
-                return answer.Code == 200;
+                return response.Code == 200;
             },
-            () => $"acl/bootstrap of {pods[0]}: {answer.Code} {answer.Text}"
+            () => $"acl/bootstrap of {pods[0]}: {response.Code} {response.Text}"
         );
-        return JsonDocument.Parse(answer.Text).RootElement.At("SecretID").ToString();
+        return JsonDocument.Parse(response.Text).RootElement.At("SecretID").ToString();
     }
 
     /// <summary>The ACL token of a set of this module or of a Helm release, or null if it has none.</summary>
-    public string? ConsulToken(string set) =>
-        Names("secrets")
-            .FirstOrDefault(name => name == $"{set}-token" || name == HelmRelease.SecretOf(set, "bootstrap-acl-token"))
-            is { } secret
-            ? Secret(secret, "token")
-            : null;
+    public string? ConsulToken(string set)
+    {
+        string helmSecret = HelmRelease.SecretOf(set, "bootstrap-acl-token");
+        string? secret = Names("secrets").FirstOrDefault(name => name == $"{set}-token" || name == helmSecret);
+        return secret is null ? null : Secret(secret, "token");
+    }
 
     /// <summary>An entry of a Secret.</summary>
     public string Secret(string name, string entry)
@@ -221,7 +246,7 @@ public sealed partial class ClusterApi
             )
             .Any(static secret => secret.GetProperty("data").TryGetProperty("tls.key", out _));
 
-    private (int Code, string Text) AskConsul(
+    private (int Code, string Text) SendToConsul(
         HttpMethod method,
         string pod,
         string path,
@@ -232,32 +257,32 @@ public sealed partial class ClusterApi
     )
     {
         string set = pod[..pod.LastIndexOf('-')];
-        (bool isTls, string? ownToken) = isPlain
+        (bool isTls, string? setToken) = isPlain
             ? default
-            : sets.GetOrAdd(set, name => (HasTls(name), ConsulToken(name)));
+            : securityBySet.GetOrAdd(set, name => (HasTls(name), ConsulToken(name)));
         string target = isTls ? $"https:{pod}:8501" : $"http:{pod}:8500";
-        (int Code, string Text) answer = Ask(
+        (int Code, string Text) response = SendUnchecked(
             method,
-            $"{Collection("pods")}/{target}/proxy/v1/{path}",
+            $"{GetCollectionPath("pods")}/{target}/proxy/v1/{path}",
             body,
             "application/octet-stream",
-            token ?? ownToken,
+            token ?? setToken,
             cancellationToken
         );
-        if (answer.Code is not (200 or 404))
+        if (response.Code is not (200 or 404))
         {
             // A set that was created again can have other secrets.
-            sets.TryRemove(set, out _);
+            securityBySet.TryRemove(set, out _);
         }
 
-        return answer;
+        return response;
     }
 
     private (int Code, string Text) TryPutConsul(string pod, string path, string body, string? token)
     {
         try
         {
-            return AskConsul(HttpMethod.Put, pod, path, body, token);
+            return SendToConsul(HttpMethod.Put, pod, path, body, token);
         }
         catch (HttpRequestException exception)
         {

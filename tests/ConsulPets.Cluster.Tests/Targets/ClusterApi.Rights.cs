@@ -37,7 +37,7 @@ public sealed partial class ClusterApi
 
         bool IsAllowed()
         {
-            (int code, string text) = Ask(
+            (int code, string text) = SendUnchecked(
                 HttpMethod.Post,
                 "/apis/authorization.k8s.io/v1/subjectaccessreviews",
                 review,

@@ -13,16 +13,17 @@ namespace ConsulPets.Cluster.Tests;
 /// <param name="namespaceName">The namespace of all objects that are in one.</param>
 public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceName)
 {
-    private static readonly TimeSpan LongestCommand = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(3);
 
     /// <summary>The preferred version of PodDisruptionBudgets: policy/v1 since Kubernetes 1.21.</summary>
     public string PolicyVersion => Get("/apis/policy").At("preferredVersion.groupVersion").GetString()!;
 
     public JsonElement Get(string path) => Send(HttpMethod.Get, path);
 
-    public JsonElement Get(string resource, string name) => Get($"{Collection(resource)}/{name}");
+    public JsonElement Get(string resource, string name) => Get($"{GetCollectionPath(resource)}/{name}");
 
-    public JsonElement[] List(string resource) => [.. Get(Collection(resource)).GetProperty("items").EnumerateArray()];
+    public JsonElement[] List(string resource) =>
+        [.. Get(GetCollectionPath(resource)).GetProperty("items").EnumerateArray()];
 
     /// <summary>Reports all objects before it returns, and again after each change, until it is canceled.</summary>
     public async Task WatchAsync(
@@ -34,23 +35,22 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
         // The API server ends each watch after some time.
         while (true)
         {
-            JsonElement list = Get(Collection(resource));
+            JsonElement list = Get(GetCollectionPath(resource));
             Dictionary<string, JsonElement> items = list.At("items").EnumerateArray().ToDictionary(NameOf);
             report(items);
-            string path = $"{Collection(resource)}?watch=true&resourceVersion={list.At("metadata.resourceVersion")}";
+            string path =
+                $"{GetCollectionPath(resource)}?watch=true&resourceVersion={list.At("metadata.resourceVersion")}";
             using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(client.BaseUri, path));
-            await (
-                client.Credentials?.ProcessHttpRequestAsync(request, cancellationToken) ?? Task.CompletedTask
-            ).ConfigureAwait(false);
+            if (client.Credentials is { } credentials)
+            {
+                await credentials.ProcessHttpRequestAsync(request, cancellationToken).ConfigureAwait(false);
+            }
             using HttpResponseMessage response = await client
                 .HttpClient.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
                 .ConfigureAwait(false);
-            using var reader = new StreamReader(
-                await response
-                    .EnsureSuccessStatusCode()
-                    .Content.ReadAsStreamAsync(cancellationToken)
-                    .ConfigureAwait(false)
-            );
+            response.EnsureSuccessStatusCode();
+            Stream stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+            using var reader = new StreamReader(stream);
             while (await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false) is { } line)
             {
                 JsonElement change = JsonElement.Parse(line);
@@ -76,9 +76,9 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     /// </summary>
     public void Create(string yaml)
     {
-        foreach (JsonObject json in Documents(yaml))
+        foreach (JsonObject json in ParseDocuments(yaml))
         {
-            Send(HttpMethod.Post, Collection(ResourceOf(json)), json.ToJsonString(), "application/json");
+            Send(HttpMethod.Post, GetCollectionPath(ResourceOf(json)), json.ToJsonString(), "application/json");
             if (ResourceOf(json) is "rolebindings" or "clusterrolebindings")
             {
                 WaitForBinding(json);
@@ -89,9 +89,9 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     /// <summary>Applies a manifest on the server's side.</summary>
     public void Apply(string yaml, string manager)
     {
-        foreach (JsonObject json in Documents(yaml))
+        foreach (JsonObject json in ParseDocuments(yaml))
         {
-            string path = $"{Collection(ResourceOf(json))}/{json["metadata"]!["name"]}?fieldManager={manager}";
+            string path = $"{GetCollectionPath(ResourceOf(json))}/{json["metadata"]!["name"]}?fieldManager={manager}";
             Send(HttpMethod.Patch, path, json.ToJsonString(), "application/apply-patch+yaml");
         }
     }
@@ -106,7 +106,7 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
 
     /// <summary>Returns the answer to a dry run that creates an object.</summary>
     public string TryCreate(string resource, string json) =>
-        Ask(HttpMethod.Post, $"{Collection(resource)}?dryRun=All", json, "application/json").Text;
+        SendUnchecked(HttpMethod.Post, $"{GetCollectionPath(resource)}?dryRun=All", json, "application/json").Text;
 
     /// <summary>Creates a service account and returns a token of it.</summary>
     public string CreateAccount(string name)
@@ -140,18 +140,24 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
 
     /// <summary>Changes an object by a strategic merge patch.</summary>
     public void Patch(string resource, string name, string patch) =>
-        Send(HttpMethod.Patch, $"{Collection(resource)}/{name}", patch, "application/strategic-merge-patch+json");
+        Send(
+            HttpMethod.Patch,
+            $"{GetCollectionPath(resource)}/{name}",
+            patch,
+            "application/strategic-merge-patch+json"
+        );
 
-    public void Delete(string resource, string name) => Send(HttpMethod.Delete, $"{Collection(resource)}/{name}");
+    public void Delete(string resource, string name) =>
+        Send(HttpMethod.Delete, $"{GetCollectionPath(resource)}/{name}");
 
     /// <summary>Deletes Pods without a grace period, as if their nodes had failed.</summary>
     public void KillPods(params string[] pods) =>
-        Array.ForEach(pods, pod => Send(HttpMethod.Delete, $"{Collection("pods")}/{pod}?gracePeriodSeconds=0"));
+        Array.ForEach(pods, pod => Send(HttpMethod.Delete, $"{GetCollectionPath("pods")}/{pod}?gracePeriodSeconds=0"));
 
     /// <summary>Runs a command in the consul container of a Pod, and returns what it prints.</summary>
     public string Run(string pod, params string[] command)
     {
-        using var timeoutSource = new CancellationTokenSource(LongestCommand);
+        using var timeoutSource = new CancellationTokenSource(CommandTimeout);
         string output = string.Empty;
         string errors = string.Empty;
         int code = client
@@ -178,7 +184,9 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
 
     /// <summary>Returns the log of a Pod, or an empty text if there is none yet.</summary>
     public string Log(string pod) =>
-        Ask(HttpMethod.Get, $"{Collection("pods")}/{pod}/log") is { Code: 200, Text: var text } ? text : string.Empty;
+        SendUnchecked(HttpMethod.Get, $"{GetCollectionPath("pods")}/{pod}/log") is { Code: 200, Text: var text }
+            ? text
+            : string.Empty;
 
     /// <summary>Stops a node of the sandbox with all its Pods, as if its power failed.</summary>
     public void StopNode(string node) => PostToSandbox($"nodes/{node}/stop");
@@ -214,7 +222,7 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
 
     public static string NameOf(JsonElement item) => item.At("metadata.name").GetString()!;
 
-    private static IEnumerable<JsonObject> Documents(string yaml) =>
+    private static IEnumerable<JsonObject> ParseDocuments(string yaml) =>
         KubernetesYaml
             .LoadAllFromString(yaml)
             .Select(static document => JsonNode.Parse(KubernetesJson.Serialize(document))!.AsObject());
@@ -224,7 +232,7 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     private void PostToSandbox(string path, string body = "{}") =>
         Send(HttpMethod.Post, $"/sandbox/{path}", body, "application/json");
 
-    private string Collection(string resource)
+    private string GetCollectionPath(string resource)
     {
         string group = resource switch
         {
@@ -252,19 +260,19 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
         return isClusterWide ? $"{group}/{resource}" : $"{group}/namespaces/{namespaceName}/{resource}";
     }
 
-    private JsonElement Send(HttpMethod method, string path, string? body = null, string? type = null)
+    private JsonElement Send(HttpMethod method, string path, string? body = null, string? contentType = null)
     {
-        (int code, string text) = Ask(method, path, body, type);
+        (int code, string text) = SendUnchecked(method, path, body, contentType);
         return code < 300
             ? JsonDocument.Parse(text).RootElement
             : throw new InvalidOperationException($"{method} {path}: {code} {text}");
     }
 
-    private (int Code, string Text) Ask(
+    private (int Code, string Text) SendUnchecked(
         HttpMethod method,
         string path,
         string? body = null,
-        string? type = null,
+        string? contentType = null,
         string? consulToken = null,
         CancellationToken cancellationToken = default
     )
@@ -277,7 +285,7 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
 
         if (body is not null)
         {
-            request.Content = new StringContent(body, new MediaTypeHeaderValue(type!));
+            request.Content = new StringContent(body, new MediaTypeHeaderValue(contentType!));
         }
 
         client.Credentials?.ProcessHttpRequestAsync(request, CancellationToken.None).GetAwaiter().GetResult();

@@ -24,31 +24,38 @@ internal static class FalseGossip
         byte[] state =
         [
             SyncOfSerf,
-            .. Map(
-                ("LTime", Number(time + 1)),
-                ("StatusLTimes", Map((member, Number(time)))),
-                ("LeftMembers", [0x91, .. Text(member)]),
-                ("EventLTime", Number(1)),
+            .. EncodeMap(
+                ("LTime", EncodeNumber(time + 1)),
+                ("StatusLTimes", EncodeMap((member, EncodeNumber(time)))),
+                ("LeftMembers", [0x91, .. EncodeText(member)]),
+                ("EventLTime", EncodeNumber(1)),
                 ("Events", [0x90]),
-                ("QueryLTime", Number(1))
+                ("QueryLTime", EncodeNumber(1))
             ),
         ];
-        byte[] head = Map(("Nodes", Number(0)), ("UserStateLen", Number((ulong)state.Length)), ("Join", [0xc2]));
+        byte[] header = EncodeMap(
+            ("Nodes", EncodeNumber(0)),
+            ("UserStateLen", EncodeNumber((ulong)state.Length)),
+            ("Join", [0xc2])
+        );
         using var connection = new TcpClient(agentAddress, 8301);
         connection.ReceiveTimeout = 10_000;
-        connection.GetStream().Write([SyncOfMemberlist, .. head, .. state]);
+        connection.GetStream().Write([SyncOfMemberlist, .. header, .. state]);
 
         // The agent answers after it has read everything.
         Assert.True(connection.GetStream().Read(new byte[1]) == 1, $"{agentAddress} does not answer");
     }
 
     // The encoding is MessagePack.
-    private static byte[] Map(params (string Key, byte[] Value)[] pairs) =>
-        [(byte)(0x80 | pairs.Length), .. pairs.SelectMany(static pair => (byte[])[.. Text(pair.Key), .. pair.Value])];
+    private static byte[] EncodeMap(params (string Key, byte[] Value)[] pairs) =>
+        [
+            (byte)(0x80 | pairs.Length),
+            .. pairs.SelectMany(static pair => (byte[])[.. EncodeText(pair.Key), .. pair.Value]),
+        ];
 
-    private static byte[] Text(string text) => [(byte)(0xa0 | text.Length), .. Encoding.ASCII.GetBytes(text)];
+    private static byte[] EncodeText(string text) => [(byte)(0xa0 | text.Length), .. Encoding.ASCII.GetBytes(text)];
 
-    private static byte[] Number(ulong number)
+    private static byte[] EncodeNumber(ulong number)
     {
         byte[] bytes = [0xcf, .. new byte[8]];
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(1), number);

@@ -21,16 +21,22 @@ public static class KilledProcess
         while (writes.Count < MaximumRuns)
         {
             List<string> kinds = writes.ConvertAll(static write => write.Split(' ')[0]);
-            IEnumerable<string> repeated = writes
+            IEnumerable<string> repeatedWrites = writes
                 .CountBy(static write => write)
                 .Where(static write => write.Value == RunsPerWrite)
                 .Select(static write => write.Key);
-            if (kinds.LastOrDefault() == lastKind || Run(ns, command, Tier.IsMatrix ? repeated : kinds) is not { } last)
+            if (kinds.LastOrDefault() == lastKind)
             {
                 return kinds;
             }
 
-            writes.Add(last);
+            string? lastWrite = Run(ns, command, Tier.IsMatrix ? repeatedWrites : kinds);
+            if (lastWrite is null)
+            {
+                return kinds;
+            }
+
+            writes.Add(lastWrite);
         }
 
         throw new InvalidOperationException(
@@ -60,8 +66,8 @@ public static class KilledProcess
         }
 
         string text = $"\n{output.GetAwaiter().GetResult()}";
-        const string Killed = "\nkilled after: ";
-        int index = text.IndexOf(Killed, StringComparison.Ordinal);
+        const string KilledMarker = "\nkilled after: ";
+        int index = text.IndexOf(KilledMarker, StringComparison.Ordinal);
         if (index < 0)
         {
             Assert.True(
@@ -79,6 +85,6 @@ public static class KilledProcess
             ns.Api.Patch("leases", lease, """{"spec":{"leaseDurationSeconds":1}}""");
         }
 
-        return text[(index + Killed.Length)..].Trim();
+        return text[(index + KilledMarker.Length)..].Trim();
     }
 }

@@ -12,12 +12,12 @@ public sealed class LeaderWatch : IDisposable
     // A Pod that was just deleted does not answer at all.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    private readonly CancellationTokenSource ending = new();
+    private readonly CancellationTokenSource stopSource = new();
     private readonly Lock gate = new();
     private readonly Thread[] threads;
     private readonly HashSet<string> leaders = [];
-    private long last = Stopwatch.GetTimestamp();
-    private TimeSpan longest;
+    private long lastLeaderTimestamp = Stopwatch.GetTimestamp();
+    private TimeSpan longestGap;
 
     public LeaderWatch(TestNamespace ns, params string[] servers)
     {
@@ -50,40 +50,40 @@ public sealed class LeaderWatch : IDisposable
     /// </summary>
     public TimeSpan End()
     {
-        ending.Cancel();
+        stopSource.Cancel();
         Array.ForEach(threads, static thread => thread.Join());
-        Note(null);
-        return longest;
+        RecordLeader(null);
+        return longestGap;
     }
 
     public void Dispose()
     {
         End();
-        ending.Dispose();
+        stopSource.Dispose();
     }
 
     private void Watch(Func<string?> getLeader)
     {
-        while (!ending.IsCancellationRequested)
+        while (!stopSource.IsCancellationRequested)
         {
             if (getLeader() is { } leader)
             {
-                Note(leader);
+                RecordLeader(leader);
             }
 
-            ending.Token.WaitHandle.WaitOne(Pause);
+            stopSource.Token.WaitHandle.WaitOne(Pause);
         }
     }
 
-    private void Note(string? leader)
+    private void RecordLeader(string? leader)
     {
         lock (gate)
         {
-            TimeSpan gap = Stopwatch.GetElapsedTime(last);
-            longest = gap > longest ? gap : longest;
+            TimeSpan gap = Stopwatch.GetElapsedTime(lastLeaderTimestamp);
+            longestGap = gap > longestGap ? gap : longestGap;
             if (leader is not null)
             {
-                last = Stopwatch.GetTimestamp();
+                lastLeaderTimestamp = Stopwatch.GetTimestamp();
                 leaders.Add(leader);
             }
         }

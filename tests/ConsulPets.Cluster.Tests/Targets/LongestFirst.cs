@@ -14,24 +14,24 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
 
     // Many scenarios of the tier "all" mostly wait for timers of Consul and Kubernetes. So more of them start while the
     // processors are idle.
-    private const int MostAtOnce = 8;
-    private const double LeastIdleShare = 0.3;
+    private const int MaxParallelism = 8;
+    private const double MinIdleShare = 0.3;
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(15);
 
     // These run last, one after another. A drain cordons nodes, which changes where the Pods of others run and what
     // their checks report.
-    private static readonly string[] Alone = [nameof(UnnoticedUpdateScenario), nameof(DrainScenario)];
+    private static readonly string[] ExclusiveScenarios = [nameof(UnnoticedUpdateScenario), nameof(DrainScenario)];
 
     // More busy scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster,
     // which uses the same cores.
-    private static readonly int AtOnce = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG")
+    private static readonly int DefaultParallelism = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG")
         is { Length: > 0 }
         ? 4
         : 6;
 
     // The average seconds of a test in each class, because the tier decides how many run. CONSULPETS_WRITE_TIMES=1
     // .ci/run measures them.
-    private static readonly Dictionary<string, int> Times = File.ReadLines(
+    private static readonly Dictionary<string, int> SecondsByClass = File.ReadLines(
             Repository.PathOf("tests", "ConsulPets.Cluster.Tests", "times.txt")
         )
         .Select(static line => line.Split(' '))
@@ -60,45 +60,53 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
             var total = new RunSummary();
             var phases = OrderTestCollections()
                 .OrderByDescending(static collection =>
-                    Times.GetValueOrDefault(ClassOf(collection.Item1), UnmeasuredSeconds) * collection.Item2.Count
+                    SecondsByClass.GetValueOrDefault(GetClassName(collection.Item1), UnmeasuredSeconds)
+                    * collection.Item2.Count
                 )
-                .GroupBy(static collection => Array.IndexOf(Alone, ClassOf(collection.Item1)));
+                .GroupBy(static collection => Array.IndexOf(ExclusiveScenarios, GetClassName(collection.Item1)));
             foreach (var phase in phases.OrderBy(static phase => phase.Key))
             {
-                var started = new List<Task<RunSummary>>();
+                var startedTasks = new List<Task<RunSummary>>();
                 foreach ((ITestCollection collection, List<IXunitTestCase> cases) in phase)
                 {
-                    await WaitForRoomAsync(started);
-                    started.Add(
+                    await WaitForFreeSlotAsync(startedTasks);
+                    startedTasks.Add(
                         Task.Run(() => RunTestCollectionAsync(messageBus, collection, cases, cancellationTokenSource))
                     );
                 }
 
-                Array.ForEach(await Task.WhenAll(started), total.Aggregate);
+                Array.ForEach(await Task.WhenAll(startedTasks), total.Aggregate);
             }
 
             return total;
         }
 
-        private static async Task WaitForRoomAsync(IReadOnlyList<Task> started)
+        private static async Task WaitForFreeSlotAsync(IReadOnlyList<Task> startedTasks)
         {
-            while (started.Where(static task => !task.IsCompleted).ToArray() is var running && running.Length >= AtOnce)
+            while (true)
             {
-                Processors? before =
-                    Tier.IsAll && OperatingSystem.IsLinux() && running.Length < MostAtOnce ? Processors.Read() : null;
+                Task[] runningTasks = [.. startedTasks.Where(static task => !task.IsCompleted)];
+                if (runningTasks.Length < DefaultParallelism)
+                {
+                    return;
+                }
+
+                bool canStartWhenIdle = Tier.IsAll && OperatingSystem.IsLinux() && runningTasks.Length < MaxParallelism;
+                Processors? timesBefore = canStartWhenIdle ? Processors.Read() : null;
                 Task period = Task.Delay(IdlePeriod);
-                await Task.WhenAny([period, .. running]);
-                if (
-                    period.IsCompleted
-                    && before is { } earlier
-                    && Processors.Read().IdleShareSince(earlier) > LeastIdleShare
-                )
+                await Task.WhenAny([period, .. runningTasks]);
+                if (!period.IsCompleted || timesBefore is null)
+                {
+                    continue;
+                }
+
+                if (Processors.Read().IdleShareSince(timesBefore.Value) > MinIdleShare)
                 {
                     return;
                 }
             }
         }
 
-        private static string ClassOf(ITestCollection collection) => collection.DisplayName.Split('.')[^1];
+        private static string GetClassName(ITestCollection collection) => collection.DisplayName.Split('.')[^1];
     }
 }

@@ -10,7 +10,7 @@ namespace ConsulPets.Cluster.Tests;
 internal sealed class Nginx : IDisposable
 {
     private const string Program = "/usr/sbin/nginx";
-    private const int LongestRequestLine = 4096;
+    private const int MaxRequestLineLength = 4096;
 
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-nginx-").FullName;
     private readonly Process process;
@@ -83,7 +83,7 @@ internal sealed class Nginx : IDisposable
         Assert.Empty(
             requests
                 .Where(static request =>
-                    request is ["400" or "413" or "414", "-" or "", _] || request[^1].Length > LongestRequestLine
+                    request is ["400" or "413" or "414", "-" or "", _] || request[^1].Length > MaxRequestLineLength
                 )
                 .Select(static request =>
                     $"{request[0]} for a line of {request[^1].Length} bytes: {request[^1].Split('?')[0]}"

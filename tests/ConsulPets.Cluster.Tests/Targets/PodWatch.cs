@@ -9,10 +9,10 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class PodWatch : IDisposable
 {
     private readonly TestNamespace ns;
-    private readonly CancellationTokenSource ending = new();
+    private readonly CancellationTokenSource stopSource = new();
     private readonly Dictionary<string, HashSet<string>> uids;
-    private readonly Task watching;
-    private string[] down = [];
+    private readonly Task watchTask;
+    private string[] mostPodsDown = [];
 
     /// <param name="ns">The namespace.</param>
     /// <param name="count">The number of servers of the set "consul" to watch, from the first.</param>
@@ -23,14 +23,14 @@ public sealed class PodWatch : IDisposable
     {
         this.ns = ns;
         uids = pods.ToDictionary(static pod => pod, static _ => new HashSet<string>());
-        watching = ns.Api.WatchAsync("pods", Observe, ending.Token);
+        watchTask = ns.Api.WatchAsync("pods", Observe, stopSource.Token);
     }
 
     /// <summary>Ends the watch and asserts that never two Pods were down at the same time.</summary>
     public void AssertNeverTwoDown()
     {
         End();
-        Assert.True(down.Length <= 1, $"down at the same time: {string.Join(", ", down)}");
+        Assert.True(mostPodsDown.Length <= 1, $"down at the same time: {string.Join(", ", mostPodsDown)}");
     }
 
     /// <summary>Asserts that too, and how often each Pod was replaced.</summary>
@@ -44,8 +44,8 @@ public sealed class PodWatch : IDisposable
 
     public void Dispose()
     {
-        ending.Cancel();
-        ending.Dispose();
+        stopSource.Cancel();
+        stopSource.Dispose();
     }
 
     private static bool IsRunning(JsonElement pod) =>
@@ -59,15 +59,18 @@ public sealed class PodWatch : IDisposable
     // The last changes can still be on their way.
     private void End()
     {
-        ending.Cancel();
-        Assert.ThrowsAny<OperationCanceledException>(watching.GetAwaiter().GetResult);
+        stopSource.Cancel();
+        Assert.ThrowsAny<OperationCanceledException>(watchTask.GetAwaiter().GetResult);
         Observe(ns.Api.List("pods").ToDictionary(ClusterApi.NameOf));
     }
 
     private void Observe(Dictionary<string, JsonElement> pods)
     {
-        string[] now = [.. uids.Keys.Where(name => !pods.TryGetValue(name, out JsonElement pod) || !IsRunning(pod))];
-        down = now.Length > down.Length ? now : down;
+        string[] podsDown =
+        [
+            .. uids.Keys.Where(name => !pods.TryGetValue(name, out JsonElement pod) || !IsRunning(pod)),
+        ];
+        mostPodsDown = podsDown.Length > mostPodsDown.Length ? podsDown : mostPodsDown;
         foreach (string name in uids.Keys.Where(pods.ContainsKey))
         {
             uids[name].Add(pods[name].At("metadata.uid").GetString()!);

@@ -65,86 +65,71 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
     {
         TestMethodDisplay display = discoveryOptions.MethodDisplayOrDefault();
         TestMethodDisplayOptions options = discoveryOptions.MethodDisplayOptionsOrDefault();
-        foreach (ClusterKind kind in Clusters(factAttribute))
+        foreach (ClusterKind kind in SelectClusters(factAttribute))
         {
             object[] arguments = [kind];
-            string? reason = TestCluster.SkipReason(kind)
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsMountNamespace))
-                        ? MountNamespace.SkipReason
-                        : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsKubectl))
-                        ? Kubectl.SkipReason
-                        : null
-                )
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsHelm)) ? Helm.SkipReason : null)
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsArgoCD))
-                        ? ArgoCD.SkipReason
-                        : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsS3))
-                        ? ObjectStore.SkipReason
-                        : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsNginx)) ? Nginx.SkipReason : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPrometheus))
-                        ? Prometheus.SkipReason
-                        : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsVault)) ? Vault.SkipReason : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPatroni))
-                        ? Patroni.SkipReason
-                        : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsCoreDns))
-                        ? CoreDns.SkipReason
-                        : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsChart))
-                        ? ChartMesh.SkipReason
-                        : null
-                )
-                ?? ConsulSkipReason(
-                    kind,
-                    factAttribute.GetNamedArgument<string?>(nameof(ScenarioAttribute.NeedsConsul))
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImages))
-                    && TestCluster.OldImages is null
-                        ? "needs two older versions of Consul: "
-                            + "export CONSULPETS_TEST_OLD_IMAGES=\"$(tests/cluster/old-consul.sh)\""
-                        : null
-                )
-                ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsModernImages))
-                    && TestCluster.ModernImages is null
-                        ? "needs two modern versions of Consul: see CONSULPETS_TEST_MODERN_IMAGES in tests/README.md"
-                        : null
-                );
+            string? reason = TestCluster.SkipReason(kind) ?? CheckRequirements(kind, factAttribute);
             yield return reason is null
                 ? new XunitTestCase(messages, display, options, testMethod, arguments)
                 : new XunitSkippedDataRowTestCase(messages, display, options, testMethod, reason, arguments);
         }
     }
 
-    private static string? ConsulSkipReason(ClusterKind kind, string? oldest) =>
-        Version.TryParse(oldest, out Version? version) && !TestCluster.Of(kind).HasConsul(version.Major, version.Minor)
-            ? $"needs Consul {oldest} or later: see CONSULPETS_CONSUL_VERSION in tests/cluster/README.md"
+    // Returns the reason to skip the scenario, or null if it can run.
+    private static string? CheckRequirements(ClusterKind kind, IAttributeInfo attribute)
+    {
+        // Some checks start a program, so each runs only if the scenario needs it.
+        (string Property, Func<string?> Check)[] requirements =
+        [
+            (nameof(ScenarioAttribute.NeedsMountNamespace), static () => MountNamespace.SkipReason),
+            (nameof(ScenarioAttribute.NeedsKubectl), static () => Kubectl.SkipReason),
+            (nameof(ScenarioAttribute.NeedsHelm), static () => Helm.SkipReason),
+            (nameof(ScenarioAttribute.NeedsArgoCD), static () => ArgoCD.SkipReason),
+            (nameof(ScenarioAttribute.NeedsS3), static () => ObjectStore.SkipReason),
+            (nameof(ScenarioAttribute.NeedsNginx), static () => Nginx.SkipReason),
+            (nameof(ScenarioAttribute.NeedsPrometheus), static () => Prometheus.SkipReason),
+            (nameof(ScenarioAttribute.NeedsVault), static () => Vault.SkipReason),
+            (nameof(ScenarioAttribute.NeedsPatroni), static () => Patroni.SkipReason),
+            (nameof(ScenarioAttribute.NeedsCoreDns), static () => CoreDns.SkipReason),
+            (nameof(ScenarioAttribute.NeedsChart), static () => ChartMesh.SkipReason),
+        ];
+        foreach ((string property, Func<string?> check) in requirements)
+        {
+            if (attribute.GetNamedArgument<bool>(property) && check() is { } reason)
+            {
+                return reason;
+            }
+        }
+
+        string? minimumVersion = attribute.GetNamedArgument<string?>(nameof(ScenarioAttribute.NeedsConsul));
+        return CheckConsulVersion(kind, minimumVersion) ?? CheckImages(attribute);
+    }
+
+    private static string? CheckImages(IAttributeInfo attribute)
+    {
+        bool needsOldImages = attribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImages));
+        if (needsOldImages && TestCluster.OldImages is null)
+        {
+            return "needs two older versions of Consul: "
+                + "export CONSULPETS_TEST_OLD_IMAGES=\"$(tests/cluster/old-consul.sh)\"";
+        }
+
+        bool needsModernImages = attribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsModernImages));
+        if (needsModernImages && TestCluster.ModernImages is null)
+        {
+            return "needs two modern versions of Consul: see CONSULPETS_TEST_MODERN_IMAGES in tests/README.md";
+        }
+
+        return null;
+    }
+
+    private static string? CheckConsulVersion(ClusterKind kind, string? minimumVersion) =>
+        Version.TryParse(minimumVersion, out Version? version)
+        && !TestCluster.Of(kind).HasConsul(version.Major, version.Minor)
+            ? $"needs Consul {minimumVersion} or later: see CONSULPETS_CONSUL_VERSION in tests/cluster/README.md"
             : null;
 
-    private static ClusterKind[] Clusters(IAttributeInfo attribute)
+    private static ClusterKind[] SelectClusters(IAttributeInfo attribute)
     {
         return Tier.IsMatrix && !attribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsRealCluster))
             ? Enum.GetValues<ClusterKind>()

@@ -11,7 +11,7 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 public sealed partial class SecretSearch(ClusterApi api)
 {
-    private static readonly string[] Stored =
+    private static readonly string[] SearchedResources =
     [
         "configmaps",
         "pods",
@@ -48,9 +48,9 @@ public sealed partial class SecretSearch(ClusterApi api)
         [
             .. api.List("secrets")
                 .Where(static secret => secret.GetProperty("type").GetString() == "Opaque")
-                .SelectMany(ValuesOf)
+                .SelectMany(DecodeValues)
                 .Concat(api.SecretsRead)
-                .SelectMany(Forms)
+                .SelectMany(GetSearchTerms)
                 .Distinct(),
         ];
         IEnumerable<string> files =
@@ -59,33 +59,33 @@ public sealed partial class SecretSearch(ClusterApi api)
                 : Directory
                     .EnumerateFiles(folder, "*", SearchOption.AllDirectories)
                     .Where(file => secrets.Any(File.ReadAllText(file).Contains));
-        string[] all = [.. secrets, .. credentials];
+        string[] secretsAndCredentials = [.. secrets, .. credentials];
         Assert.Empty(
-            Texts()
-                .Where(found => all.Any(found.Text.Contains))
-                .Select(static found => found.Where)
+            ReadTexts()
+                .Where(source => secretsAndCredentials.Any(source.Text.Contains))
+                .Select(static source => source.Where)
                 .Concat(files)
                 .Distinct()
         );
     }
 
-    private IEnumerable<(string Where, string Text)> Texts() =>
+    private IEnumerable<(string Where, string Text)> ReadTexts() =>
         [
-            .. Stored.SelectMany(resource =>
+            .. SearchedResources.SelectMany(resource =>
                 api.List(resource).Select(item => ($"{resource}/{ClusterApi.NameOf(item)}", item.GetRawText()))
             ),
             .. api.Names("pods").Select(pod => ($"the log of {pod}", api.Log(pod))),
             .. output.Select(static text => ("the output of a command", text)),
         ];
 
-    private static IEnumerable<string> ValuesOf(JsonElement secret) =>
+    private static IEnumerable<string> DecodeValues(JsonElement secret) =>
         secret.TryGetProperty("data", out JsonElement data)
             ? data.EnumerateObject().Select(static entry => Encoding.UTF8.GetString(entry.Value.GetBytesFromBase64()))
             : [];
 
     // The secret parts of an entry, as text and as base64: all strings of a configuration, and the lines of a key
     // (elliptic curve, PKCS 8) with its private part. The public part is in the certificate too.
-    private static IEnumerable<string> Forms(string entry)
+    private static IEnumerable<string> GetSearchTerms(string entry)
     {
         IEnumerable<string> values = entry switch
         {

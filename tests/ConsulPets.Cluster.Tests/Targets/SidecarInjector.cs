@@ -44,9 +44,9 @@ internal sealed class SidecarInjector : IDisposable
     public void Dispose() => webhook.Dispose();
 
     private IEnumerable<PatchOperation> Inject(JsonNode request) =>
-        Addition(request["object"]!) is var (path, value) ? [new PatchOperation("add", path, value)] : [];
+        FindSidecarPatch(request["object"]!) is var (path, value) ? [new PatchOperation("add", path, value)] : [];
 
-    private (string Path, JsonNode Value)? Addition(JsonNode pod)
+    private (string Path, JsonNode Value)? FindSidecarPatch(JsonNode pod)
     {
         JsonNode? annotations = honorsAnnotations ? pod["metadata"]!["annotations"] : null;
         JsonNode sidecar = JsonNode.Parse(Sidecar)!;

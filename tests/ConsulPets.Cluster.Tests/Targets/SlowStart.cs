@@ -15,10 +15,10 @@ public sealed class SlowStart : IDisposable
     public const string Folder = "/consul/data/serf";
 
     // A leader tries a follower again after up to 10 s, and an election takes as long.
-    private static readonly TimeSpan Hold = TimeSpan.FromSeconds(14);
+    private static readonly TimeSpan HoldTime = TimeSpan.FromSeconds(14);
 
     private readonly TestNamespace ns;
-    private readonly CancellationTokenSource ending = new();
+    private readonly CancellationTokenSource stopSource = new();
     private readonly Thread thread;
 
     public SlowStart(TestNamespace ns, string set = "consul")
@@ -35,25 +35,27 @@ public sealed class SlowStart : IDisposable
 
     public void Dispose()
     {
-        ending.Cancel();
+        stopSource.Cancel();
         thread.Join();
-        ending.Dispose();
+        stopSource.Dispose();
     }
 
     private void Release()
     {
-        HashSet<string> released = [.. Containers().Select(static container => container.Id)];
-        while (!ending.Token.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
+        HashSet<string> releasedIds = [.. ListRunningContainers().Select(static container => container.Id)];
+        while (!stopSource.Token.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
         {
             foreach (
-                (string pod, string id, _) in Containers()
-                    .Where(one => DateTime.UtcNow - one.Started > Hold && !released.Contains(one.Id))
+                (string pod, string id, _) in ListRunningContainers()
+                    .Where(container =>
+                        DateTime.UtcNow - container.Started > HoldTime && !releasedIds.Contains(container.Id)
+                    )
             )
             {
                 try
                 {
                     ns.Api.Run(pod, "timeout", "5", "cat", $"{Folder}/pid");
-                    released.Add(id);
+                    releasedIds.Add(id);
                 }
                 catch (Exception exception)
                     when (exception
@@ -68,7 +70,7 @@ public sealed class SlowStart : IDisposable
         }
     }
 
-    private IEnumerable<(string Pod, string Id, DateTime Started)> Containers() =>
+    private IEnumerable<(string Pod, string Id, DateTime Started)> ListRunningContainers() =>
         from pod in ns.Api.List("pods")
         where
             char.IsAsciiDigit(ClusterApi.NameOf(pod)[^1]) && pod.At("status").TryGetProperty("containerStatuses", out _)

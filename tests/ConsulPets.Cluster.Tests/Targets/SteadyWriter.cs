@@ -17,8 +17,8 @@ public sealed class SteadyWriter : IDisposable
     private readonly UserData data;
     private readonly Func<string, string, bool> put;
     private readonly string prefix = $"steady/{Guid.NewGuid():n}/";
-    private readonly CancellationTokenSource ending = new();
-    private readonly List<string> acknowledged = [];
+    private readonly CancellationTokenSource stopSource = new();
+    private readonly List<string> acknowledgedKeys = [];
     private readonly Thread thread;
 
     public SteadyWriter(TestNamespace ns, params string[] servers)
@@ -51,7 +51,7 @@ public sealed class SteadyWriter : IDisposable
         bool Put(string server, string key)
         {
             string entry =
-                $$"""{"Kind":"service-intentions","Name":"{{ServiceOf(key)}}","Sources":[{"Name":"web","Action":"deny"}]}""";
+                $$"""{"Kind":"service-intentions","Name":"{{GetServiceName(key)}}","Sources":[{"Name":"web","Action":"deny"}]}""";
             return ns.Api.TryAskConsul(HttpMethod.Put, server, "config", TimeSpan.FromSeconds(10), entry) is not null
                 && ns.Api.TryPutKey(server, key);
         }
@@ -64,12 +64,12 @@ public sealed class SteadyWriter : IDisposable
     public int AssertNothingLost()
     {
         End();
-        Assert.NotEmpty(acknowledged);
+        Assert.NotEmpty(acknowledgedKeys);
         data.AssertOnEveryServer(sets);
         foreach (string server in UserData.CurrentServers(ns, sets))
         {
             Assert.Empty(
-                acknowledged.Except(
+                acknowledgedKeys.Except(
                     ns.Api.GetConsul(server, $"kv/{prefix}?keys&stale")
                         .EnumerateArray()
                         .Select(static key => key.GetString())
@@ -81,47 +81,47 @@ public sealed class SteadyWriter : IDisposable
                     .Api.GetConsul(server, "config/service-intentions?stale")
                     .EnumerateArray()
                     .Select(static entry => entry.At("Name").GetString());
-                Assert.Empty(acknowledged.Select(ServiceOf).Except(names));
+                Assert.Empty(acknowledgedKeys.Select(GetServiceName).Except(names));
             }
         }
 
-        return acknowledged.Count;
+        return acknowledgedKeys.Count;
     }
 
     public void Dispose()
     {
         End();
-        ending.Dispose();
+        stopSource.Dispose();
     }
 
-    private static string ServiceOf(string key) => key.Replace('/', '-');
+    private static string GetServiceName(string key) => key.Replace('/', '-');
 
     private void End()
     {
-        ending.Cancel();
+        stopSource.Cancel();
         thread.Join();
     }
 
     private void Write()
     {
-        long last = Stopwatch.GetTimestamp();
-        int server = 0;
-        for (int number = 0; !ending.IsCancellationRequested; number++)
+        long lastWriteTimestamp = Stopwatch.GetTimestamp();
+        int serverIndex = 0;
+        for (int number = 0; !stopSource.IsCancellationRequested; number++)
         {
             string key = $"{prefix}{number}";
-            if (put(servers[server % servers.Length], key))
+            if (put(servers[serverIndex % servers.Length], key))
             {
-                acknowledged.Add(key);
-                TimeSpan gap = Stopwatch.GetElapsedTime(last);
+                acknowledgedKeys.Add(key);
+                TimeSpan gap = Stopwatch.GetElapsedTime(lastWriteTimestamp);
                 LongestGap = gap > LongestGap ? gap : LongestGap;
-                last = Stopwatch.GetTimestamp();
+                lastWriteTimestamp = Stopwatch.GetTimestamp();
             }
             else
             {
-                server++;
+                serverIndex++;
             }
 
-            ending.Token.WaitHandle.WaitOne(Pause);
+            stopSource.Token.WaitHandle.WaitOne(Pause);
         }
     }
 }

@@ -12,12 +12,18 @@ public sealed class StoredSituation
         situation = JsonNode.Parse(File.ReadAllText(Releases.PathOf(version, $"{name}.json")))!;
 
     /// <summary>The previous release, the last two in the tier "all", or all releases in the weekly matrix.</summary>
-    public static TheoryData<string> Versions =>
-        [
-            .. Tier.IsMatrix ? Releases.All
-            : Tier.IsAll ? Releases.All.TakeLast(2)
-            : [Releases.Previous],
-        ];
+    public static TheoryData<string> Versions
+    {
+        get
+        {
+            if (Tier.IsMatrix)
+            {
+                return [.. Releases.All];
+            }
+
+            return Tier.IsAll ? [.. Releases.All.TakeLast(2)] : [Releases.Previous];
+        }
+    }
 
     /// <summary>The command that was killed. Null if there was none.</summary>
     public string? Command => (string?)situation["command"];
@@ -35,7 +41,7 @@ public sealed class StoredSituation
     {
         foreach (JsonNode? item in situation["before"]!.AsArray())
         {
-            ns.Api.Apply(JsonFor(ns, item!), "consulpets");
+            ns.Api.Apply(ToJsonWithClusterImage(ns, item!), "consulpets");
         }
 
         string[] servers = [.. situation["servers"]!.AsObject().Select(static server => server.Key)];
@@ -45,19 +51,19 @@ public sealed class StoredSituation
             () => ns.Api.Names("pods").Count(server => IsVoter(ns, server)) == servers.Length,
             () => $"not all of these servers vote: {string.Join(", ", servers)}"
         );
-        if (situation["after"] is not JsonArray after)
+        if (situation["after"] is not JsonArray changedObjects)
         {
             return;
         }
 
         Dictionary<string, string> uids = ns.Api.PodUids();
-        string changes = after.ToJsonString();
-        foreach ((string server, JsonNode? recorded) in situation["servers"]!.AsObject())
+        string changes = changedObjects.ToJsonString();
+        foreach ((string server, JsonNode? recordedServer) in situation["servers"]!.AsObject())
         {
             changes = changes
-                .Replace((string)recorded!["uid"]!, uids[server], StringComparison.Ordinal)
-                .Replace((string)recorded["nodeId"]!, NodeId(ns, server), StringComparison.Ordinal);
-            if ((string?)recorded["claim"] is { Length: > 0 } claim)
+                .Replace((string)recordedServer!["uid"]!, uids[server], StringComparison.Ordinal)
+                .Replace((string)recordedServer["nodeId"]!, ReadNodeId(ns, server), StringComparison.Ordinal);
+            if ((string?)recordedServer["claim"] is { Length: > 0 } claim)
             {
                 string uid = ns.Api.Get("persistentvolumeclaims", $"data-{server}").At("metadata.uid").GetString()!;
                 changes = changes.Replace(claim, uid, StringComparison.Ordinal);
@@ -104,8 +110,8 @@ public sealed class StoredSituation
         Wait.Until(
             () =>
             {
-                Dictionary<string, string> now = ns.Api.PodUids();
-                return Replaced.All(server => now.GetValueOrDefault(server) != uids[server]);
+                Dictionary<string, string> currentUids = ns.Api.PodUids();
+                return Replaced.All(server => currentUids.GetValueOrDefault(server) != uids[server]);
             },
             () => $"not all of these servers are replaced: {string.Join(", ", Replaced)}"
         );
@@ -113,21 +119,21 @@ public sealed class StoredSituation
 
     // The sandbox runs any image, but real nodes have only the tested one. A recorded operation notices this change of
     // its template.
-    private static string JsonFor(TestNamespace ns, JsonNode recorded) =>
+    private static string ToJsonWithClusterImage(TestNamespace ns, JsonNode recordedObject) =>
         ns.Cluster.Kind == ClusterKind.Real
-            ? recorded
+            ? recordedObject
                 .ToJsonString()
                 .Replace("hashicorp/consul:1.8.7", ns.Cluster.ConsulImage, StringComparison.Ordinal)
-            : recorded.ToJsonString();
+            : recordedObject.ToJsonString();
 
-    private static string NodeId(TestNamespace ns, string server) =>
+    private static string ReadNodeId(TestNamespace ns, string server) =>
         ns.Api.GetConsul(server, "agent/self").At("Config.NodeID").GetString()!;
 
     private static bool IsVoter(TestNamespace ns, string server)
     {
         try
         {
-            string id = NodeId(ns, server);
+            string id = ReadNodeId(ns, server);
             return ns
                 .Api.GetConsul(server, "operator/raft/configuration")
                 .GetProperty("Servers")

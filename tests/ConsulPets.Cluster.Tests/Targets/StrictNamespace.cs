@@ -79,9 +79,11 @@ internal static class StrictNamespace
         );
         Wait.Until(
             () =>
-                ns.Api.Get("resourcequotas", Name) is var quota
-                && quota.At("status").TryGetProperty("hard", out JsonElement hard)
-                && JsonElement.DeepEquals(hard, quota.At("spec.hard")),
+            {
+                JsonElement quota = ns.Api.Get("resourcequotas", Name);
+                return quota.At("status").TryGetProperty("hard", out JsonElement enforcedLimits)
+                    && JsonElement.DeepEquals(enforcedLimits, quota.At("spec.hard"));
+            },
             "the quota has no effect"
         );
     }

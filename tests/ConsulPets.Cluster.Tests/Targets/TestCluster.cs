@@ -17,8 +17,8 @@ public sealed partial class TestCluster
         new TestCluster(ClusterKind.Sandbox, SandboxProcess.Start().KubeConfig)
     );
     private readonly Lazy<string> image;
-    private Action? end;
-    private int namespaces;
+    private Action? stopSandbox;
+    private int namespaceCount;
 
     private TestCluster(ClusterKind kind, string kubeConfig)
     {
@@ -60,10 +60,10 @@ public sealed partial class TestCluster
     /// <summary>
     /// The images of an upgrade from Consul 1.7 to 1.8, whose data the first cannot read. Null if there are none.
     /// </summary>
-    public static (string From, string To)? OldImages { get; } = ImagesIn("CONSULPETS_TEST_OLD_IMAGES");
+    public static (string From, string To)? OldImages { get; } = ReadImagePair("CONSULPETS_TEST_OLD_IMAGES");
 
     /// <summary>The images of an upgrade from Consul 1.22 or later. Null if there are none.</summary>
-    public static (string From, string To)? ModernImages { get; } = ImagesIn("CONSULPETS_TEST_MODERN_IMAGES");
+    public static (string From, string To)? ModernImages { get; } = ReadImagePair("CONSULPETS_TEST_MODERN_IMAGES");
 
     /// <summary>An image that does not exist.</summary>
     public const string MissingImage = "hashicorp/consul:none-such";
@@ -84,17 +84,17 @@ public sealed partial class TestCluster
     /// </summary>
     public static TestCluster NewSandbox()
     {
-        (string kubeConfig, Action end) = SandboxProcess.Start();
-        return new(ClusterKind.Sandbox, kubeConfig) { end = end };
+        (string kubeConfig, Action stopSandbox) = SandboxProcess.Start();
+        return new(ClusterKind.Sandbox, kubeConfig) { stopSandbox = stopSandbox };
     }
 
-    public void OnNamespaceCreated() => Interlocked.Increment(ref namespaces);
+    public void OnNamespaceCreated() => Interlocked.Increment(ref namespaceCount);
 
     public void OnNamespaceDeleted()
     {
-        if (Interlocked.Decrement(ref namespaces) == 0)
+        if (Interlocked.Decrement(ref namespaceCount) == 0)
         {
-            end?.Invoke();
+            stopSandbox?.Invoke();
         }
     }
 
@@ -108,7 +108,7 @@ public sealed partial class TestCluster
             _ => null,
         };
 
-    private static (string From, string To)? ImagesIn(string variable) =>
+    private static (string From, string To)? ReadImagePair(string variable) =>
         Environment.GetEnvironmentVariable(variable)?.Split(',') is [var from, var to] ? (from, to) : null;
 
     // An image that the nodes have needs no registry.

@@ -11,7 +11,7 @@ public sealed class UserData
     /// <summary>The node of the services. No agent runs on it.</summary>
     public const string Node = "user-data";
 
-    private static readonly TimeSpan LongestRequest = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     // The path that returns each item, and a part of the response.
     private readonly List<(string Path, string Text)> items = [];
@@ -22,20 +22,20 @@ public sealed class UserData
     public UserData(TestNamespace ns, params string[] sets)
     {
         this.ns = ns;
-        string server = Servers(ns, sets)[0];
+        string server = ListRunningServers(ns, sets)[0];
         Write($"kv/user/{name}", "kept", $"kv/user/{name}", Convert.ToBase64String("kept"u8));
         Register($$"""{"Service":"{{name}}","Port":8080}""", name);
         Register(
             $$"""{"Kind":"connect-proxy","Service":"{{name}}-proxy","Port":20000,"Proxy":{"DestinationServiceName":"{{name}}"} }""",
             $"{name}-proxy"
         );
-        Entry("service-defaults", """ "Protocol":"http" """, "http");
-        Entry("service-resolver", """ "ConnectTimeout":"7s" """, "7s");
-        Entry("service-router", """ "Routes":[{"Match":{"HTTP":{"PathPrefix":"/kept"}}}] """, "/kept");
+        WriteConfigEntry("service-defaults", """ "Protocol":"http" """, "http");
+        WriteConfigEntry("service-resolver", """ "ConnectTimeout":"7s" """, "7s");
+        WriteConfigEntry("service-router", """ "Routes":[{"Match":{"HTTP":{"PathPrefix":"/kept"}}}] """, "/kept");
         JsonElement settings = ns.Api.GetConsul(server, "agent/self");
         if (Version.Parse(settings.At("Config.Version").GetString()!.Split('-', '+')[0]) >= new Version(1, 9))
         {
-            Entry("service-intentions", """ "Sources":[{"Name":"web","Action":"deny"}] """, "deny");
+            WriteConfigEntry("service-intentions", """ "Sources":[{"Name":"web","Action":"deny"}] """, "deny");
         }
         else
         {
@@ -51,8 +51,8 @@ public sealed class UserData
                 $$"""{"Name":"{{name}}","Rules":"key_prefix \"user/\" { policy = \"read\" }"}"""
             );
             string token = ns.Api.PutConsul(server, "acl/token", $$"""{"Policies":[{"Name":"{{name}}"}]}""");
-            items.Add(($"acl/policy/{Field(policy, "ID")}", name));
-            items.Add(($"acl/token/{Field(token, "AccessorID")}", name));
+            items.Add(($"acl/policy/{ReadField(policy, "ID")}", name));
+            items.Add(($"acl/token/{ReadField(token, "AccessorID")}", name));
         }
 
         void Write(string path, string body, string item, string text)
@@ -61,21 +61,21 @@ public sealed class UserData
             items.Add((item, text));
         }
 
-        void Register(string service, string named) =>
+        void Register(string service, string serviceName) =>
             Write(
                 "catalog/register",
                 $$"""{"Node":"{{Node}}","Address":"127.0.0.1","Service":{{service}} }""",
-                $"catalog/service/{named}",
-                named
+                $"catalog/service/{serviceName}",
+                serviceName
             );
 
-        void Entry(string kind, string fields, string text) =>
+        void WriteConfigEntry(string kind, string fields, string text) =>
             Write("config", $$"""{"Kind":"{{kind}}","Name":"{{name}}",{{fields}}}""", $"config/{kind}/{name}", text);
 
         void Create(string path, string body) =>
-            items.Add(($"{path}/{Field(ns.Api.PostConsul(server, path, body), "ID")}", name));
+            items.Add(($"{path}/{ReadField(ns.Api.PostConsul(server, path, body), "ID")}", name));
 
-        static string Field(string response, string field) =>
+        static string ReadField(string response, string field) =>
             JsonDocument.Parse(response).RootElement.At(field).ToString();
     }
 
@@ -85,15 +85,15 @@ public sealed class UserData
     /// </summary>
     public static string[] CurrentServers(TestNamespace ns, params string[] sets)
     {
-        string[] servers = Servers(ns, sets);
-        string mark = $"{Guid.NewGuid():n}"[..8];
-        ns.Api.PutKey(servers[0], "user/mark", $"\"{mark}\"");
+        string[] servers = ListRunningServers(ns, sets);
+        string marker = $"{Guid.NewGuid():n}"[..8];
+        ns.Api.PutKey(servers[0], "user/mark", $"\"{marker}\"");
         foreach (string server in servers)
         {
             Wait.Until(
                 () =>
-                    ns.Api.TryAskConsul(HttpMethod.Get, server, "kv/user/mark?stale&raw", LongestRequest)?.GetString()
-                    == mark,
+                    ns.Api.TryAskConsul(HttpMethod.Get, server, "kv/user/mark?stale&raw", RequestTimeout)?.GetString()
+                    == marker,
                 $"{server} does not receive writes"
             );
         }
@@ -105,27 +105,32 @@ public sealed class UserData
     public void AssertOnEveryServer(params string[] sets) => AssertOnEveryServer(ns, sets);
 
     /// <summary>The same for sets in another namespace.</summary>
-    public void AssertOnEveryServer(TestNamespace place, params string[] sets)
+    public void AssertOnEveryServer(TestNamespace targetNamespace, params string[] sets)
     {
-        string[] missing = [.. Missing(place, sets).Select(static one => $"{one.Server} lacks {one.Path}")];
-        Assert.True(missing.Length == 0, string.Join('\n', missing));
+        string[] missingItems =
+        [
+            .. Missing(targetNamespace, sets).Select(static item => $"{item.Server} lacks {item.Path}"),
+        ];
+        Assert.True(missingItems.Length == 0, string.Join('\n', missingItems));
     }
 
     /// <summary>Returns the items that running servers of the sets lack.</summary>
-    public IEnumerable<(string Server, string Path)> Missing(TestNamespace place, params string[] sets)
+    public IEnumerable<(string Server, string Path)> Missing(TestNamespace targetNamespace, params string[] sets)
     {
-        return from server in CurrentServers(place, sets)
+        return from server in CurrentServers(targetNamespace, sets)
             from item in items
-            where !Has(server, item.Path, item.Text)
+            where !HasItem(server, item.Path, item.Text)
             select (server, item.Path);
 
-        bool Has(string server, string path, string text) =>
-            place.Api.FindConsul(server, $"{path}?stale")?.GetRawText().Contains(text, StringComparison.Ordinal)
-            == true;
+        bool HasItem(string server, string path, string text)
+        {
+            JsonElement? response = targetNamespace.Api.FindConsul(server, $"{path}?stale");
+            return response is not null && response.Value.GetRawText().Contains(text, StringComparison.Ordinal);
+        }
     }
 
     // Only the Pods of a workload's controller have a revision.
-    private static string[] Servers(TestNamespace ns, string[] sets) =>
+    private static string[] ListRunningServers(TestNamespace ns, string[] sets) =>
         [
             .. from pod in ns.Api.List("pods")
             let server = ClusterApi.NameOf(pod)

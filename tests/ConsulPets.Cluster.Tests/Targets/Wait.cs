@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Waits for what the cluster does by itself. The limit is only reached if it never happens, also on a busy machine.
+/// Waits for what the cluster does by itself. The timeout is only reached if it never happens, also on a busy machine.
 /// </summary>
 public static class Wait
 {
@@ -21,17 +21,17 @@ public static class Wait
 
     public static bool IsTrueWithin(TimeSpan timeout, Func<bool> condition)
     {
-        long started = Stopwatch.GetTimestamp();
+        long startTimestamp = Stopwatch.GetTimestamp();
         while (!condition())
         {
-            TimeSpan waited = Stopwatch.GetElapsedTime(started);
-            if (waited > timeout)
+            TimeSpan elapsed = Stopwatch.GetElapsedTime(startTimestamp);
+            if (elapsed > timeout)
             {
                 return false;
             }
 
             // Many conditions are whole commands, which would take the processors from the servers during a long wait.
-            Thread.Sleep(Math.Clamp((int)(waited.TotalMilliseconds / 5), 200, 2000));
+            Thread.Sleep(Math.Clamp((int)(elapsed.TotalMilliseconds / 5), 200, 2000));
         }
 
         return true;
