@@ -107,22 +107,22 @@ public static class ScenarioSteps
     /// <summary>The Pods that do not exist anymore, or have other unique IDs.</summary>
     public static IEnumerable<string> Replaced(this TestNamespace ns, Dictionary<string, string> uids)
     {
-        Dictionary<string, string> now = ns.Api.PodUids();
-        return uids.Keys.Where(pod => now.GetValueOrDefault(pod) != uids[pod]);
+        Dictionary<string, string> currentUids = ns.Api.PodUids();
+        return uids.Keys.Where(pod => currentUids.GetValueOrDefault(pod) != uids[pod]);
     }
 
     /// <summary>Kills Consul in Pods of the test cluster, and waits until their next containers respond.</summary>
     public static void Crash(this TestNamespace ns, params string[] servers)
     {
         Assert.Equal(ClusterKind.Real, ns.Kind);
-        Dictionary<string, int> before = servers.ToDictionary(static server => server, ns.Restarts);
+        Dictionary<string, int> previousRestarts = servers.ToDictionary(static server => server, ns.Restarts);
         Parallel.ForEach(servers, server =>
             ns.Api.Run(server, "sh", "-c", "(sleep 1; kill -KILL $(pidof consul)) > /dev/null 2>&1 &")
         );
         Wait.Until(
             () =>
                 servers.All(server =>
-                    ns.Restarts(server) > before[server]
+                    ns.Restarts(server) > previousRestarts[server]
                     && ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is { Length: > 0 }
                 ),
             "the servers do not start again"
@@ -144,13 +144,13 @@ public static class ScenarioSteps
         ns.Api.Get("pods", server).At("status.containerStatuses")[0].At("restartCount").GetInt32();
 
     /// <summary>What the start guard has reported. Empty if it has not run.</summary>
-    public static string StartOf(this TestNamespace ns, string server) =>
-        ns
-            .Api.GetConsul(server, "agent/self")
-            .At("DebugConfig.HTTPResponseHeaders")
-            .TryGetProperty("X-Consulpets-Start", out JsonElement start)
-            ? start.GetString()!
+    public static string StartOf(this TestNamespace ns, string server)
+    {
+        JsonElement headers = ns.Api.GetConsul(server, "agent/self").At("DebugConfig.HTTPResponseHeaders");
+        return headers.TryGetProperty("X-Consulpets-Start", out JsonElement report)
+            ? report.GetString()!
             : string.Empty;
+    }
 
     public static string Limit(string memory) =>
         $"-Resources @{{ requests = @{{ cpu = '100m'; memory = '64Mi' }}; limits = @{{ memory = '{memory}' }} }}";
@@ -164,18 +164,22 @@ public static class ScenarioSteps
     /// </summary>
     public static void LoseVolumes(this TestNamespace ns, params string[] servers)
     {
-        Dictionary<string, string> before = ns.Api.PodUids();
-        Array.ForEach(servers, server => ns.Api.Delete("persistentvolumeclaims", ns.ClaimOf(server)));
+        Dictionary<string, string> previousUids = ns.Api.PodUids();
+        Array.ForEach(servers, server => ns.Api.Delete("persistentvolumeclaims", ns.ReadClaimName(server)));
         ns.Api.KillPods(servers);
         Wait.Until(
             () =>
-                ns.Api.PodUids() is var now
-                && servers.All(server => now.TryGetValue(server, out string? uid) && uid != before[server]),
+            {
+                Dictionary<string, string> currentUids = ns.Api.PodUids();
+                return servers.All(server =>
+                    currentUids.TryGetValue(server, out string? uid) && uid != previousUids[server]
+                );
+            },
             "the Pods are not created again"
         );
     }
 
-    private static string ClaimOf(this TestNamespace ns, string server) =>
+    private static string ReadClaimName(this TestNamespace ns, string server) =>
         ns
             .Api.Get("pods", server)
             .At("spec.volumes")
@@ -275,7 +279,7 @@ public static class ScenarioSteps
     /// Waits for the slower WAN pool. A member that is removed earlier can remain there, where Consul before 1.11
     /// cannot remove it.
     /// </summary>
-    public static void WaitForWanFailure(this TestNamespace ns, string lost, IEnumerable<string> servers)
+    public static void WaitForWanFailure(this TestNamespace ns, string lostServer, IEnumerable<string> servers)
     {
         const int Alive = 1;
         const int Leaving = 2;
@@ -284,24 +288,25 @@ public static class ScenarioSteps
                 !servers
                     .SelectMany(server => ns.Api.GetConsul(server, "agent/members?wan=1").EnumerateArray())
                     .Any(member =>
-                        member.At("Name").GetString() == $"{lost}.dc1"
+                        member.At("Name").GetString() == $"{lostServer}.dc1"
                         && member.At("Status").GetInt32() is Alive or Leaving
                     ),
-            $"the WAN pool does not notice the failure of {lost}"
+            $"the WAN pool does not notice the failure of {lostServer}"
         );
     }
 
     /// <summary>A manifest of the folder Fixtures, with the cluster's Consul image and other values in it.</summary>
-    public static string Fixture(
-        this TestNamespace ns,
-        string file,
-        params (string Placeholder, string Value)[] values
-    ) =>
-        values.Aggregate(
-            File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Fixtures", file))
-                .Replace("CONSUL_IMAGE", ns.Cluster.ConsulImage, StringComparison.Ordinal),
-            static (text, pair) => text.Replace(pair.Placeholder, pair.Value, StringComparison.Ordinal)
-        );
+    public static string Fixture(this TestNamespace ns, string file, params (string Placeholder, string Value)[] values)
+    {
+        string manifest = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Fixtures", file));
+        manifest = manifest.Replace("CONSUL_IMAGE", ns.Cluster.ConsulImage, StringComparison.Ordinal);
+        foreach ((string placeholder, string value) in values)
+        {
+            manifest = manifest.Replace(placeholder, value, StringComparison.Ordinal);
+        }
+
+        return manifest;
+    }
 
     /// <summary>A property as text, which is empty for null.</summary>
     public static string Text(this PSObject item, string property) =>

@@ -14,18 +14,18 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class Applications : IDisposable
 {
     // A node without an agent and without checks, which does not depend on any server.
-    private const string OwnNode = "application";
+    private const string ApplicationNode = "application";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private readonly TestNamespace ns;
     private readonly TimeSpan pause;
     private readonly string readMode;
-    private readonly string session;
+    private readonly string sessionRequest;
     private readonly string prefix = $"kv/{Guid.NewGuid():n}";
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private readonly ConcurrentQueue<ClientCall> history = new();
-    private readonly CancellationTokenSource ending = new();
+    private readonly CancellationTokenSource stopSource = new();
     private readonly Task[] clients;
 
     /// <param name="ns">The namespace.</param>
@@ -39,19 +39,19 @@ public sealed class Applications : IDisposable
         this.pause = TimeSpan.FromMilliseconds(pause);
         this.ns = ns;
         this.readMode = readMode;
-        session = sessionServer is null
-            ? $$"""{"TTL":"{{HistoryChecker.SessionTtl}}s","Node":"{{OwnNode}}","NodeChecks":[]}"""
+        sessionRequest = sessionServer is null
+            ? $$"""{"TTL":"{{HistoryChecker.SessionTtl}}s","Node":"{{ApplicationNode}}","NodeChecks":[]}"""
             : $$"""{"TTL":"{{HistoryChecker.SessionTtl}}s","Node":"{{sessionServer}}"}""";
-        ns.Api.PutConsul("consul-0", "catalog/register", $$"""{"Node":"{{OwnNode}}","Address":"192.0.2.1"}""");
+        ns.Api.PutConsul("consul-0", "catalog/register", $$"""{"Node":"{{ApplicationNode}}","Address":"192.0.2.1"}""");
         ns.Api.PutConsul("consul-0", $"{prefix}/counter", "0");
         Action[] work =
         [
             Increment,
             Increment,
             Increment,
-            () => Hold("shared", 5),
-            () => Hold("shared", 5),
-            () => Hold("kept", int.MaxValue),
+            () => HoldLock("shared", 5),
+            () => HoldLock("shared", 5),
+            () => HoldLock("kept", int.MaxValue),
         ];
         clients =
         [
@@ -75,8 +75,8 @@ public sealed class Applications : IDisposable
     public string AssertValid()
     {
         WaitForProgress();
-        End();
-        Wait.Until(() => Read("consistent") is not null, "the counter cannot be read");
+        Stop();
+        Wait.Until(() => ReadCounter("consistent") is not null, "the counter cannot be read");
         Assert.True(Violations is [], string.Join('\n', Violations.Take(10)));
         return $"{Count(CallKind.Increment)} increments, {Count(CallKind.Read)} reads, "
             + $"{Count(CallKind.Acquire)} acquired locks, {Count(CallKind.Renew)} renewals, "
@@ -87,15 +87,15 @@ public sealed class Applications : IDisposable
 
     public void Dispose()
     {
-        End();
-        ending.Dispose();
+        Stop();
+        stopSource.Dispose();
     }
 
     private double Now => clock.Elapsed.TotalSeconds;
 
-    private void End()
+    private void Stop()
     {
-        ending.Cancel();
+        stopSource.Cancel();
         Task.WaitAll(clients);
     }
 
@@ -103,25 +103,25 @@ public sealed class Applications : IDisposable
     private void WaitForProgress()
     {
         double start = Now;
-        (CallKind, string)[] expected =
+        (CallKind, string)[] expectedCalls =
         [
             (CallKind.Increment, string.Empty),
             (CallKind.Renew, "shared"),
             (CallKind.Renew, "kept"),
         ];
-        IEnumerable<(CallKind, string)> missing = expected.Except(
+        IEnumerable<(CallKind, string)> missingCalls = expectedCalls.Except(
             history
                 .Where(call => call.Start > start && call.Outcome == CallOutcome.Done)
                 .Select(static call => (call.Kind, call.Lock))
         );
-        Wait.Until(() => !missing.Any(), () => $"no client succeeds with {string.Join(", ", missing)}");
+        Wait.Until(() => !missingCalls.Any(), () => $"no client succeeds with {string.Join(", ", missingCalls)}");
     }
 
-    private bool Continues() => !ending.Token.WaitHandle.WaitOne(pause);
+    private bool WaitForNextCall() => !stopSource.Token.WaitHandle.WaitOne(pause);
 
     private void Repeat(Action client)
     {
-        while (Continues())
+        while (WaitForNextCall())
         {
             client();
         }
@@ -129,46 +129,46 @@ public sealed class Applications : IDisposable
 
     private void Increment()
     {
-        if (Read(readMode) is (var value, var index))
+        if (ReadCounter(readMode) is (var value, var index))
         {
             Record(CallKind.Increment, () => Put($"{prefix}/counter?cas={index}", $"{value + 1}"), value + 1);
         }
     }
 
-    private (int Value, long Index)? Read(string mode)
+    private (int Value, long Index)? ReadCounter(string mode)
     {
         double start = Now;
-        (int Value, long Index)? found = Ask(HttpMethod.Get, $"{prefix}/counter?{mode}") is { } entries
-            ? (
-                int.Parse(
-                    Encoding.UTF8.GetString(entries[0].At("Value").GetBytesFromBase64()),
-                    CultureInfo.InvariantCulture
-                ),
-                entries[0].At("ModifyIndex").GetInt64()
-            )
-            : null;
-        history.Enqueue(
-            new(CallKind.Read, found is null ? CallOutcome.Unknown : CallOutcome.Done, start, Now, found?.Value ?? 0)
-        );
-        return found;
+        if (TrySend(HttpMethod.Get, $"{prefix}/counter?{mode}") is not { } entries)
+        {
+            history.Enqueue(new ClientCall(CallKind.Read, CallOutcome.Unknown, start, Now));
+            return null;
+        }
+
+        string text = Encoding.UTF8.GetString(entries[0].At("Value").GetBytesFromBase64());
+        int value = int.Parse(text, CultureInfo.InvariantCulture);
+        long index = entries[0].At("ModifyIndex").GetInt64();
+        history.Enqueue(new ClientCall(CallKind.Read, CallOutcome.Done, start, Now, value));
+        return (value, index);
     }
 
-    // Each turn has a new session, so that a late request of an earlier turn has no effect.
-    private void Hold(string name, int renewals)
+    // Each call creates a new session, so that a late request of an earlier call has no effect.
+    private void HoldLock(string name, int renewals)
     {
-        if (Ask(HttpMethod.Put, "session/create", session)?.At("ID").GetString() is not { } id)
+        if (TrySend(HttpMethod.Put, "session/create", sessionRequest)?.At("ID").GetString() is not { } id)
         {
             return;
         }
 
         string key = $"{prefix}/{name}";
         CallOutcome outcome = CallOutcome.Refused;
-        while (outcome != CallOutcome.Done && Continues())
+        while (outcome != CallOutcome.Done && WaitForNextCall())
         {
-            outcome = IsRenewed() ? Call(CallKind.Acquire, () => Put($"{key}?acquire={id}")) : CallOutcome.Unknown;
+            outcome = TryRenewSession()
+                ? Call(CallKind.Acquire, () => Put($"{key}?acquire={id}"))
+                : CallOutcome.Unknown;
         }
 
-        for (int count = 0; count < renewals && outcome != CallOutcome.Refused && Continues(); count++)
+        for (int count = 0; count < renewals && outcome != CallOutcome.Refused && WaitForNextCall(); count++)
         {
             outcome = Call(CallKind.Renew, Renew);
         }
@@ -176,22 +176,28 @@ public sealed class Applications : IDisposable
         do
         {
             outcome = Call(CallKind.Release, () => Put($"{key}?release={id}"));
-        } while (outcome == CallOutcome.Unknown && Continues());
+        } while (outcome == CallOutcome.Unknown && WaitForNextCall());
         Put($"session/destroy/{id}");
 
         CallOutcome Call(CallKind kind, Func<CallOutcome> request) => Record(kind, request, name: name, id: id);
 
-        bool IsRenewed() => Ask(HttpMethod.Put, $"session/renew/{id}") is not null;
+        bool TryRenewSession() => TrySend(HttpMethod.Put, $"session/renew/{id}") is not null;
 
-        CallOutcome Renew() =>
-            (IsRenewed(), Ask(HttpMethod.Get, $"{key}?consistent")) switch
+        CallOutcome Renew()
+        {
+            bool isRenewed = TryRenewSession();
+            if (TrySend(HttpMethod.Get, $"{key}?consistent") is not { } entries)
             {
-                (_, { } entries)
-                    when !entries[0].TryGetProperty("Session", out JsonElement holder) || holder.GetString() != id =>
-                    CallOutcome.Refused,
-                (true, not null) => CallOutcome.Done,
-                _ => CallOutcome.Unknown,
-            };
+                return CallOutcome.Unknown;
+            }
+
+            if (!entries[0].TryGetProperty("Session", out JsonElement holder) || holder.GetString() != id)
+            {
+                return CallOutcome.Refused;
+            }
+
+            return isRenewed ? CallOutcome.Done : CallOutcome.Unknown;
+        }
     }
 
     private CallOutcome Record(
@@ -209,13 +215,13 @@ public sealed class Applications : IDisposable
     }
 
     private CallOutcome Put(string path, string? body = null) =>
-        Ask(HttpMethod.Put, path, body)?.ValueKind switch
+        TrySend(HttpMethod.Put, path, body)?.ValueKind switch
         {
             JsonValueKind.True => CallOutcome.Done,
             JsonValueKind.False => CallOutcome.Refused,
             _ => CallOutcome.Unknown,
         };
 
-    private JsonElement? Ask(HttpMethod method, string path, string? body = null) =>
+    private JsonElement? TrySend(HttpMethod method, string path, string? body = null) =>
         ns.Api.TryAskConsul(method, $"consul-{Random.Shared.Next(3)}", path, Timeout, body);
 }

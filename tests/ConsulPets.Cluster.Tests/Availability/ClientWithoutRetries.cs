@@ -10,10 +10,10 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 internal sealed class ClientWithoutRetries : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     // The address records of consul.service.consul.
-    private static readonly byte[] Question =
+    private static readonly byte[] DnsQuery =
     [
         0,
         1,
@@ -44,19 +44,19 @@ internal sealed class ClientWithoutRetries : IDisposable
         new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero }
     )
     {
-        Timeout = Patience,
+        Timeout = RequestTimeout,
     };
-    private readonly CancellationTokenSource ending = new();
+    private readonly CancellationTokenSource stopSource = new();
     private readonly ConcurrentQueue<string> failures = new();
     private readonly string address;
-    private readonly Task running;
+    private readonly Task requestLoops;
     private int requests;
 
     public ClientWithoutRetries(TestNamespace ns)
     {
         address = $"{ns.Api.Get("services", "consul-client").At("spec.clusterIP")}";
-        Wait.Until(() => Try(Read) is null && Try(Resolve) is null, "the Service does not work");
-        running = Task.WhenAll(
+        Wait.Until(() => CheckRequest(Read) is null && CheckRequest(Resolve) is null, "the Service does not work");
+        requestLoops = Task.WhenAll(
             ((Action[])[Read, Resolve]).Select(request =>
                 Task.Factory.StartNew(
                     () => Repeat(request),
@@ -71,8 +71,8 @@ internal sealed class ClientWithoutRetries : IDisposable
     /// <returns>The number of requests.</returns>
     public int AssertNoneFailed()
     {
-        ending.Cancel();
-        running.Wait();
+        stopSource.Cancel();
+        requestLoops.Wait();
         Assert.True(
             failures.IsEmpty && requests > 0,
             $"{failures.Count} of {requests} requests failed: {string.Join("; ", failures.Take(5))}"
@@ -82,13 +82,13 @@ internal sealed class ClientWithoutRetries : IDisposable
 
     public void Dispose()
     {
-        ending.Cancel();
-        running.Wait();
-        ending.Dispose();
+        stopSource.Cancel();
+        requestLoops.Wait();
+        stopSource.Dispose();
         http.Dispose();
     }
 
-    private static string? Try(Action request)
+    private static string? CheckRequest(Action request)
     {
         try
         {
@@ -109,10 +109,10 @@ internal sealed class ClientWithoutRetries : IDisposable
 
     private void Repeat(Action request)
     {
-        while (!ending.Token.WaitHandle.WaitOne(50))
+        while (!stopSource.Token.WaitHandle.WaitOne(50))
         {
             Interlocked.Increment(ref requests);
-            if (Try(request) is { } failure)
+            if (CheckRequest(request) is { } failure)
             {
                 failures.Enqueue(failure);
             }
@@ -132,13 +132,18 @@ internal sealed class ClientWithoutRetries : IDisposable
 
     private void Resolve()
     {
-        using var socket = new UdpClient(address, 53) { Client = { ReceiveTimeout = (int)Patience.TotalMilliseconds } };
-        socket.Send(Question);
+        using var socket = new UdpClient(address, 53)
+        {
+            Client = { ReceiveTimeout = (int)RequestTimeout.TotalMilliseconds },
+        };
+        socket.Send(DnsQuery);
         IPEndPoint? server = null;
         byte[] answer = socket.Receive(ref server);
-        if ((answer[3] & 15) != 0 || answer[7] == 0)
+        int responseCode = answer[3] & 15;
+        int recordCount = answer[7];
+        if (responseCode != 0 || recordCount == 0)
         {
-            throw new InvalidDataException($"response code {answer[3] & 15} with {answer[7]} records");
+            throw new InvalidDataException($"response code {responseCode} with {recordCount} records");
         }
     }
 }

@@ -63,45 +63,51 @@ public static class HistoryChecker
 
     private static IEnumerable<Violation> CheckCounter(IReadOnlyCollection<ClientCall> history)
     {
-        ClientCall[] possible =
+        ClientCall[] possibleIncrements =
         [
             .. history.Where(static call => call is { Kind: CallKind.Increment, Outcome: not CallOutcome.Refused }),
         ];
-        ClientCall[] done =
+        ClientCall[] successfulCalls =
         [
             .. history.Where(static call =>
                 call is { Kind: CallKind.Read or CallKind.Increment, Outcome: CallOutcome.Done }
             ),
         ];
-        ClientCall[] increments = [.. done.Where(static call => call.Kind == CallKind.Increment)];
+        ClientCall[] increments = [.. successfulCalls.Where(static call => call.Kind == CallKind.Increment)];
         foreach (
-            IGrouping<int, ClientCall> same in increments
+            IGrouping<int, ClientCall> callsWithSameValue in increments
                 .GroupBy(static call => call.Value)
-                .Where(static same => same.Count() > 1)
+                .Where(static callsWithSameValue => callsWithSameValue.Count() > 1)
         )
         {
-            yield return new(ViolationKind.IncrementLost, string.Join(" and ", same));
+            yield return new(ViolationKind.IncrementLost, string.Join(" and ", callsWithSameValue));
         }
 
-        foreach (ClientCall read in done.Where(static call => call.Kind == CallKind.Read))
+        foreach (ClientCall read in successfulCalls.Where(static call => call.Kind == CallKind.Read))
         {
-            if (done.FirstOrDefault(call => call.End < read.Start && call.Value > read.Value) is { } earlier)
+            if (
+                successfulCalls.FirstOrDefault(call => call.End < read.Start && call.Value > read.Value) is
+                { } earlierCall
+            )
             {
                 // If the value never returns, the read was right.
                 bool isLost =
-                    earlier.Kind == CallKind.Increment
-                    && !done.Any(call => call.Start > read.Start && call.Value >= earlier.Value);
+                    earlierCall.Kind == CallKind.Increment
+                    && !successfulCalls.Any(call => call.Start > read.Start && call.Value >= earlierCall.Value);
                 yield return new(
                     isLost ? ViolationKind.IncrementLost : ViolationKind.ReadWentBack,
-                    $"{read} after {earlier}"
+                    $"{read} after {earlierCall}"
                 );
             }
 
             // Of several increments to the same value, check-and-set accepts only one.
-            int limit = possible.Where(call => call.Start <= read.End).DistinctBy(static call => call.Value).Count();
-            if (read.Value > limit)
+            int maxValue = possibleIncrements
+                .Where(call => call.Start <= read.End)
+                .DistinctBy(static call => call.Value)
+                .Count();
+            if (read.Value > maxValue)
             {
-                yield return new(ViolationKind.IncrementDoubled, $"{read} after at most {limit} increments");
+                yield return new(ViolationKind.IncrementDoubled, $"{read} after at most {maxValue} increments");
             }
         }
     }
@@ -114,30 +120,25 @@ public static class HistoryChecker
             .OrderBy(static call => call.Start)
             .GroupBy(static call => call.Session, static (_, calls) => (First: calls.First(), Last: calls.Last()))
             .ToArray();
-        foreach ((ClientCall first, ClientCall last) in holders)
+        foreach ((ClientCall firstCall, ClientCall lastCall) in holders)
         {
-            if (
-                holders.FirstOrDefault(other =>
-                    other.First != first
-                    && other.First.Lock == first.Lock
-                    && other.Last.Start > first.End
-                    && other.First.End < last.Start
-                ) is
-                { First: { } second }
-            )
+            (ClientCall? overlappingCall, _) = holders.FirstOrDefault(holder =>
+                holder.First != firstCall
+                && holder.First.Lock == firstCall.Lock
+                && holder.Last.Start > firstCall.End
+                && holder.First.End < lastCall.Start
+            );
+            if (overlappingCall is not null)
             {
-                yield return new(ViolationKind.TwoHolders, $"{second} overlaps {first} to {last}");
+                yield return new(ViolationKind.TwoHolders, $"{overlappingCall} overlaps {firstCall} to {lastCall}");
             }
 
-            if (
-                history.FirstOrDefault(call =>
-                    call is { Kind: CallKind.Renew, Outcome: CallOutcome.Refused } && call.Session == first.Session
-                )
-                    is { } refused
-                && refused.End - last.Start < SessionTtl
-            )
+            ClientCall? refusedRenewal = history.FirstOrDefault(call =>
+                call is { Kind: CallKind.Renew, Outcome: CallOutcome.Refused } && call.Session == firstCall.Session
+            );
+            if (refusedRenewal is not null && refusedRenewal.End - lastCall.Start < SessionTtl)
             {
-                yield return new(ViolationKind.LockLost, $"{refused} after {last}");
+                yield return new(ViolationKind.LockLost, $"{refusedRenewal} after {lastCall}");
             }
         }
     }

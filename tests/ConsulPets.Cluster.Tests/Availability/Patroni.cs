@@ -24,29 +24,29 @@ internal sealed class Patroni : IDisposable
     public bool StayedPrimary =>
         !Log.Contains("demot", StringComparison.OrdinalIgnoreCase)
         && AdminProgram.Start(
-            $"{Binaries}/psql",
+            $"{BinaryFolder}/psql",
             ["-h", "127.0.0.1", "-p", $"{port}", "-U", "postgres", "-Atc", "select pg_is_in_recovery()"]
         ) == "f";
 
-    private static string Binaries => Path.GetDirectoryName(Programs[1])!;
+    private static string BinaryFolder => Path.GetDirectoryName(Programs[1])!;
 
     /// <summary>Starts Patroni, and waits until it holds the lock.</summary>
     /// <param name="settings">The YAML with the scope and the address of Consul.</param>
     /// <param name="token">The ACL token. Null for an open set.</param>
     public void Start(string settings, string? token)
     {
-        int api = Background.FreePort();
+        int apiPort = Background.FreePort();
         File.WriteAllText(
             Path.Combine(folder, "patroni.yaml"),
             $$"""
             {{settings}}
             name: primary
-            restapi: { listen: "127.0.0.1:{{api}}", connect_address: "127.0.0.1:{{api}}" }
+            restapi: { listen: "127.0.0.1:{{apiPort}}", connect_address: "127.0.0.1:{{apiPort}}" }
             bootstrap: { dcs: {}, initdb: [no-sync] }
             postgresql:
               listen: 127.0.0.1:{{port}}
               connect_address: 127.0.0.1:{{port}}
-              bin_dir: {{Binaries}}
+              bin_dir: {{BinaryFolder}}
               data_dir: {{folder}}/data
               pgpass: {{folder}}/pgpass
               parameters: { unix_socket_directories: {{folder}}, dynamic_shared_memory_type: mmap }
@@ -56,7 +56,7 @@ internal sealed class Patroni : IDisposable
         AdminProgram.Start("chown", ["postgres", folder]);
 
         // PostgreSQL refuses to run as root, and would outlive Patroni without a namespace for their processes.
-        string[] isolated =
+        string[] isolationCommand =
         [
             "unshare",
             "--pid",
@@ -69,7 +69,11 @@ internal sealed class Patroni : IDisposable
             "postgres",
             "--",
         ];
-        ProcessStartInfo start = Background.Program("patroni", folder, [.. isolated, Programs[0], "patroni.yaml"]);
+        ProcessStartInfo start = Background.Program(
+            "patroni",
+            folder,
+            [.. isolationCommand, Programs[0], "patroni.yaml"]
+        );
         start.Environment["PATRONI_CONSUL_TOKEN"] = token;
         process = Process.Start(start);
         Wait.Until(() => Log.Contains("the leader with the lock", StringComparison.Ordinal), () => Log);

@@ -11,14 +11,14 @@ public sealed class RaftWatch : IDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private readonly TestNamespace ns;
-    private readonly CancellationTokenSource ending = new();
-    private readonly Dictionary<int, double> seconds = [];
-    private readonly Task watching;
+    private readonly CancellationTokenSource stopSource = new();
+    private readonly Dictionary<int, double> secondsByVoterCount = [];
+    private readonly Task watchTask;
 
     public RaftWatch(TestNamespace ns)
     {
         this.ns = ns;
-        watching = Task.Factory.StartNew(Watch, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        watchTask = Task.Factory.StartNew(Watch, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     /// <summary>
@@ -27,34 +27,34 @@ public sealed class RaftWatch : IDisposable
     /// </summary>
     public Dictionary<int, double> End()
     {
-        ending.Cancel();
-        watching.Wait();
-        return seconds;
+        stopSource.Cancel();
+        watchTask.Wait();
+        return secondsByVoterCount;
     }
 
     public void Dispose()
     {
         End();
-        ending.Dispose();
+        stopSource.Dispose();
     }
 
     private void Watch()
     {
         var clock = Stopwatch.StartNew();
         int? voters = null;
-        while (!ending.Token.WaitHandle.WaitOne(Pause))
+        while (!stopSource.Token.WaitHandle.WaitOne(Pause))
         {
-            voters = Count() ?? voters;
+            voters = CountVoters() ?? voters;
             if (voters is { } count)
             {
-                seconds[count] = seconds.GetValueOrDefault(count) + clock.Elapsed.TotalSeconds;
+                secondsByVoterCount[count] = secondsByVoterCount.GetValueOrDefault(count) + clock.Elapsed.TotalSeconds;
                 clock.Restart();
             }
         }
     }
 
     // The Pods are read first. Otherwise, a promotion and the eviction that it allows could both happen in between.
-    private int? Count()
+    private int? CountVoters()
     {
         Dictionary<string, string> addresses = ns
             .Api.List("pods")
@@ -65,13 +65,23 @@ public sealed class RaftWatch : IDisposable
             .ToDictionary(ClusterApi.NameOf, static pod => $"{pod.At("status.podIP")}:8300");
 
         // A single Pod can be without a leader to ask.
-        return addresses.Count < 2
-            ? addresses.Count
-            : addresses
-                .Keys.Select(pod => ns.Api.TryAskConsul(HttpMethod.Get, pod, "operator/raft/configuration", Timeout))
-                .FirstOrDefault(static raft => raft is not null)
-                ?.At("Servers")
-                .EnumerateArray()
-                .Count(peer => peer.At("Voter").GetBoolean() && addresses.ContainsValue(peer.At("Address").ToString()));
+        if (addresses.Count < 2)
+        {
+            return addresses.Count;
+        }
+
+        foreach (string pod in addresses.Keys)
+        {
+            if (ns.Api.TryAskConsul(HttpMethod.Get, pod, "operator/raft/configuration", Timeout) is { } raft)
+            {
+                return raft.At("Servers")
+                    .EnumerateArray()
+                    .Count(peer =>
+                        peer.At("Voter").GetBoolean() && addresses.ContainsValue(peer.At("Address").ToString())
+                    );
+            }
+        }
+
+        return null;
     }
 }

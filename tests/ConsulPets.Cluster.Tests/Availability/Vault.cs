@@ -21,7 +21,7 @@ internal sealed class Vault : IDisposable
     public string Log => string.Concat(Directory.GetFiles(folder, "*.log").Select(File.ReadAllText));
 
     /// <summary>Whether Vault is active, and has not stepped down since <see cref="Start"/>.</summary>
-    public bool StayedActive => ActiveSince() == activeSince;
+    public bool StayedActive => ReadActiveTime() == activeSince;
 
     /// <summary>Starts Vault, initializes and unseals it, and waits until it is active.</summary>
     /// <param name="storage">
@@ -50,7 +50,7 @@ internal sealed class Vault : IDisposable
         JsonElement keys = Send(HttpMethod.Put, "init", new { secret_shares = 1, secret_threshold = 1 });
         Assert.True(keys.TryGetProperty("keys", out JsonElement shares), $"{keys}");
         Send(HttpMethod.Put, "unseal", new { key = shares[0].GetString() });
-        Wait.Until(() => (activeSince = ActiveSince()) is not null, () => Log);
+        Wait.Until(() => (activeSince = ReadActiveTime()) is not null, () => Log);
     }
 
     public void Dispose()
@@ -63,7 +63,7 @@ internal sealed class Vault : IDisposable
     }
 
     // Null if Vault is not active.
-    private string? ActiveSince()
+    private string? ReadActiveTime()
     {
         JsonElement leader = Send(HttpMethod.Get, "leader");
         return leader.TryGetProperty("is_self", out JsonElement isSelf) && isSelf.GetBoolean()

@@ -23,7 +23,7 @@ public sealed class Witness
         """;
 
     // Each check has another address, so that the results of an earlier check cannot satisfy it.
-    private const string Application = """
+    private const string ApplicationScript = """
         name=$1 address=$2 api=http://127.0.0.1:$3/v1 dns=127.0.0.1:$4
         ask() { path=$1; shift; curl -sS -m 5 "$@" "$api/$path" 2>&1; }
         expect() { [ "$2" = "$3" ] || { echo "cannot $1: $3"; exit; }; }
@@ -34,13 +34,13 @@ public sealed class Witness
         echo "$answer" | grep -qwF "$address" && echo works || echo "cannot resolve: $answer"
         """;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TestNamespace ns;
     private readonly WitnessOptions options;
     private (bool Gossip, bool Tls, bool Acl) features;
-    private string? trusted;
-    private int checks;
+    private string? trustedCAs;
+    private int checkCount;
 
     /// <summary>Starts the agent for a running set, and waits until the application works.</summary>
     public Witness(TestNamespace ns, WitnessOptions? options = null)
@@ -62,7 +62,7 @@ public sealed class Witness
     public void AssertWorks(string after = "the command")
     {
         FollowSecurity();
-        AssertWorksWithin(Limit, after);
+        AssertWorksWithin(CheckTimeout, after);
         Assert.Equal(0, (options.Home ?? ns).Restarts(Name));
     }
 
@@ -77,7 +77,7 @@ public sealed class Witness
             Remove();
             Deploy();
         }
-        else if (features.Tls && ReadTrustedCAs() != trusted)
+        else if (features.Tls && ReadTrustedCAs() != trustedCAs)
         {
             WriteCertificates();
             Home.Run(Name, "sh", "-c", "kill -HUP $(pidof consul)");
@@ -96,9 +96,19 @@ public sealed class Witness
 
     private void AssertWorksWithin(TimeSpan timeout, string after)
     {
-        checks++;
-        string address = $"127.1.{checks / 256}.{checks % 256}";
-        string[] command = ["sh", "-c", Application, "sh", Name, address, $"{options.HttpPort}", $"{options.DnsPort}"];
+        checkCount++;
+        string address = $"127.1.{checkCount / 256}.{checkCount % 256}";
+        string[] command =
+        [
+            "sh",
+            "-c",
+            ApplicationScript,
+            "sh",
+            Name,
+            address,
+            $"{options.HttpPort}",
+            $"{options.DnsPort}",
+        ];
         string result = string.Empty;
         if (!Wait.IsTrueWithin(timeout, () => (result = Home.Run(Name, command)) == "works"))
         {
@@ -118,11 +128,11 @@ public sealed class Witness
             WriteCertificates();
         }
 
-        WriteFile("agent.json", Configuration().ToJsonString());
+        WriteFile("agent.json", CreateConfiguration().ToJsonString());
         AssertWorksWithin(Wait.Limit, "its start");
     }
 
-    private JsonObject Configuration()
+    private JsonObject CreateConfiguration()
     {
         JsonElement server = ns.Api.GetConsul(Server, "agent/self");
         var configuration = new JsonObject
@@ -202,8 +212,8 @@ public sealed class Witness
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={Name}", key, HashAlgorithmName.SHA256);
         using X509Certificate2 certificate = request.Create(issuer, issuer.NotBefore, issuer.NotAfter, [1]);
-        trusted = ReadTrustedCAs();
-        WriteFile("ca.crt", trusted);
+        trustedCAs = ReadTrustedCAs();
+        WriteFile("ca.crt", trustedCAs);
         WriteFile("agent.crt", certificate.ExportCertificatePem());
         WriteFile("agent.key", key.ExportPkcs8PrivateKeyPem());
     }

@@ -166,28 +166,35 @@ internal sealed partial class ObjectStore : IDisposable
         }
     }
 
-    private async Task ForwardAsync(TcpClient accepted)
+    private async Task ForwardAsync(TcpClient connection)
     {
-        using TcpClient client = accepted;
+        using TcpClient client = connection;
         using var server = new TcpClient();
         await server.ConnectAsync(IPAddress.Loopback, port);
         await Task.WhenAny(
-            AnswerAsync(server.GetStream(), client.GetStream()),
-            SendAsync(client.GetStream(), server.GetStream())
+            ForwardResponsesAsync(server.GetStream(), client.GetStream()),
+            ForwardRequestsAsync(client.GetStream(), server.GetStream())
         );
     }
 
-    private async Task SendAsync(Stream from, Stream to)
+    private async Task ForwardRequestsAsync(Stream from, Stream to)
     {
         byte[] buffer = new byte[4096];
-        long sent = 0;
-        for (int count; sent < CutsAfter && (count = await from.ReadAsync(buffer)) > 0; sent += count)
+        long sentBytes = 0;
+        while (sentBytes < CutsAfter)
         {
+            int count = await from.ReadAsync(buffer);
+            if (count == 0)
+            {
+                return;
+            }
+
             await to.WriteAsync(buffer.AsMemory(0, count));
+            sentBytes += count;
         }
     }
 
-    private async Task AnswerAsync(Stream from, Stream to)
+    private async Task ForwardResponsesAsync(Stream from, Stream to)
     {
         byte[] buffer = new byte[65536];
         for (int count; (count = await from.ReadAsync(buffer)) > 0; )

@@ -30,14 +30,14 @@ internal sealed partial record ReleasedScript(
     private static ReleasedScript Read(string file)
     {
         string[] lines = File.ReadAllLines(file);
-        Match head = Head().Match(lines[0]);
-        Assert.True(head.Success, $"The first line of {file} does not match {Head()}");
+        Match header = HeaderPattern().Match(lines[0]);
+        Assert.True(header.Success, $"The first line of {file} does not match {HeaderPattern()}");
         return new(
             Path.GetFileNameWithoutExtension(file),
-            Version.Parse(head.Groups["since"].Value),
-            head.Groups["account"].Value,
-            head.Groups["system"].Value,
-            head.Groups["argo"].Success,
+            Version.Parse(header.Groups["since"].Value),
+            header.Groups["account"].Value,
+            header.Groups["system"].Value,
+            header.Groups["argo"].Success,
             string.Join('\n', lines[1..])
         );
     }
@@ -46,5 +46,5 @@ internal sealed partial record ReleasedScript(
         "^# Since (?<since>[0-9.]+), as (?<account>reader|auditor|operator|cleaner)(, "
             + "in (?<system>GitHub|Azure))?(?<argo>, with Argo CD)?$"
     )]
-    private static partial Regex Head();
+    private static partial Regex HeaderPattern();
 }

@@ -44,7 +44,7 @@ internal sealed class ScriptCluster : IDisposable
     public async Task<(string Facts, string Log)> RunAsync(ReleasedScript script, string module)
     {
         string result = Path.Combine(Namespace.Folder, $"{script.Name}.txt");
-        (string, string)[] environment = await EnvironmentAsync(script);
+        (string, string)[] environment = await PrepareEnvironmentAsync(script);
         if (script.HasArgoCD)
         {
             Namespace.Api.Create(CustomResources.Definition("argoproj.io", "v1alpha1", "Application"));
@@ -71,7 +71,7 @@ internal sealed class ScriptCluster : IDisposable
         Namespace.Dispose();
     }
 
-    private async Task<(string, string)[]> EnvironmentAsync(ReleasedScript script)
+    private async Task<(string, string)[]> PrepareEnvironmentAsync(ReleasedScript script)
     {
         if (!kubeConfigs.TryGetValue(script.Account, out string? kubeConfig))
         {
@@ -102,7 +102,10 @@ internal sealed class ScriptCluster : IDisposable
     private string AddAccount(string account)
     {
         string name = $"{Namespace.Name}-{account}";
-        string file = Namespace.KubeConfigOf(name, Role(account is "reader" or "auditor" ? "reader" : "operator"));
+        string file = Namespace.KubeConfigOf(
+            name,
+            GetRoleFile(account is "reader" or "auditor" ? "reader" : "operator")
+        );
         if (account is "auditor" or "cleaner")
         {
             Namespace.Api.Create(
@@ -110,7 +113,7 @@ internal sealed class ScriptCluster : IDisposable
                 apiVersion: rbac.authorization.k8s.io/v1
                 kind: ClusterRole
                 metadata: { name: {{name}} }
-                rules: {{Role(account == "auditor" ? "reader" : "cleaner").Rules}}
+                rules: {{GetRoleFile(account == "auditor" ? "reader" : "cleaner").Rules}}
                 ---
                 apiVersion: rbac.authorization.k8s.io/v1
                 kind: ClusterRoleBinding
@@ -133,5 +136,5 @@ internal sealed class ScriptCluster : IDisposable
         return file;
     }
 
-    private ClusterRoleFile Role(string name) => new("tests", "released", version, $"{name}.yaml");
+    private ClusterRoleFile GetRoleFile(string name) => new("tests", "released", version, $"{name}.yaml");
 }

@@ -62,6 +62,7 @@ public sealed class MoveScenario
         );
     }
 
-    private static string Locate(string place, TestNamespace ns) =>
-        $"{place}.Context = {place}.Namespace = '{ns.Name}'; {place}.KubeConfig = '{ns.KubeConfig}'";
+    private static string Locate(string splatVariable, TestNamespace ns) =>
+        $"{splatVariable}.Context = {splatVariable}.Namespace = '{ns.Name}'; "
+        + $"{splatVariable}.KubeConfig = '{ns.KubeConfig}'";
 }

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Management.Automation;
+using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests.Diagnostics;
 
-/// <summary>A set with one key, which a scenario breaks, diagnoses, and cures.</summary>
+/// <summary>A set with one key, which a scenario breaks, diagnoses, and fixes.</summary>
 internal sealed class BrokenSet : IDisposable
 {
     public BrokenSet(TestCluster cluster, string purpose, string? parameters = QuickServers, string name = "consul")
@@ -88,41 +89,40 @@ internal sealed class BrokenSet : IDisposable
     /// Waits until the kubelet pauses for at least 80 seconds before it starts each server again, which leaves time for
     /// a command.
     /// </summary>
-    public void WaitForBackOff(params string[] servers) =>
-        Wait.Until(
-            () =>
-                servers.All(server =>
-                    Ns.Api.Get("pods", server).At("status.containerStatuses")[0] is var container
-                    && container.At("restartCount").GetInt32() >= 4
-                    && container.At("state").TryGetProperty("waiting", out _)
-                ),
-            "the kubelet does not pause between the starts"
-        );
+    public void WaitForBackOff(params string[] servers)
+    {
+        Wait.Until(() => servers.All(IsInLongBackOff), "the kubelet does not pause between the starts");
+
+        bool IsInLongBackOff(string server)
+        {
+            JsonElement container = Ns.Api.Get("pods", server).At("status.containerStatuses")[0];
+            return container.At("restartCount").GetInt32() >= 4
+                && container.At("state").TryGetProperty("waiting", out _);
+        }
+    }
 
     /// <summary>
     /// Runs each command that the first finding suggests, until the set is healthy. No command may fail.
     /// </summary>
     public void Obey()
     {
-        string seen = string.Empty;
+        string lastFinding = string.Empty;
         Wait.Until(
             () =>
             {
                 IReadOnlyList<PSObject> checks = Shell.Ok($"Test-ConsulPetSet {Name} @kube").Output;
-                seen = $"{checks[0]} {checks[0].Text("Fix")}";
-                if (
-                    checks[0].Text("Cause").Length > 0
-                    && checks[0].Text("Fix") is { Length: > 0 } fix
-                    && !fix.StartsWith("Get-", StringComparison.Ordinal)
-                )
+                lastFinding = $"{checks[0]} {checks[0].Text("Fix")}";
+                string fix = checks[0].Text("Fix");
+                bool hasCause = checks[0].Text("Cause").Length > 0;
+                if (hasCause && fix.Length > 0 && !fix.StartsWith("Get-", StringComparison.Ordinal))
                 {
                     ShellResult result = Shell.Run(fix);
-                    Assert.True(result.Errors.Count == 0, $"{seen}\n{string.Join('\n', result.Errors)}");
+                    Assert.True(result.Errors.Count == 0, $"{lastFinding}\n{string.Join('\n', result.Errors)}");
                 }
 
                 return checks.All(static check => check.Text("Result") is not ("Failed" or "Unknown"));
             },
-            () => seen
+            () => lastFinding
         );
         AssertHealthy();
     }
@@ -141,15 +141,14 @@ internal sealed class BrokenSet : IDisposable
             () =>
             {
                 checks = shell.Ok($"Test-ConsulPetSet {Name} @kube -Namespace {Ns.Name}").Output;
-                if (checks[0].Text("Cause") != cause || until?.Invoke(checks[0]) == false)
+                if (checks[0].Text("Cause") != cause || (until is not null && !until(checks[0])))
                 {
                     return false;
                 }
 
                 // The quotation can be from a later line.
-                message = shell.One($"Get-ConsulPetSet {Name} @kube -Namespace {Ns.Name}").Text("Message").Split('"')[
-                    0
-                ];
+                PSObject set = shell.One($"Get-ConsulPetSet {Name} @kube -Namespace {Ns.Name}");
+                message = set.Text("Message").Split('"')[0];
                 return message.Length > 0 && checks[0].Text("Detail").StartsWith(message, StringComparison.Ordinal);
             },
             () => $"the cause is not {cause}: {checks[0]} {checks[0].Text("Fix")}\nThe message is: {message}"
@@ -211,16 +210,17 @@ internal sealed class BrokenSet : IDisposable
     /// <summary>Waits until the first result is from a check, and contains a text.</summary>
     public PSObject First(string check, string text)
     {
-        PSObject? first = null;
+        PSObject? firstCheck = null;
         Wait.Until(
             () =>
             {
-                first = Shell.Ok($"Test-ConsulPetSet {Name} @kube").Output[0];
-                return first.Text("Name") == check && first.Text("Detail").Contains(text, StringComparison.Ordinal);
+                firstCheck = Shell.Ok($"Test-ConsulPetSet {Name} @kube").Output[0];
+                return firstCheck.Text("Name") == check
+                    && firstCheck.Text("Detail").Contains(text, StringComparison.Ordinal);
             },
             () => Shell.Show($"Test-ConsulPetSet {Name} @kube")
         );
-        return first!;
+        return firstCheck!;
     }
 
     public void Dispose()

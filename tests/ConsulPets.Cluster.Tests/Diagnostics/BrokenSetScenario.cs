@@ -64,18 +64,18 @@ public sealed class MergedClustersScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Merged_clusters_refuse_changes_and_the_runbook_separates_them(ClusterKind cluster)
     {
-        using var one = new BrokenSet(TestCluster.Of(cluster), "merged");
-        using var two = new BrokenSet(TestCluster.Of(cluster), "merged", name: "staging");
-        two.Ns.Api.Run("staging-0", "sh", "-c", "for i in $(seq 30); do consul kv put staging/$i s; done");
-        two.Ns.Api.Run("staging-0", "consul", "join", one.Shell.Servers()["consul-1"].Text("PodIP"));
+        using var firstSet = new BrokenSet(TestCluster.Of(cluster), "merged");
+        using var secondSet = new BrokenSet(TestCluster.Of(cluster), "merged", name: "staging");
+        secondSet.Ns.Api.Run("staging-0", "sh", "-c", "for i in $(seq 30); do consul kv put staging/$i s; done");
+        secondSet.Ns.Api.Run("staging-0", "consul", "join", firstSet.Shell.Servers()["consul-1"].Text("PodIP"));
 
         PSObject[] findings =
         [
-            one.Finding("MergedClusters", "merged-clusters", asAdmin: true),
-            two.Finding("MergedClusters", "merged-clusters", asAdmin: true),
+            firstSet.Finding("MergedClusters", "merged-clusters", asAdmin: true),
+            secondSet.Finding("MergedClusters", "merged-clusters", asAdmin: true),
         ];
 
-        Assert.Contains($"'{two.Ns.Name}/staging'", findings[0].Text("Detail"), StringComparison.Ordinal);
+        Assert.Contains($"'{secondSet.Ns.Name}/staging'", findings[0].Text("Detail"), StringComparison.Ordinal);
         foreach (
             string command in (string[])
                 [
@@ -85,35 +85,38 @@ public sealed class MergedClustersScenario
                 ]
         )
         {
-            Assert.Equal("TwoClusters", two.Admin.Run($"{command} @kube -Namespace {two.Ns.Name}").ErrorId);
+            Assert.Equal("TwoClusters", secondSet.Admin.Run($"{command} @kube -Namespace {secondSet.Ns.Name}").ErrorId);
         }
 
         string[] files =
         [
-            .. new[] { one, two }.Zip(findings, static (set, finding) =>
+            .. new[] { firstSet, secondSet }.Zip(findings, static (set, finding) =>
                 set.Admin.One($"{finding.Text("Fix")} -Path '{set.Ns.Folder}'").Text("Path")
             ),
         ];
         const string Voters = "Get-ConsulRaftPeer staging @kube | Where-Object IsVoter";
         Wait.Until(
-            () => !one.Servers.Except(two.Shell.Run(Voters).Output.Select(static peer => peer.Text("Name"))).Any(),
-            () => two.Shell.Show(Voters)
+            () =>
+                !firstSet
+                    .Servers.Except(secondSet.Shell.Run(Voters).Output.Select(static peer => peer.Text("Name")))
+                    .Any(),
+            () => secondSet.Shell.Show(Voters)
         );
         for (int size = 2; size >= 0; size--)
         {
-            two.Ns.Api.Patch("statefulsets", "staging", $"{{\"spec\":{{\"replicas\":{size}}}}}");
-            Wait.Until(() => two.Ns.Api.Names("pods").Length == size, "the server does not stop");
+            secondSet.Ns.Api.Patch("statefulsets", "staging", $"{{\"spec\":{{\"replicas\":{size}}}}}");
+            Wait.Until(() => secondSet.Ns.Api.Names("pods").Length == size, "the server does not stop");
         }
 
-        two.Shell.Ok("Remove-ConsulPetSet staging @kube -PurgeVolumes -Wait");
-        one.Shell.Ok(
+        secondSet.Shell.Ok("Remove-ConsulPetSet staging @kube -PurgeVolumes -Wait");
+        firstSet.Shell.Ok(
             "Wait-ConsulPetSet consul @kube; Find-StalePet consul @kube -IntervalSeconds 2 | Remove-StalePet; "
                 + $"Restore-ConsulSnapshot '{files[0]}' consul @kube"
         );
-        two.Shell.Bootstrap("staging", $"{QuickServers} -GossipEncryption");
-        two.Shell.Ok($"Restore-ConsulSnapshot '{files[1]}' staging @kube");
+        secondSet.Shell.Bootstrap("staging", $"{QuickServers} -GossipEncryption");
+        secondSet.Shell.Ok($"Restore-ConsulSnapshot '{files[1]}' staging @kube");
         Array.ForEach(files, File.Delete);
-        one.AssertHealthy();
-        two.AssertHealthy();
+        firstSet.AssertHealthy();
+        secondSet.AssertHealthy();
     }
 }

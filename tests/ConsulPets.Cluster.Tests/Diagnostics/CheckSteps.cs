@@ -19,10 +19,16 @@ internal static class CheckSteps
         PSObject? check = null;
         Wait.Until(
             () =>
-                (check = shell.One($"Test-ConsulPetSet {set} @kube {parameters} | Where-Object Name -eq {name}")).Text(
-                    "Result"
-                ) == result
-                && (targets is null || targets.SequenceEqual(check.Properties["Target"].Value as IList<string> ?? [])),
+            {
+                check = shell.One($"Test-ConsulPetSet {set} @kube {parameters} | Where-Object Name -eq {name}");
+                if (check.Text("Result") != result)
+                {
+                    return false;
+                }
+
+                return targets is null
+                    || targets.SequenceEqual(check.Properties["Target"].Value as IList<string> ?? []);
+            },
             () => $"{name} is not {result}: {check}"
         );
         return check!;

@@ -106,8 +106,8 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
                 .Api.GetConsul(leader, "operator/autopilot/state")
                 .At("Servers")
                 .EnumerateObject()
-                .Where(one => one.Value.At("Name").GetString() == server)
-                .Sum(static one => one.Value.At("LastIndex").GetInt64());
+                .Where(serverState => serverState.Value.At("Name").GetString() == server)
+                .Sum(static serverState => serverState.Value.At("LastIndex").GetInt64());
     }
 }
 

@@ -19,7 +19,7 @@ internal static class EvidenceRecorder
         TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(static type =>
             type.Properties.Where(static property => property.Set is null)
                 .ToList()
-                .ForEach(computed => type.Properties.Remove(computed))
+                .ForEach(property => type.Properties.Remove(property))
         ),
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
@@ -33,18 +33,20 @@ internal static class EvidenceRecorder
             return;
         }
 
-        CancellationToken none = CancellationToken.None;
-        object choice = New("ClusterChoice", asAdmin ? ns.Cluster.AdminKubeConfig : ns.KubeConfig, null);
-        object api = New(
+        CancellationToken cancellationToken = CancellationToken.None;
+        object choice = CreateInstance("ClusterChoice", asAdmin ? ns.Cluster.AdminKubeConfig : ns.KubeConfig, null);
+        object api = CreateInstance(
             "KubernetesApi",
-            Result(TypeOf("KubernetesConnection").GetMethod("OpenAsync")!.Invoke(null, [choice, none]))
+            GetTaskResult(
+                GetEngineType("KubernetesConnection").GetMethod("OpenAsync")!.Invoke(null, [choice, cancellationToken])
+            )
         );
-        object cluster = New("ClusterConnection", api);
+        object cluster = CreateInstance("ClusterConnection", api);
         cluster
             .GetType()
             .GetProperty("Route")!
-            .SetValue(cluster, New("SessionRoute", api, Guid.Empty, null, null, null, false));
-        object observer = New("PetSetObserver", cluster);
+            .SetValue(cluster, CreateInstance("SessionRoute", api, Guid.Empty, null, null, null, false));
+        object observer = CreateInstance("PetSetObserver", cluster);
         MethodInfo observe = observer.GetType().GetMethod("ObserveAsync")!;
         object questions = Activator.CreateInstance(
             observe.GetParameters()[1].ParameterType,
@@ -57,14 +59,18 @@ internal static class EvidenceRecorder
         object observation = Call(
             observer,
             "ObserveAsync",
-            Call(observer, "GetWorkloadAsync", ns.Name, set, none),
+            Call(observer, "GetWorkloadAsync", ns.Name, set, cancellationToken),
             questions,
-            none
+            cancellationToken
         );
-        var read = (ITuple)Call(New("DiagnosisReader", cluster, observation), "DiagnoseAsync", none);
+        var diagnosis = (ITuple)Call(
+            CreateInstance("DiagnosisReader", cluster, observation),
+            "DiagnoseAsync",
+            cancellationToken
+        );
 
         JsonNode recording = JsonSerializer.SerializeToNode(
-            new Dictionary<string, object?> { ["Set"] = WithoutCause(read[0]!), ["Evidence"] = read[1] },
+            new Dictionary<string, object?> { ["Set"] = ClearCause(diagnosis[0]!), ["Evidence"] = diagnosis[1] },
             Options
         )!;
         recording["Set"]!.AsObject().Remove("KubeConfig");
@@ -90,7 +96,7 @@ internal static class EvidenceRecorder
         File.WriteAllText(path, recording.ToJsonString(Options) + "\n");
     }
 
-    private static object WithoutCause(object observation)
+    private static object ClearCause(object observation)
     {
         observation.GetType().GetProperty("Cause")!.SetValue(observation, null);
         return observation;
@@ -101,7 +107,7 @@ internal static class EvidenceRecorder
     {
         foreach (
             string name in servers
-                .SelectMany(static settings => settings.Select(static one => one.Key))
+                .SelectMany(static settings => settings.Select(static setting => setting.Key))
                 .Except(["DataDir", "RaftTrailingLogs"])
                 .ToArray()
         )
@@ -113,18 +119,18 @@ internal static class EvidenceRecorder
         }
     }
 
-    private static Type TypeOf(string name) =>
+    private static Type GetEngineType(string name) =>
         AppDomain
             .CurrentDomain.GetAssemblies()
             .First(static assembly => assembly.GetName().Name == "ConsulPets.Engine")
             .GetTypes()
             .Single(type => type.Name == name);
 
-    private static object New(string type, params object?[] arguments) =>
-        Activator.CreateInstance(TypeOf(type), arguments)!;
+    private static object CreateInstance(string type, params object?[] arguments) =>
+        Activator.CreateInstance(GetEngineType(type), arguments)!;
 
     private static object Call(object target, string method, params object?[] arguments) =>
-        Result(target.GetType().GetMethod(method)!.Invoke(target, arguments));
+        GetTaskResult(target.GetType().GetMethod(method)!.Invoke(target, arguments));
 
-    private static object Result(object? task) => task!.GetType().GetProperty("Result")!.GetValue(task)!;
+    private static object GetTaskResult(object? task) => task!.GetType().GetProperty("Result")!.GetValue(task)!;
 }

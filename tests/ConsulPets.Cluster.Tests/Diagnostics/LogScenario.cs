@@ -16,13 +16,13 @@ public sealed class LogScenario
         shell.Bootstrap("consul", $"-Replicas 5 {QuickServers}");
         AssertSelectsLines(shell);
 
-        var seen = new ConcurrentQueue<string>();
+        var logLines = new ConcurrentQueue<string>();
         using PowerShell following = follower.Create(
-            $"Get-ConsulPetLog consul @kube -Follow -Level Debug | ForEach-Object {{ $seen.Enqueue({Line}) }}",
-            ("seen", seen)
+            $"Get-ConsulPetLog consul @kube -Follow -Level Debug | ForEach-Object {{ $logLines.Enqueue({Line}) }}",
+            ("logLines", logLines)
         );
         IAsyncResult run = following.BeginInvoke();
-        int count(string text) => seen.Count(line => line.Contains(text, StringComparison.Ordinal));
+        int count(string text) => logLines.Count(line => line.Contains(text, StringComparison.Ordinal));
         try
         {
             Wait.Until(
@@ -33,8 +33,8 @@ public sealed class LogScenario
             shell.Ok("Restart-ConsulPetSet consul @kube");
             string[] stored = [.. before, .. Stored(shell)];
             Wait.Until(
-                () => run.IsCompleted || !stored.Except(seen).Any(),
-                () => $"lines are missing: {string.Join('\n', stored.Except(seen))}"
+                () => run.IsCompleted || !stored.Except(logLines).Any(),
+                () => $"lines are missing: {string.Join('\n', stored.Except(logLines))}"
             );
             Assert.False(
                 run.IsCompleted,
@@ -43,7 +43,7 @@ public sealed class LogScenario
             Assert.Equal((10, 5), (count("Starting Consul agent"), count("Exit code")));
 
             // The times of debug lines have only milliseconds, so two of them can be equal.
-            Assert.Distinct(seen.Where(static line => !line.Contains(" Debug ", StringComparison.Ordinal)));
+            Assert.Distinct(logLines.Where(static line => !line.Contains(" Debug ", StringComparison.Ordinal)));
         }
         finally
         {

@@ -72,12 +72,13 @@ internal sealed class ArgoCD : IDisposable
             """
         );
 
-        int redis = Listen("redis", port =>
+        int redisPort = StartServer("redis", port =>
             [Programs[1], "--bind", "127.0.0.1", "--port", $"{port}", "--save", string.Empty]
         );
-        string[] Argo(string options) => [Programs[0], "--redis", $"127.0.0.1:{redis}", .. options.Split(' ')];
-        int repository = Listen("argocd-repo-server", port =>
-            Argo(
+        string[] CreateArgoCommand(string options) =>
+            [Programs[0], "--redis", $"127.0.0.1:{redisPort}", .. options.Split(' ')];
+        int repositoryPort = StartServer("argocd-repo-server", port =>
+            CreateArgoCommand(
                 $"--address 127.0.0.1 --port {port} --metrics-address 127.0.0.1 --metrics-port 0 --disable-tls "
                     + "--revision-cache-expiration 1s"
             )
@@ -86,8 +87,8 @@ internal sealed class ArgoCD : IDisposable
         // The controller has no option for the address of its metrics.
         Run(
             "argocd-application-controller",
-            Argo(
-                $"--namespace {Namespace} --repo-server 127.0.0.1:{repository} --repo-server-plaintext "
+            CreateArgoCommand(
+                $"--namespace {Namespace} --repo-server 127.0.0.1:{repositoryPort} --repo-server-plaintext "
                     + "--metrics-port 0 --app-resync 3 --app-resync-jitter 0"
             )
         );
@@ -121,14 +122,15 @@ internal sealed class ArgoCD : IDisposable
         JsonElement application = default;
         Wait.Until(
             () =>
-                (
-                    application = ns.Api.Get(
-                        $"/apis/argoproj.io/v1alpha1/namespaces/{Namespace}/applications/{runbook.App}"
-                    )
-                ).TryGetProperty("status", out JsonElement status)
-                && status.TryGetProperty("sync", out JsonElement sync)
-                && sync.TryGetProperty("revision", out JsonElement revision)
-                && (revision.GetString(), sync.At("status").GetString()) == (commit, "Synced"),
+            {
+                application = ns.Api.Get(
+                    $"/apis/argoproj.io/v1alpha1/namespaces/{Namespace}/applications/{runbook.App}"
+                );
+                return application.TryGetProperty("status", out JsonElement status)
+                    && status.TryGetProperty("sync", out JsonElement sync)
+                    && sync.TryGetProperty("revision", out JsonElement revision)
+                    && (revision.GetString(), sync.At("status").GetString()) == (commit, "Synced");
+            },
             () => $"the Application is not Synced with {commit}: {application}\n{Logs}"
         );
     }
@@ -148,7 +150,7 @@ internal sealed class ArgoCD : IDisposable
 
     private void Apply(string manifest) => kubectl.Run($"apply --namespace {Namespace} -f -", manifest);
 
-    private int Listen(string name, Func<int, string[]> command)
+    private int StartServer(string name, Func<int, string[]> command)
     {
         int port = Background.FreePort();
         Run(name, command(port));

@@ -2,7 +2,7 @@ namespace ConsulPets.Cluster.Tests;
 
 internal static class CustomResources
 {
-    private static readonly Lock Defining = new();
+    private static readonly Lock DefinitionLock = new();
 
     /// <summary>
     /// Defines a kind without a schema, unless the cluster has it. It stays, because other scenarios can use it.
@@ -10,7 +10,7 @@ internal static class CustomResources
     public static void Define(Kubectl kubectl, string group, string version, string kind)
     {
         string plural = Plural(kind);
-        lock (Defining)
+        lock (DefinitionLock)
         {
             if (kubectl.Run($"get crd {plural}.{group} --ignore-not-found -o name").Length > 0)
             {

@@ -10,9 +10,9 @@ internal sealed class VoterWatch : IDisposable
     // A Pod that was just deleted does not answer at all.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private readonly CancellationTokenSource ending = new();
+    private readonly CancellationTokenSource stopSource = new();
     private readonly Thread thread;
-    private int fewest = int.MaxValue;
+    private int minVoters = int.MaxValue;
 
     public VoterWatch(TestNamespace ns, string[] servers)
     {
@@ -23,28 +23,26 @@ internal sealed class VoterWatch : IDisposable
     /// <summary>Ends the watch, and returns the smallest number of voters that answered.</summary>
     public int End()
     {
-        ending.Cancel();
+        stopSource.Cancel();
         thread.Join();
-        return fewest;
+        return minVoters;
     }
 
     public void Dispose()
     {
         End();
-        ending.Dispose();
+        stopSource.Dispose();
     }
 
     private void Watch(TestNamespace ns, string[] servers)
     {
         do
         {
-            fewest = Math.Min(
-                fewest,
-                servers
-                    .AsParallel()
-                    .WithDegreeOfParallelism(servers.Length)
-                    .Count(server => ns.Api.IsVoter(server, Timeout))
-            );
-        } while (!ending.Token.WaitHandle.WaitOne(Pause));
+            int voters = servers
+                .AsParallel()
+                .WithDegreeOfParallelism(servers.Length)
+                .Count(server => ns.Api.IsVoter(server, Timeout));
+            minVoters = Math.Min(minVoters, voters);
+        } while (!stopSource.Token.WaitHandle.WaitOne(Pause));
     }
 }

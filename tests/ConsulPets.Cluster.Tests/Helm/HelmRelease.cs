@@ -125,18 +125,18 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? progra
         );
         if (ns.Api.Names("secrets").Contains("consul-server-cert"))
         {
-            ns.Api.Patch("secrets", "consul-server-cert", $"{{\"data\":{{{Data(certificate, key)}}}}}");
+            ns.Api.Patch("secrets", "consul-server-cert", $"{{\"data\":{{{FormatTlsEntries(certificate, key)}}}}}");
         }
         else
         {
             ns.Api.Create(
-                $"{{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{{\"name\":\"consul-server-cert\"}},\"type\":\"kubernetes.io/tls\",\"data\":{{{Data(certificate, key)}}}}}"
+                $"{{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{{\"name\":\"consul-server-cert\"}},\"type\":\"kubernetes.io/tls\",\"data\":{{{FormatTlsEntries(certificate, key)}}}}}"
             );
         }
     }
 
-    private static string Data(X509Certificate2 certificate, ECDsa key) =>
-        $"\"tls.crt\":\"{Base64(certificate.ExportCertificatePem())}\",\"tls.key\":\"{Base64(key.ExportECPrivateKeyPem())}\"";
+    private static string FormatTlsEntries(X509Certificate2 certificate, ECDsa key) =>
+        $"\"tls.crt\":\"{ToBase64(certificate.ExportCertificatePem())}\",\"tls.key\":\"{ToBase64(key.ExportECPrivateKeyPem())}\"";
 
     // The job bootstraps the ACLs after the first start, and gives each server a token for its agent.
     private void CreateToken()
@@ -152,8 +152,8 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? progra
     private void CreateSecret(string name, (string Key, string Value) entry) =>
         ns.Api.Create(
             $"apiVersion: v1\nkind: Secret\nmetadata: {{ name: consul-{name} }}\n"
-                + $"data: {{ {entry.Key}: {Base64(entry.Value)} }}"
+                + $"data: {{ {entry.Key}: {ToBase64(entry.Value)} }}"
         );
 
-    private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+    private static string ToBase64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 }

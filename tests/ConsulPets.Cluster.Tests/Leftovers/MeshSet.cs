@@ -13,7 +13,7 @@ public sealed partial class MeshSet : IDisposable
     private const string Server = "consul-0";
 
     private readonly List<string> clusterRoles = [];
-    private string? reviewer;
+    private string? reviewerToken;
 
     public MeshSet(TestCluster cluster, string purpose)
     {
@@ -84,7 +84,7 @@ public sealed partial class MeshSet : IDisposable
     {
         string name = Guid.NewGuid().ToString("n");
         Put("acl/policy", new { Name = name, Rules = rules });
-        return KeepSecret(Put("acl/token", new { Policies = (object[])[new { Name = name }] }));
+        return StoreTokenInSecret(Put("acl/token", new { Policies = (object[])[new { Name = name }] }));
     }
 
     /// <summary>
@@ -134,8 +134,8 @@ public sealed partial class MeshSet : IDisposable
     public int? StatusOf(string member) =>
         Api.GetConsul(Server, "agent/members")
             .EnumerateArray()
-            .Where(one => one.At("Name").ToString() == member)
-            .Select(static one => (int?)one.At("Status").GetInt32())
+            .Where(entry => entry.At("Name").ToString() == member)
+            .Select(static entry => (int?)entry.At("Status").GetInt32())
             .SingleOrDefault();
 
     public void CreatePod(string name, string metadata = "") =>
@@ -184,7 +184,7 @@ public sealed partial class MeshSet : IDisposable
     /// </summary>
     public void PutAuthMethod(string name, string host = "https://kubernetes.default.svc", string? ca = null)
     {
-        reviewer ??= CreateReviewer();
+        reviewerToken ??= CreateReviewer();
         bool isNew = !Api.GetConsul(Server, "acl/auth-methods")
             .EnumerateArray()
             .Any(method => method.At("Name").ToString() == name);
@@ -192,7 +192,7 @@ public sealed partial class MeshSet : IDisposable
         {
             Host = host,
             CACert = ca ?? Namespace.Cluster.CaCertificate,
-            ServiceAccountJWT = reviewer,
+            ServiceAccountJWT = reviewerToken,
         };
         Put(
             isNew ? "acl/auth-method" : $"acl/auth-method/{name}",
@@ -230,12 +230,12 @@ public sealed partial class MeshSet : IDisposable
             new
             {
                 AuthMethod = method,
-                BearerToken = reviewer,
+                BearerToken = reviewerToken,
                 Meta = meta,
             }
         );
         JsonElement token = JsonSerializer.Deserialize<JsonElement>(Api.PostConsul(Server, "acl/login", body));
-        KeepSecret(token);
+        StoreTokenInSecret(token);
         return token.At("AccessorID").ToString();
     }
 
@@ -282,7 +282,7 @@ public sealed partial class MeshSet : IDisposable
     }
 
     // TestNamespace searches all output for the values of Secrets.
-    private string KeepSecret(JsonElement token)
+    private string StoreTokenInSecret(JsonElement token)
     {
         string secret = token.At("SecretID").ToString();
         Api.Create(

@@ -8,16 +8,16 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 public sealed class PodChurn : IDisposable
 {
-    private const int Living = 3;
+    private const int MaxLivePods = 3;
 
     // Pods of the sandbox start at once. Without a pause, they would take the processors from other scenarios.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly MeshSet mesh;
-    private readonly List<(string Pod, string[] Instances)> live = [];
+    private readonly List<(string Pod, string[] Instances)> livePods = [];
     private readonly Task work;
     private volatile bool isStopped;
-    private volatile int deleted;
+    private volatile int deletedCount;
 
     public PodChurn(MeshSet mesh)
     {
@@ -31,14 +31,14 @@ public sealed class PodChurn : IDisposable
     }
 
     /// <summary>Whether this many Pods were deleted, or the work has failed.</summary>
-    public bool HasDeleted(int pods) => deleted >= pods || work.IsCompleted;
+    public bool HasDeleted(int pods) => deletedCount >= pods || work.IsCompleted;
 
     /// <summary>Ends the changes, and returns the instances of the Pods that remain.</summary>
     public string[] Stop()
     {
         isStopped = true;
         work.GetAwaiter().GetResult();
-        return [.. live.SelectMany(static pod => pod.Instances)];
+        return [.. livePods.SelectMany(static pod => pod.Instances)];
     }
 
     public void Dispose()
@@ -52,13 +52,13 @@ public sealed class PodChurn : IDisposable
         for (int number = 0; !isStopped; number++)
         {
             // Every third Pod reuses a name, as in a StatefulSet. The releases 1.0 and 2.0 alternate.
-            string pod = number % Living == 0 ? "db-0" : FormattableString.Invariant($"web-{number}");
-            if (live.Count == Living)
+            string pod = number % MaxLivePods == 0 ? "db-0" : FormattableString.Invariant($"web-{number}");
+            if (livePods.Count == MaxLivePods)
             {
-                Assert.Empty(live.SelectMany(static one => one.Instances).Except(mesh.Instances()));
-                mesh.Api.KillPods(live[0].Pod);
-                live.RemoveAt(0);
-                deleted++;
+                Assert.Empty(livePods.SelectMany(static livePod => livePod.Instances).Except(mesh.Instances()));
+                mesh.Api.KillPods(livePods[0].Pod);
+                livePods.RemoveAt(0);
+                deletedCount++;
             }
 
             mesh.CreatePod(pod);
@@ -67,16 +67,9 @@ public sealed class PodChurn : IDisposable
                 () => mesh.Api.Get("pods", pod).At("status").TryGetProperty("podIP", out address),
                 $"{pod} gets no address"
             );
-            live.Add(
-                (
-                    pod,
-                    mesh.Register(
-                        pod,
-                        number % 2 == 0 ? mesh.Api.Get("pods", pod).At("metadata.uid").ToString() : null,
-                        address: address.ToString()
-                    )
-                )
-            );
+            string? uid = number % 2 == 0 ? mesh.Api.Get("pods", pod).At("metadata.uid").ToString() : null;
+            string[] instances = mesh.Register(pod, uid, address: address.ToString());
+            livePods.Add((pod, instances));
             Thread.Sleep(Pause);
         }
     }

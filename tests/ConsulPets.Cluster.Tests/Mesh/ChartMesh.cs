@@ -49,14 +49,14 @@ internal sealed partial class ChartMesh : IDisposable
     public void Install()
     {
         helm.Run([
-            .. $"install consul {Chart} --values {FileOf("values.yaml")}".Split(' '),
+            .. $"install consul {Chart} --values {GetFixturePath("values.yaml")}".Split(' '),
             $"--set=global.image={ns.Cluster.ConsulImage},global.imageK8S={Image},global.imageConsulDataplane={Image}",
             $"--set=connectInject.k8sAllowNamespaces={{{ns.Name},{Apps}}}",
             $"--set-literal=connectInject.namespaceSelector=matchLabels: {{ kubernetes.io/metadata.name: {Apps} }}",
         ]);
         kubectl.Run($"create namespace {Apps}");
         kubectl.Run("rollout status deployment");
-        InApps($"apply -f {FileOf("resources.yaml")} -f {FileOf("apps.yaml")}");
+        InApps($"apply -f {GetFixturePath("resources.yaml")} -f {GetFixturePath("apps.yaml")}");
         Wait.Until(
             () => InApps("get deployment edge --ignore-not-found").Length > 0,
             "the API gateway gets no Deployment"
@@ -78,8 +78,8 @@ internal sealed partial class ChartMesh : IDisposable
             line = command.Replace("--filename=-", $"--filename '{file}'", StringComparison.Ordinal);
         }
 
-        string place = $"--kubeconfig '{ns.Cluster.AdminKubeConfig}' --namespace {ns.Name}";
-        string script = line.Replace("kubectl ", $"kubectl {place} ", StringComparison.Ordinal)
+        string clusterOptions = $"--kubeconfig '{ns.Cluster.AdminKubeConfig}' --namespace {ns.Name}";
+        string script = line.Replace("kubectl ", $"kubectl {clusterOptions} ", StringComparison.Ordinal)
             .Replace("helm upgrade", $"& '{Helm.Programs[0]}' upgrade", StringComparison.Ordinal);
         output.WriteLine($"{DateTime.UtcNow:T} > {line}");
         ShellResult result = Shell.Ok(
@@ -88,17 +88,17 @@ internal sealed partial class ChartMesh : IDisposable
         string[] lines =
         [
             .. result
-                .Output.Where(static one => one.BaseObject is InformationRecord)
-                .SelectMany(static one => $"{one}".Split('\n')),
+                .Output.Where(static item => item.BaseObject is InformationRecord)
+                .SelectMany(static item => $"{item}".Split('\n')),
         ];
         output.WriteLine(string.Join('\n', lines));
         return lines;
     }
 
     /// <summary>Runs the printed commands that change something.</summary>
-    public void Follow(IEnumerable<string> printed)
+    public void Follow(IEnumerable<string> printedLines)
     {
-        string[] commands = [.. printed.Where(static line => Command().IsMatch(line)).Distinct()];
+        string[] commands = [.. printedLines.Where(static line => CommandPattern().IsMatch(line)).Distinct()];
         Assert.NotEmpty(commands);
         Array.ForEach(commands, command => Run(command));
     }
@@ -179,8 +179,9 @@ internal sealed partial class ChartMesh : IDisposable
         Remove();
     }
 
-    private static string FileOf(string name) => Repository.PathOf("tests", "ConsulPets.Cluster.Tests", "Mesh", name);
+    private static string GetFixturePath(string name) =>
+        Repository.PathOf("tests", "ConsulPets.Cluster.Tests", "Mesh", name);
 
     [GeneratedRegex(@"^(kubectl |helm |Restart-ConsulPetSet |Find-StalePet |'\{)", RegexOptions.CultureInvariant)]
-    private static partial Regex Command();
+    private static partial Regex CommandPattern();
 }

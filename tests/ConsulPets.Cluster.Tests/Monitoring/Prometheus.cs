@@ -47,14 +47,17 @@ internal sealed partial class Prometheus : IDisposable
                 $"names: [{ns.Name}] }}\n        kubeconfig_file: {Path.GetFullPath(ns.Cluster.AdminKubeConfig)}",
                 StringComparison.Ordinal
             );
-        job = credentials is null
-            ? Secured().Replace(job, string.Empty).Replace("regex: https", "regex: http", StringComparison.Ordinal)
-            : job;
+        if (credentials is null)
+        {
+            job = SecuritySettingPattern()
+                .Replace(job, string.Empty)
+                .Replace("regex: https", "regex: http", StringComparison.Ordinal);
+        }
         Write("ca.crt", credentials?.CA);
         Write("token", credentials?.Token);
         Write(
             "quick.yaml",
-            Delay()
+            AlertDelayPattern()
                 .Replace(File.ReadAllText(Alerts), string.Empty)
                 .Replace("alert: Consul", $"alert: {Quick}", StringComparison.Ordinal)
         );
@@ -75,7 +78,7 @@ internal sealed partial class Prometheus : IDisposable
             .. Get($"query?query={Uri.EscapeDataString(query)}")
                 .At("data.result")
                 .EnumerateArray()
-                .Select(one => $"{one.At($"metric.{label}")}")
+                .Select(series => $"{series.At($"metric.{label}")}")
                 .Order(),
         ];
 
@@ -109,8 +112,8 @@ internal sealed partial class Prometheus : IDisposable
         " +(scheme|tls_config|authorization): .*\\n",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex Secured();
+    private static partial Regex SecuritySettingPattern();
 
     [GeneratedRegex(" +for: .*\\n", RegexOptions.CultureInvariant)]
-    private static partial Regex Delay();
+    private static partial Regex AlertDelayPattern();
 }

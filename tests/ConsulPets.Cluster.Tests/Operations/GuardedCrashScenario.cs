@@ -59,8 +59,8 @@ public sealed class GuardedCrashScenario
             shell.WaitUntilRepairIsSuggested(set);
             using var folder = new SavedData();
             shell.Ok($"Repair-ConsulQuorum {set} @kube -Path '{folder.Path}'");
-            Assert.DoesNotContain(ns.Api.List("events"), static one =>
-                one.GetRawText().Contains("log-replay", StringComparison.Ordinal)
+            Assert.DoesNotContain(ns.Api.List("events"), static clusterEvent =>
+                clusterEvent.GetRawText().Contains("log-replay", StringComparison.Ordinal)
             );
         }
     }

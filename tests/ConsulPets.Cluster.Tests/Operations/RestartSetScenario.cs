@@ -24,15 +24,15 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
         using var writer = new SteadyWriter(ns, [.. before.Keys]);
         PowerShell[] operators =
         [
-            .. new[] { shell, other }.Select(static one => one.Create("Restart-ConsulPetSet consul @kube")),
+            .. new[] { shell, other }.Select(static session => session.Create("Restart-ConsulPetSet consul @kube")),
         ];
-        IAsyncResult[] running = [.. operators.Select(static one => one.BeginInvoke())];
+        IAsyncResult[] running = [.. operators.Select(static command => command.BeginInvoke())];
         Assert.All(running, static run =>
             Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Limit * 2), "a command does not end")
         );
-        ErrorRecord error = Assert.Single(operators.SelectMany(static one => one.Streams.Error));
+        ErrorRecord error = Assert.Single(operators.SelectMany(static command => command.Streams.Error));
         Assert.StartsWith("PetSetIsLocked,", error.FullyQualifiedErrorId, StringComparison.Ordinal);
-        Array.ForEach(operators, static one => one.Dispose());
+        Array.ForEach(operators, static command => command.Dispose());
 
         pods.AssertReplaced(1);
         output.WriteLine(

@@ -59,15 +59,15 @@ public sealed class AutopilotScenario
     private static void ChangeAtTheSameTime(TestNamespace ns)
     {
         int[] last = [0, 0];
-        Parallel.For(0, 2, one =>
+        Parallel.For(0, 2, writerIndex =>
         {
             using Shell shell = ns.Shell();
-            string parameter = one == 0 ? "-MaxTrailingLogs $value" : "-LastContactThreshold \"${value}ms\"";
+            string parameter = writerIndex == 0 ? "-MaxTrailingLogs $value" : "-LastContactThreshold \"${value}ms\"";
             for (int value = 301; value <= 310; value++)
             {
                 ShellResult result = shell.Run($"Set-ConsulAutopilot consul @kube {parameter}", ("value", value));
                 Assert.Contains(result.ErrorId, new[] { null, "AutopilotChanged" });
-                last[one] = result.ErrorId is null ? value : last[one];
+                last[writerIndex] = result.ErrorId is null ? value : last[writerIndex];
             }
         });
         Assert.All(last, static value => Assert.True(value > 0));

@@ -15,10 +15,10 @@ public sealed class ClusterRoleFile
 
     public ClusterRoleFile(params string[] parts) => path = Repository.PathOf(parts);
 
-    /// <summary>What the commands ask for that change nothing.</summary>
+    /// <summary>The permissions that the read-only commands need.</summary>
     public static ClusterRoleFile Reader { get; } = new("module", "rights", "reader.yaml");
 
-    /// <summary>What all commands ask for.</summary>
+    /// <summary>The permissions that all commands need.</summary>
     public static ClusterRoleFile Operator { get; } = new("module", "rights", "operator.yaml");
 
     /// <summary>The rules, in JSON.</summary>
@@ -31,21 +31,20 @@ public sealed class ClusterRoleFile
     /// <summary>The text before the rules.</summary>
     public string Head => Text[..(Text.IndexOf("rules:\n", StringComparison.Ordinal) + "rules:\n".Length)];
 
-    /// <summary>The rights that it gives.</summary>
-    public IReadOnlySet<Right> Rights =>
-        JsonNode
-            .Parse(Rules)!
-            .AsArray()
-            .SelectMany(static rule =>
-                Values(rule, "apiGroups")
-                    .SelectMany(group =>
-                        Values(rule, "resources")
-                            .SelectMany(resource =>
-                                Values(rule, "verbs").Select(verb => new Right(group, resource, verb))
-                            )
-                    )
-            )
-            .ToHashSet();
+    /// <summary>The permissions that the role grants.</summary>
+    public IReadOnlySet<Right> Rights
+    {
+        get
+        {
+            IEnumerable<Right> rights =
+                from rule in JsonNode.Parse(Rules)!.AsArray()
+                from apiGroup in ReadValues(rule, "apiGroups")
+                from resource in ReadValues(rule, "resources")
+                from verb in ReadValues(rule, "verbs")
+                select new Right(apiGroup, resource, verb);
+            return rights.ToHashSet();
+        }
+    }
 
     /// <summary>Writes other rules into the file, under the comments at its head.</summary>
     public void Write(IEnumerable<Right> rights)
@@ -55,29 +54,11 @@ public sealed class ClusterRoleFile
         // Resources of one group that are given the same verbs are one rule.
         var rules = rights
             .GroupBy(static right => (right.Group, right.Resource))
-            .Select(static same =>
-                (
-                    same.Key.Group,
-                    same.Key.Resource,
-                    Verbs: string.Join(
-                        ", ",
-                        same.Select(static right => right.Verb)
-                            .Distinct()
-                            .OrderBy(static verb => Array.IndexOf(Verbs, verb))
-                    )
-                )
+            .GroupBy(
+                static resourceRights => (resourceRights.Key.Group, Verbs: JoinVerbs(resourceRights)),
+                static resourceRights => resourceRights.Key.Resource
             )
-            .GroupBy(static rule => (rule.Group, rule.Verbs))
-            .Select(static same =>
-                (
-                    same.Key.Group,
-                    same.Key.Verbs,
-                    Resources: string.Join(
-                        ", ",
-                        same.Select(static rule => rule.Resource).Order(StringComparer.Ordinal)
-                    )
-                )
-            )
+            .Select(static names => (names.Key.Group, names.Key.Verbs, Resources: JoinResources(names)))
             .OrderBy(static rule => rule.Group, StringComparer.Ordinal)
             .ThenBy(static rule => rule.Resources, StringComparer.Ordinal);
         foreach ((string group, string verbs, string resources) in rules)
@@ -92,6 +73,15 @@ public sealed class ClusterRoleFile
         File.WriteAllText(path, text.ToString());
     }
 
-    private static IEnumerable<string> Values(JsonNode? rule, string field) =>
+    private static string JoinVerbs(IEnumerable<Right> rights)
+    {
+        IEnumerable<string> verbs = rights.Select(static right => right.Verb).Distinct();
+        return string.Join(", ", verbs.OrderBy(static verb => Array.IndexOf(Verbs, verb)));
+    }
+
+    private static string JoinResources(IEnumerable<string> resources) =>
+        string.Join(", ", resources.Order(StringComparer.Ordinal));
+
+    private static IEnumerable<string> ReadValues(JsonNode? rule, string field) =>
         rule![field]!.AsArray().Select(static value => (string)value!);
 }

@@ -1,8 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A right of Kubernetes: what a rule of a Role gives, one verb on one resource.</summary>
+/// <summary>An RBAC permission: one verb on one resource.</summary>
 /// <param name="Group">The API group; empty for the core group.</param>
-/// <param name="Resource">The resource, and after a slash its part: <c>pods/proxy</c>.</param>
+/// <param name="Resource">The resource, with an optional subresource: <c>pods/proxy</c>.</param>
 /// <param name="Verb">The verb.</param>
 public sealed record Right(string Group, string Resource, string Verb)
 {
@@ -11,7 +11,7 @@ public sealed record Right(string Group, string Resource, string Verb)
     /// (https://kubernetes.io/docs/reference/access-authn-authz/authorization/, "Determine the request verb").
     /// </summary>
     /// <param name="request">The request.</param>
-    /// <returns>None for what everybody who has logged in may ask: the discovery of APIs and versions.</returns>
+    /// <returns>None for the discovery of APIs and versions, which every authenticated user may request.</returns>
     public static IEnumerable<Right> Of(HttpRequestMessage request)
     {
         // api/v1/…, apis/GROUP/VERSION/…; then namespaces/NAME/ where the resource is in one.
@@ -30,10 +30,10 @@ public sealed record Right(string Group, string Resource, string Verb)
 
         string? name = path.Length > index + 1 ? path[index + 1] : null;
         string resource = path.Length > index + 2 ? $"{path[index]}/{path[index + 2]}" : path[index];
-        return Verbs(request, name).Select(verb => new Right(group, resource, verb));
+        return GetVerbs(request, name).Select(verb => new Right(group, resource, verb));
     }
 
-    private static IEnumerable<string> Verbs(HttpRequestMessage request, string? name) =>
+    private static IEnumerable<string> GetVerbs(HttpRequestMessage request, string? name) =>
         request.Method.Method switch
         {
             "GET" when name is not null => ["get"],
@@ -43,7 +43,7 @@ public sealed record Right(string Group, string Resource, string Verb)
             "PUT" => ["update"],
             "DELETE" => ["delete"],
 
-            // An apply that makes the object asks for create too.
+            // An apply that creates the object also needs the verb "create".
             "PATCH" when request.Content?.Headers.ContentType?.MediaType == "application/apply-patch+yaml" =>
             [
                 "patch",

@@ -4,46 +4,49 @@ using System.Diagnostics;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Notes what the commands ask of the API server, by the account that they ask as: .NET's HTTP client tells of every
-/// request that it sends.
+/// Records the permissions that each account uses, from the diagnostic events of .NET's HTTP client.
 /// </summary>
 public sealed class RightsRecorder
     : IObserver<DiagnosticListener>,
         IObserver<KeyValuePair<string, object?>>,
         IDisposable
 {
-    private const string Started = "System.Net.Http.HttpRequestOut.Start";
+    private const string RequestStartEvent = "System.Net.Http.HttpRequestOut.Start";
 
-    private readonly ConcurrentDictionary<(string Token, Right Right), bool> noted = new();
+    private readonly ConcurrentDictionary<(string Token, Right Right), bool> usedRights = new();
     private readonly ConcurrentBag<IDisposable> subscriptions = [];
 
     public RightsRecorder() => subscriptions.Add(DiagnosticListener.AllListeners.Subscribe(this));
 
-    /// <summary>What was asked with a bearer token so far.</summary>
+    /// <summary>Returns the permissions that requests with a bearer token have used so far.</summary>
     public IReadOnlySet<Right> Of(string bearerToken) =>
-        noted.Keys.Where(item => item.Token == bearerToken).Select(static item => item.Right).ToHashSet();
+        usedRights.Keys.Where(item => item.Token == bearerToken).Select(static item => item.Right).ToHashSet();
 
     public void OnNext(DiagnosticListener value)
     {
         if (value.Name == "HttpHandlerDiagnosticListener")
         {
             subscriptions.Add(
-                value.Subscribe(this, static name => name == Started || name == "System.Net.Http.HttpRequestOut")
+                value.Subscribe(this, static name =>
+                    name == RequestStartEvent || name == "System.Net.Http.HttpRequestOut"
+                )
             );
         }
     }
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
-        if (
-            value.Key == Started
-            && value.Value?.GetType().GetProperty("Request")?.GetValue(value.Value)
-                is HttpRequestMessage { Headers.Authorization: { Scheme: "Bearer", Parameter: { } token } } request
-        )
+        if (value.Key != RequestStartEvent)
+        {
+            return;
+        }
+
+        var request = value.Value?.GetType().GetProperty("Request")?.GetValue(value.Value) as HttpRequestMessage;
+        if (request?.Headers.Authorization is { Scheme: "Bearer", Parameter: { } token })
         {
             foreach (Right right in Right.Of(request))
             {
-                noted.TryAdd((token, right), true);
+                usedRights.TryAdd((token, right), true);
             }
         }
     }

@@ -69,8 +69,8 @@ public sealed class SessionScenario
         Shell[] shells = [.. Enumerable.Range(0, 10).Select(_ => ns.Shell())];
         PowerShell[] requests =
         [
-            .. shells.Select(one =>
-                one.Create(
+            .. shells.Select(otherShell =>
+                otherShell.Create(
                     "1..20 | ForEach-Object { $null = Get-ConsulRaftPeer -Session $session; $_ }",
                     ("session", session)
                 )
@@ -79,17 +79,17 @@ public sealed class SessionScenario
         PSDataCollection<PSObject>[] outputs = [.. requests.Select(static _ => new PSDataCollection<PSObject>())];
         IAsyncResult[] running =
         [
-            .. requests.Zip(outputs, static (one, output) => one.BeginInvoke<PSObject, PSObject>(null, output)),
+            .. requests.Zip(outputs, static (request, output) => request.BeginInvoke<PSObject, PSObject>(null, output)),
         ];
         Wait.Until(() => outputs.Sum(static output => output.Count) > 50, "the requests do not continue");
         ns.Api.KillPods(server);
         Assert.All(running, static run =>
             Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Limit), "the requests do not end")
         );
-        Assert.All(requests, static one => Assert.Empty(one.Streams.Error));
+        Assert.All(requests, static request => Assert.Empty(request.Streams.Error));
         Assert.All(outputs, static output => Assert.Equal(20, output.Count));
-        Array.ForEach(requests, static one => one.Dispose());
-        Array.ForEach(shells, static one => one.Dispose());
+        Array.ForEach(requests, static request => request.Dispose());
+        Array.ForEach(shells, static otherShell => otherShell.Dispose());
 
         // The session leaves the replaced server as soon as gossip knows its new address: of all servers, the youngest
         // is asked last.

@@ -14,9 +14,10 @@ internal static class SampleEntries
 
     private static readonly Lazy<string> Certificate = new(CreateCertificate);
 
-    public static string[] Of(int variant, bool isModern) => [.. Old(variant), .. isModern ? Modern(variant) : []];
+    public static string[] Of(int variant, bool isModern) =>
+        [.. CreateBasicEntries(variant), .. isModern ? CreateModernEntries(variant) : []];
 
-    private static string[] Old(int variant) =>
+    private static string[] CreateBasicEntries(int variant) =>
         [
             $$$"""
                 {"Kind":"proxy-defaults","Name":"global","MeshGateway":{"Mode":"local"},
@@ -40,7 +41,7 @@ internal static class SampleEntries
             $$$"""{"Kind":"terminating-gateway","Name":"out","Services":[{"Name":"billing","SNI":"b{{{variant}}}.example"}],"Meta":{"empty":""}}""",
         ];
 
-    private static string[] Modern(int variant) =>
+    private static string[] CreateModernEntries(int variant) =>
         [
             $$$"""{"Kind":"mesh","AllowEnablingPermissiveMutualTLS":true,"TLS":{"Incoming":{"TLSMinVersion":"TLSv1_{{{variant}}}"} } }""",
             // The first variant turns the ejection off, and the second has the default.
