@@ -10,7 +10,7 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
 
     // Linux divides the processor among sessions. In the session of the tests, a step can get too little of it to
     // connect within the module's time limit.
-    private static readonly string[] OwnSession = OperatingSystem.IsLinux() ? ["setsid"] : [];
+    private static readonly string[] NewSessionPrefix = OperatingSystem.IsLinux() ? ["setsid"] : [];
 
     /// <summary>The path of pwsh.dll.</summary>
     public static Task<string> PowerShell => Program.Value;
@@ -36,7 +36,7 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
     )
     {
         string file = Path.Combine(folder, $"{Guid.NewGuid()}.ps1");
-        string summary = $"{file}.md";
+        string summaryFile = $"{file}.md";
         await File.WriteAllLinesAsync(
             file,
             [
@@ -46,8 +46,16 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
                 "if (Test-Path variable:LASTEXITCODE) { exit $LASTEXITCODE }",
             ]
         );
-        string[] call = system is "GitHub" or "Azure" ? ["-Command", $". '{file}'"] : ["-File", file];
-        string[] command = [.. OwnSession, "dotnet", await PowerShell, "-NoProfile", "-NonInteractive", .. call];
+        string[] scriptArguments = system is "GitHub" or "Azure" ? ["-Command", $". '{file}'"] : ["-File", file];
+        string[] command =
+        [
+            .. NewSessionPrefix,
+            "dotnet",
+            await PowerShell,
+            "-NoProfile",
+            "-NonInteractive",
+            .. scriptArguments,
+        ];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             WorkingDirectory = Repository.Root,
@@ -57,7 +65,7 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
             {
                 ["NO_COLOR"] = "1",
                 ["GITHUB_ACTIONS"] = system == "GitHub" ? "true" : null,
-                ["GITHUB_STEP_SUMMARY"] = summary,
+                ["GITHUB_STEP_SUMMARY"] = summaryFile,
                 ["TF_BUILD"] = system == "Azure" ? "True" : null,
                 ["AGENT_TEMPDIRECTORY"] = folder,
             },
@@ -74,13 +82,10 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
         IEnumerable<string> uploads = output
             .Split("\n##vso[task.uploadsummary]")
             .Skip(1)
-            .Select(static rest => rest.Split('\r', '\n')[0]);
-        return new JobStep(
-            process.ExitCode,
-            output,
-            await errors,
-            string.Concat(uploads.Append(summary).Where(File.Exists).Select(File.ReadAllText))
-        );
+            .Select(static textAfterMarker => textAfterMarker.Split('\r', '\n')[0]);
+        string errorText = await errors;
+        string summaryText = string.Concat(uploads.Append(summaryFile).Where(File.Exists).Select(File.ReadAllText));
+        return new JobStep(process.ExitCode, output, errorText, summaryText);
     }
 
     private static async Task<string> FindProgramAsync()

@@ -10,7 +10,7 @@ namespace ConsulPets.TestKit;
 /// <param name="host">The IP address of a server or of the client Service.</param>
 public sealed class ProductionData(string host) : IDisposable
 {
-    private const int PodsOfService = 10;
+    private const int PodsPerService = 10;
     private const int Nodes = 100;
 
     private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false })
@@ -24,7 +24,7 @@ public sealed class ProductionData(string host) : IDisposable
         Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (pod, _) =>
         {
             await RegisterAsync(pod);
-            if (pod % PodsOfService == 0)
+            if (pod % PodsPerService == 0)
             {
                 object[] sources = [new { Name = "web", Action = "deny" }];
                 await PutAsync(
@@ -32,7 +32,7 @@ public sealed class ProductionData(string host) : IDisposable
                     new
                     {
                         Kind = "service-intentions",
-                        Name = ServiceOf(pod),
+                        Name = GetServiceName(pod),
                         Sources = sources,
                     }
                 );
@@ -51,8 +51,8 @@ public sealed class ProductionData(string host) : IDisposable
             "-sidecar-proxy",
             new
             {
-                DestinationServiceName = ServiceOf(pod),
-                DestinationServiceID = IdOf(pod),
+                DestinationServiceName = GetServiceName(pod),
+                DestinationServiceID = GetInstanceId(pod),
                 LocalServicePort = 8080,
             },
             status
@@ -86,7 +86,7 @@ public sealed class ProductionData(string host) : IDisposable
     /// <returns>The number of writes that failed.</returns>
     public async Task<int> ChurnAsync(int pods, CancellationToken cancellationToken)
     {
-        int failed = 0;
+        int failures = 0;
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         for (
             int write = 0;
@@ -105,11 +105,11 @@ public sealed class ProductionData(string host) : IDisposable
             }
             catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException)
             {
-                failed++;
+                failures++;
             }
         }
 
-        return failed;
+        return failures;
     }
 
     /// <summary>
@@ -118,7 +118,7 @@ public sealed class ProductionData(string host) : IDisposable
     /// <returns>The number of reads that failed.</returns>
     public async Task<int> ReadAsync(CancellationToken cancellationToken)
     {
-        int failed = 0;
+        int failures = 0;
         using var client = new HttpClient(
             new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero }
         )
@@ -136,34 +136,34 @@ public sealed class ProductionData(string host) : IDisposable
                     Content = new StringContent(" "),
                 };
                 using HttpResponseMessage response = await client.SendAsync(request, CancellationToken.None);
-                failed += response.StatusCode == System.Net.HttpStatusCode.NotFound ? 0 : 1;
+                failures += response.StatusCode == System.Net.HttpStatusCode.NotFound ? 0 : 1;
             }
             catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException)
             {
-                failed++;
+                failures++;
             }
         }
 
-        return failed;
+        return failures;
     }
 
     public void Dispose() => http.Dispose();
 
-    private static string ServiceOf(int pod) => $"shop-service-{pod / PodsOfService}";
+    private static string GetServiceName(int pod) => $"shop-service-{pod / PodsPerService}";
 
-    private static string NameOf(int pod) => $"{ServiceOf(pod)}-7d9c5b6f48-{pod:x5}";
+    private static string GetPodName(int pod) => $"{GetServiceName(pod)}-7d9c5b6f48-{pod:x5}";
 
-    private static string IdOf(int pod) => $"{NameOf(pod)}-{ServiceOf(pod)}";
+    private static string GetInstanceId(int pod) => $"{GetPodName(pod)}-{GetServiceName(pod)}";
 
     private Task RegisterAsync(int pod, string suffix, object? proxy, string status)
     {
-        string id = IdOf(pod) + suffix;
+        string id = GetInstanceId(pod) + suffix;
         var meta = new Dictionary<string, string>
         {
             ["k8s-namespace"] = "shop",
-            ["k8s-service-name"] = ServiceOf(pod),
+            ["k8s-service-name"] = GetServiceName(pod),
             ["managed-by"] = "consul-k8s-endpoints-controller",
-            ["pod-name"] = NameOf(pod),
+            ["pod-name"] = GetPodName(pod),
             ["pod-uid"] = $"00000000-0000-0000-0000-{pod:x12}",
             ["synthetic-node"] = "true",
         };
@@ -178,7 +178,7 @@ public sealed class ProductionData(string host) : IDisposable
                 {
                     Kind = proxy is null ? string.Empty : "connect-proxy",
                     ID = id,
-                    Service = ServiceOf(pod) + suffix,
+                    Service = GetServiceName(pod) + suffix,
                     Address = "127.0.0.1",
                     Port = proxy is null ? 8080 : 20000,
                     Meta = meta,

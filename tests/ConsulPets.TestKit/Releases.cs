@@ -24,11 +24,11 @@ public static class Releases
     /// </summary>
     public static string PreviousOf(IEnumerable<string> versions, string changelog)
     {
-        string code = changelog
+        string currentSection = changelog
             .Split("\n## [")
             .Skip(1)
             .First(static section => section.Contains("\n- ", StringComparison.Ordinal));
-        return versions.Last(version => !code.StartsWith($"{version}.0]", StringComparison.Ordinal));
+        return versions.Last(version => !currentSection.StartsWith($"{version}.0]", StringComparison.Ordinal));
     }
 
     public static string PathOf(params string[] parts) => Repository.PathOf(["tests", "released", .. parts]);

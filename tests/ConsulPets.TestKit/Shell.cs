@@ -25,15 +25,15 @@ public sealed partial class Shell : IDisposable
     // The first CreateDefault2 of a process caches PowerShell's cmdlets, and then its providers
     // (PSSnapInHelpers.AnalyzePSSnapInAssembly). A call between these two writes gets no provider. In rare cases,
     // sessions that open at the same time also have no drive "/".
-    private static readonly Lock Opening = new();
-    private static readonly ConcurrentBag<Shell> Idle = [];
+    private static readonly Lock OpenLock = new();
+    private static readonly ConcurrentBag<Shell> IdleShells = [];
 
     private readonly Runspace runspace;
-    private readonly Dictionary<string, object?> originals = [];
+    private readonly Dictionary<string, object?> originalVariables = [];
 
     public Shell(bool import = true, string? kubeConfig = null)
     {
-        lock (Opening)
+        lock (OpenLock)
         {
             var state = InitialSessionState.CreateDefault2();
             if (OperatingSystem.IsWindows())
@@ -46,7 +46,7 @@ public sealed partial class Shell : IDisposable
             runspace.Open();
         }
 
-        Assert.True(HasFiles(), "PowerShell opened a session without a file system.");
+        Assert.True(HasFileSystem(), "PowerShell opened a session without a file system.");
         KubeConfig = kubeConfig;
         if (import)
         {
@@ -76,7 +76,7 @@ public sealed partial class Shell : IDisposable
     /// </summary>
     public static Shell Borrow(string kubeConfig)
     {
-        Shell shell = Idle.TryTake(out Shell? idle) ? idle : new Shell();
+        Shell shell = IdleShells.TryTake(out Shell? idleShell) ? idleShell : new Shell();
         shell.KubeConfig = kubeConfig;
         return shell;
     }
@@ -97,16 +97,16 @@ public sealed partial class Shell : IDisposable
         }
 
         // After ResetRunspaceState, some scripts end differently than in a new session.
-        foreach ((string name, object? value) in originals)
+        foreach ((string name, object? value) in originalVariables)
         {
             runspace.SessionStateProxy.SetVariable(name, value);
         }
 
-        originals.Clear();
+        originalVariables.Clear();
         ((ArrayList)runspace.SessionStateProxy.GetVariable("Error")).Clear();
         runspace.SessionStateProxy.Path.SetLocation(Environment.CurrentDirectory);
         Host.Reset();
-        Idle.Add(this);
+        IdleShells.Add(this);
     }
 
     public static void Import(Runspace runspace)
@@ -122,7 +122,7 @@ public sealed partial class Shell : IDisposable
     /// <summary>Sets a variable of the session.</summary>
     public void Set(string name, object? value)
     {
-        originals.TryAdd(name, runspace.SessionStateProxy.GetVariable(name));
+        originalVariables.TryAdd(name, runspace.SessionStateProxy.GetVariable(name));
         runspace.SessionStateProxy.SetVariable(name, value);
     }
 
@@ -150,12 +150,12 @@ public sealed partial class Shell : IDisposable
     /// </summary>
     public string Show(string script, params (string Name, object? Value)[] variables)
     {
-        int before = Host.Screen.Length;
+        int screenOffset = Host.Screen.Length;
         using PowerShell shell = Create($"{script} | Out-Default", variables);
-        Assert.DoesNotContain(Collect(shell, keepsFailure: false).Errors, static error =>
+        Assert.DoesNotContain(Collect(shell, catchesTerminatingError: false).Errors, static error =>
             error.Exception is CommandNotFoundException
         );
-        return Plan().Replace(Host.Screen[before..], plan => Unwrapped(plan.Value));
+        return PlanPattern().Replace(Host.Screen[screenOffset..], plan => UnwrapPlan(plan.Value));
     }
 
     /// <summary>
@@ -178,12 +178,7 @@ public sealed partial class Shell : IDisposable
     public PowerShell Create(string script, params (string Name, object? Value)[] variables)
     {
         var shell = PowerShell.Create(runspace);
-        string? kubeConfig =
-            ReadingKubeConfig is not null
-            && ModuleVerbs().Matches(script) is { Count: > 0 } verbs
-            && verbs.All(static verb => verb.Value is "Find" or "Get" or "Wait")
-                ? ReadingKubeConfig
-                : KubeConfig;
+        string? kubeConfig = ReadingKubeConfig is not null && IsReadOnly(script) ? ReadingKubeConfig : KubeConfig;
         Set("kube", kubeConfig is null ? new Hashtable() : new Hashtable { ["KubeConfig"] = kubeConfig });
         foreach ((string name, object? value) in variables)
         {
@@ -195,16 +190,16 @@ public sealed partial class Shell : IDisposable
 
     public void Dispose() => runspace.Dispose();
 
-    private ShellResult Collect(PowerShell shell, bool keepsFailure = true)
+    private ShellResult Collect(PowerShell shell, bool catchesTerminatingError = true)
     {
-        int before = Host.Screen.Length;
+        int screenOffset = Host.Screen.Length;
         PSObject[] output = [];
         var errors = new List<ErrorRecord>();
         try
         {
             output = [.. shell.Invoke()];
         }
-        catch (RuntimeException exception) when (keepsFailure)
+        catch (RuntimeException exception) when (catchesTerminatingError)
         {
             errors.Add(exception.ErrorRecord);
         }
@@ -216,36 +211,37 @@ public sealed partial class Shell : IDisposable
             [.. shell.Streams.Warning.Select(static warning => warning.Message)],
             [.. shell.Streams.Verbose.Select(static verbose => verbose.Message)]
         );
-        OnShown?.Invoke(
-            string.Join(
-                '\n',
-                (IEnumerable<object?>)
-                    [
-                        .. output.Select(static item => PSSerializer.Serialize(item, 4)),
-                        .. errors.SelectMany(static error =>
-                            (object?[])
-                                [
-                                    error.Exception,
-                                    error.ErrorDetails,
-                                    error.TargetObject,
-                                    error.CategoryInfo,
-                                    error.InvocationInfo?.Line,
-                                ]
-                        ),
-                        .. result.Warnings,
-                        .. result.Verbose,
-                        .. shell.Streams.Debug,
-                        .. shell.Streams.Information,
-                        .. shell.Streams.Progress,
-                        Host.Screen[before..],
-                    ]
-            )
-        );
+        OnShown?.Invoke(FormatAllOutput(result, shell.Streams, screenOffset));
         return result;
     }
 
+    private string FormatAllOutput(ShellResult result, PSDataStreams streams, int screenOffset)
+    {
+        IEnumerable<object?> parts =
+        [
+            .. result.Output.Select(static item => PSSerializer.Serialize(item, 4)),
+            .. result.Errors.SelectMany(GetErrorParts),
+            .. result.Warnings,
+            .. result.Verbose,
+            .. streams.Debug,
+            .. streams.Information,
+            .. streams.Progress,
+            Host.Screen[screenOffset..],
+        ];
+        return string.Join('\n', parts);
+    }
+
+    private static object?[] GetErrorParts(ErrorRecord error) =>
+        [error.Exception, error.ErrorDetails, error.TargetObject, error.CategoryInfo, error.InvocationInfo?.Line];
+
+    private static bool IsReadOnly(string script)
+    {
+        System.Text.RegularExpressions.MatchCollection verbs = ModuleVerbs().Matches(script);
+        return verbs.Count > 0 && verbs.All(static verb => verb.Value is "Find" or "Get" or "Wait");
+    }
+
     // Only a single word or a command can be too long for the window.
-    private string Unwrapped(string plan)
+    private string UnwrapPlan(string plan)
     {
         int columns = Math.Max(80, Host.Columns);
         string[] lines = plan.Split('\n');
@@ -264,7 +260,7 @@ public sealed partial class Shell : IDisposable
         @"What if: .*(\n  .*)*",
         System.Text.RegularExpressions.RegexOptions.CultureInvariant
     )]
-    private static partial System.Text.RegularExpressions.Regex Plan();
+    private static partial System.Text.RegularExpressions.Regex PlanPattern();
 
     // Matches the verbs of the module's commands.
     [System.Text.RegularExpressions.GeneratedRegex(
@@ -273,5 +269,5 @@ public sealed partial class Shell : IDisposable
     )]
     private static partial System.Text.RegularExpressions.Regex ModuleVerbs();
 
-    private bool HasFiles() => runspace.SessionStateProxy.Drive.GetAllForProvider("FileSystem").Count > 0;
+    private bool HasFileSystem() => runspace.SessionStateProxy.Drive.GetAllForProvider("FileSystem").Count > 0;
 }

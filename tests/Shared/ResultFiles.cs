@@ -10,22 +10,22 @@ namespace ConsulPets;
 /// </summary>
 internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.LongLivedMarshalByRefObject, IMessageSink
 {
-    private static readonly Lock Writing = new();
-    private readonly string results = Path.Combine(folder, "results.tsv");
+    private static readonly Lock WriteLock = new();
+    private readonly string resultsPath = Path.Combine(folder, "results.tsv");
 
     /// <summary>Null if the run is not recorded.</summary>
-    public static string? Folder => Variable("FOLDER");
+    public static string? Folder => ReadVariable("FOLDER");
 
     /// <summary>
     /// True if the script asks for the list of cases. A theory must not be skipped then, because xUnit would list it
     /// without its rows.
     /// </summary>
-    public static bool IsListing => Variable("LIST") is not null;
+    public static bool IsListing => ReadVariable("LIST") is not null;
 
     /// <summary>Notes a namespace, which the next run deletes if this one is killed.</summary>
     public static void AddNamespace(string name)
     {
-        if (Variable("NAMESPACES") is { } path)
+        if (ReadVariable("NAMESPACES") is { } path)
         {
             Append(path, name);
         }
@@ -37,7 +37,7 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
     /// </summary>
     public IXunitTestCase[] CasesToRun(IEnumerable<IXunitTestCase> cases)
     {
-        if (Variable("LIST") is { } list)
+        if (ReadVariable("LIST") is { } list)
         {
             File.WriteAllLines(
                 list,
@@ -48,26 +48,26 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
             return [];
         }
 
-        ILookup<string, string[]> earlier = File.ReadLines(results)
+        ILookup<string, string[]> previousResults = File.ReadLines(resultsPath)
             .Select(static line => line.Split('\t'))
             .ToLookup(static fields => fields[0]);
-        return [.. cases.Where(test => earlier[test.UniqueID].LastOrDefault() is not [_, "passed", ..])];
+        return [.. cases.Where(test => previousResults[test.UniqueID].LastOrDefault() is not [_, "passed", ..])];
     }
 
     public bool OnMessage(IMessageSinkMessage message)
     {
-        if (message is ITestCaseFinished { TestCase: var test } end)
+        if (message is ITestCaseFinished { TestCase: var test } finishedCase)
         {
-            string result = end switch
+            string result = finishedCase switch
             {
                 { TestsFailed: > 0 } => "failed",
                 { TestsRun: > 0, TestsSkipped: 0 } => "passed",
                 _ => "skipped",
             };
             Append(
-                results,
+                resultsPath,
                 Invariant(
-                    $"{test.UniqueID}\t{result}\t{end.ExecutionTime:0.0}\t{Variable("CONSUL")}\t{Variable("COMMIT")}\t{test.DisplayName}"
+                    $"{test.UniqueID}\t{result}\t{finishedCase.ExecutionTime:0.0}\t{ReadVariable("CONSUL")}\t{ReadVariable("COMMIT")}\t{test.DisplayName}"
                 )
             );
         }
@@ -75,12 +75,12 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
         return next.OnMessage(message);
     }
 
-    private static string? Variable(string name) =>
+    private static string? ReadVariable(string name) =>
         Environment.GetEnvironmentVariable($"CONSULPETS_RECORD_{name}") is { Length: > 0 } value ? value : null;
 
     private static void Append(string path, string line)
     {
-        lock (Writing)
+        lock (WriteLock)
         {
             File.AppendAllLines(path, [line]);
         }

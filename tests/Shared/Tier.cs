@@ -17,16 +17,16 @@ internal static class Tier
     /// <summary>The weekly workflow, and each release.</summary>
     public const string All = "all";
 
-    private static readonly string Selected = Environment.GetEnvironmentVariable("CONSULPETS_TEST_TIER")
+    private static readonly string SelectedTier = Environment.GetEnvironmentVariable("CONSULPETS_TEST_TIER")
         is { Length: > 0 } name
         ? name
         : Quick;
 
-    public static bool IsQuick => Selected == Quick;
+    public static bool IsQuick => SelectedTier == Quick;
 
-    public static bool IsCI => Selected == CI;
+    public static bool IsCI => SelectedTier == CI;
 
-    public static bool IsAll => Selected == All;
+    public static bool IsAll => SelectedTier == All;
 
     /// <summary>
     /// Whether the tier "all" repeats its scenarios in each variant, such as on both clusters. The weekly workflow

@@ -152,7 +152,7 @@ internal sealed class OperationObserver(
         );
         set = await neighborFinder.AddAsync(set, cancellationToken);
         recentObservations.Add(set);
-        PetSetObservation? confirmingObservation = FindEarlierObservation(set, OperationPlanner.ConfirmationInterval);
+        PetSetObservation? confirmingObservation = FindEarlierObservation(set, OperationView.ConfirmationInterval);
         if (confirmingObservation is not null)
         {
             // This observation is old enough to confirm that a server is dead, so older ones are not needed.

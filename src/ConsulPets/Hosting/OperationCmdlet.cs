@@ -273,7 +273,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
     private static string? DescribeReplacedOperation(PreparedRollout rollout)
     {
         OperationState? state = rollout.Observation.State;
-        if (state is null || OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        if (state is null || OperationContinuation.Continues(rollout.Operation, rollout.Observation))
         {
             return null;
         }
@@ -293,7 +293,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         {
             target += FormattableString.Invariant($" to revision {revision}");
         }
-        if (!OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        if (!OperationContinuation.Continues(rollout.Operation, rollout.Observation))
         {
             return target;
         }

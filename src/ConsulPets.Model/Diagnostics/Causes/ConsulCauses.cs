@@ -179,7 +179,7 @@ internal static class ConsulCauses
         string detail = $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.";
         Suggestion fix =
             clues.Workload.Operation is { } state && state.Run == pod.Restarted!.Run
-                ? OperationPlanner.Continuation(clues.Workload, state)
+                ? OperationContinuation.Continuation(clues.Workload, state)
                 : new Suggestion.Restart([pod.Name]);
         return new Cause(CauseKind.ShutdownHangs, "Pods", detail, [pod.Name])
         {

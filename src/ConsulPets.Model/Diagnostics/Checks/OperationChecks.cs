@@ -59,7 +59,7 @@ internal static class OperationChecks
     {
         if (state.Purpose == RunPurpose.Protection)
         {
-            return OperationPlanner.Continuation(subject.Workload, state);
+            return OperationContinuation.Continuation(subject.Workload, state);
         }
 
         bool isRollout = state.Kind is OperationKind.Update or OperationKind.Undo;
@@ -86,7 +86,7 @@ internal static class OperationChecks
         // A fix makes the set work again, even if the user wanted to suspend it.
         return state.Kind == OperationKind.Suspend
             ? new Suggestion.Resume()
-            : OperationPlanner.Continuation(subject.Workload, state);
+            : OperationContinuation.Continuation(subject.Workload, state);
     }
 
     private static bool NeedsRollback(CheckSubject subject) =>
