@@ -364,7 +364,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         }
 
         bool restoresVoters =
-            view.Operation.Replicas is { } size && ResizePlanner.SizeWithVoters(view, size) is not null;
+            view.Operation.Replicas is { } size && ResizeGoal.SizeWithVoters(view, size) is not null;
         if (subject.Waivers.Controller || restoresVoters)
         {
             return RolloutFinding.None;
