@@ -16,13 +16,14 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     private IReadOnlyList<byte[]>? keys;
 
     /// <summary>Returns the members that the servers have known. A new leader removes them from the catalog.</summary>
-    public async Task<KnownAgent[]> HistoryAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<KnownAgent[]> ReadHistoryAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         const string Script = """grep -E '^(alive:|not-alive:|leave)' "$0/serf/local.snapshot" """;
         string?[] histories = await Task.WhenAll(
-            Servers(set).Select(pod => TryRunScriptAsync(set, pod, [Script, pod.DataFolder], cancellationToken))
+            GetRespondingServers(set)
+                .Select(pod => TryRunScriptAsync(set, pod, [Script, pod.DataFolder], cancellationToken))
         );
-        return [.. histories.OfType<string>().SelectMany(KnownAgent.InGossipHistory)];
+        return [.. histories.OfType<string>().SelectMany(KnownAgent.ParseGossipHistory)];
     }
 
     /// <summary>Returns whether the Raft data has one of these node IDs. The leader registers each member.</summary>
@@ -41,7 +42,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
             return false;
         }
 
-        foreach (ObservedPod pod in Servers(set))
+        foreach (ObservedPod pod in GetRespondingServers(set))
         {
             string[] command = [Script.ReplaceLineEndings("\n"), pod.DataFolder, .. patterns];
             if (await TryRunScriptAsync(set, pod, command, cancellationToken) == "0")
@@ -80,7 +81,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     }
 
     /// <summary>Returns the Pods whose servers have responded.</summary>
-    public static ObservedPod[] Servers(PetSetObservation set) =>
+    public static ObservedPod[] GetRespondingServers(PetSetObservation set) =>
         [.. set.Pods.Where(pod => !pod.Deleting && set.Servers.Any(server => server.Pod == pod.Name))];
 
     private async Task<GossipAnswer[]> SendAsync(
@@ -90,7 +91,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        byte[] request = GossipMessage.Request(keyring.FirstOrDefault());
+        byte[] request = GossipMessage.CreateRequest(keyring.FirstOrDefault());
         List<string> command = [ShellScript.Command("ask-gossip.sh"), Convert.ToBase64String(request)];
         foreach (KnownAgent agent in agents)
         {
@@ -98,7 +99,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
             command.Add(agent.Address.Port.ToString(CultureInfo.InvariantCulture));
         }
 
-        string? output = await TryRunScriptAsync(set, Servers(set)[0], command, cancellationToken);
+        string? output = await TryRunScriptAsync(set, GetRespondingServers(set)[0], command, cancellationToken);
         ILookup<string, string>? lines = output
             ?.Split('\n')
             .Select(static line => line.Split(' '))
@@ -134,7 +135,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
             return [];
         }
 
-        ObservedPod pod = Servers(set)[0];
+        ObservedPod pod = GetRespondingServers(set)[0];
         string? file = await TryRunScriptAsync(
             set,
             pod,

@@ -24,7 +24,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     private readonly AgentReader reader = new(cluster);
     private readonly Dictionary<KnownAgent, AgentState> states = [];
     private readonly HashSet<KnownAgent> joinedAgents = [];
-    private readonly HashSet<string> knownIds = [.. GetNodeIds(AgentRules.MembersOf(before))];
+    private readonly HashSet<string> knownIds = [.. GetNodeIds(AgentRules.GetMembers(before))];
     private readonly HashSet<string> searchedIds = [];
     private bool hasRun;
 
@@ -67,7 +67,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             );
         }
 
-        if (AgentRules.Warning(PendingAgents, workload) is { } warning)
+        if (AgentRules.DescribeLostAgents(PendingAgents, workload) is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
         }
@@ -83,15 +83,17 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     {
         var questions = new ConsulQuestions(EveryServer: true);
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
-        if (AgentReader.Servers(set).Length == 0)
+        if (AgentReader.GetRespondingServers(set).Length == 0)
         {
             return set.Pods.Any(static pod => pod.Ready) ? "a server must respond" : null;
         }
 
         if (states.Count == 0)
         {
-            KnownAgent[] history = await reader.HistoryAsync(set, cancellationToken);
-            foreach (KnownAgent agent in AgentRules.Candidates(history.Concat(KnownAgent.In(before)), set))
+            KnownAgent[] history = await reader.ReadHistoryAsync(set, cancellationToken);
+            foreach (
+                KnownAgent agent in AgentRules.GetCandidates(history.Concat(KnownAgent.FromObservation(before)), set)
+            )
             {
                 states[agent] = AgentState.Unproven;
             }
@@ -109,7 +111,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
 
     private async Task CheckPendingAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        ObservedMember[] currentMembers = [.. AgentRules.MembersOf(set)];
+        ObservedMember[] currentMembers = [.. AgentRules.GetMembers(set)];
         knownIds.UnionWith(GetNodeIds(currentMembers));
         HashSet<KnownAgent> uncheckedAgents = [.. PendingAgents];
         for (int size = FirstBatchSize; uncheckedAgents.Count > 0; size = LaterBatchSize)
@@ -127,7 +129,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
                 KnownAgent[] pool = answer.Members.Any(agent.Matches)
                     ? [.. uncheckedAgents.Where(otherAgent => answer.Members.Any(otherAgent.Matches))]
                     : [agent];
-                AgentState state = AgentRules.StateOf(agent, answer, currentMembers, knownIds);
+                AgentState state = AgentRules.Classify(agent, answer, currentMembers, knownIds);
                 if (state == AgentState.Lost)
                 {
                     bool hasKnownNodeId = await HasKnownNodeIdAsync(set, pool, answer, cancellationToken);
@@ -180,7 +182,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     private async Task<bool> JoinAsync(PetSetObservation set, string address, CancellationToken cancellationToken)
     {
         bool isJoined = false;
-        foreach (ObservedPod pod in AgentReader.Servers(set))
+        foreach (ObservedPod pod in AgentReader.GetRespondingServers(set))
         {
             isJoined |= await cluster.TryAsync($"{pod.Name} cannot join {address}", async () =>
             {
@@ -201,9 +203,9 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     private async Task<string?> RejoinLeavingServerAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         ObservedMember? leavingServer = AgentRules
-            .MembersOf(set)
+            .GetMembers(set)
             .Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Leaving })
-            .FirstOrDefault(member => AgentReader.Servers(set).Any(pod => pod.HasAddress(member.Address)));
+            .FirstOrDefault(member => AgentReader.GetRespondingServers(set).Any(pod => pod.HasAddress(member.Address)));
         if (leavingServer is null || states.Count == 0)
         {
             return null;

@@ -30,7 +30,7 @@ internal static class GossipMessage
     private const int TagSize = 16;
 
     /// <param name="key">The gossip key. Null for an unencrypted request.</param>
-    public static byte[] Request(byte[]? key)
+    public static byte[] CreateRequest(byte[]? key)
     {
         byte[] content = [PushPull, EmptyMap];
         if (key is null)

@@ -26,7 +26,7 @@ internal enum AgentState
 internal static class AgentRules
 {
     /// <summary>Returns the members that any server reports.</summary>
-    public static IEnumerable<ObservedMember> MembersOf(PetSetObservation? set) =>
+    public static IEnumerable<ObservedMember> GetMembers(PetSetObservation? set) =>
         set is null ? [] : set.Servers.SelectMany(static server => server.Members).Concat(set.Consul?.Members ?? []);
 
     /// <summary>Returns whether client agents can be without servers after an operation on this set.</summary>
@@ -45,7 +45,7 @@ internal static class AgentRules
         }
 
         bool showsAllAgents = initialSet is { Consul.FilteredByAcls: false, Workload.HasOperation: false };
-        return !showsAllAgents || KnownAgent.In(initialSet).Any();
+        return !showsAllAgents || KnownAgent.FromObservation(initialSet).Any();
     }
 
     /// <summary>Returns whether a restart must wait for the only server, so that it can reconnect agents.</summary>
@@ -53,21 +53,21 @@ internal static class AgentRules
     {
         // After an interrupted restart, the server no longer shows whether it had agents.
         bool isInterrupted = initialSet.Workload.Operation is { Kind: OperationKind.Restart };
-        return initialSet.Workload.Replicas == 1 && (isInterrupted || KnownAgent.In(initialSet).Any());
+        return initialSet.Workload.Replicas == 1 && (isInterrupted || KnownAgent.FromObservation(initialSet).Any());
     }
 
     /// <summary>Returns the agents to check: each one once, and without the servers.</summary>
-    public static List<KnownAgent> Candidates(IEnumerable<KnownAgent> knownAgents, PetSetObservation set)
+    public static List<KnownAgent> GetCandidates(IEnumerable<KnownAgent> knownAgents, PetSetObservation set)
     {
         ObservedMember[] aliveMembers =
         [
-            .. MembersOf(set).Where(static member => member.Status == ConsulMemberStatus.Alive),
+            .. GetMembers(set).Where(static member => member.Status == ConsulMemberStatus.Alive),
         ];
         HashSet<string> aliveNames = [.. aliveMembers.Select(static member => member.Name)];
         IEnumerable<KnownAgent> absentAgents = knownAgents.Where(agent =>
             !aliveNames.Contains(agent.Name) && PetName.Ordinal(agent.Name, set.Workload.Name) is null
         );
-        KnownAgent[] agents = [.. absentAgents, .. KnownAgent.In(set)];
+        KnownAgent[] agents = [.. absentAgents, .. KnownAgent.FromObservation(set)];
         IEnumerable<KnownAgent> recentAgents = agents.Where(static agent => agent.IsRecent);
         IEnumerable<KnownAgent> olderAgents = agents.Where(static agent => !agent.IsRecent);
         return [.. recentAgents.Concat(olderAgents).DistinctBy(static agent => (agent.Name, agent.Address))];
@@ -75,7 +75,7 @@ internal static class AgentRules
 
     /// <param name="currentMembers">The members that the servers report now.</param>
     /// <param name="knownIds">The node IDs of the set's members, now and before the command.</param>
-    public static AgentState StateOf(
+    public static AgentState Classify(
         KnownAgent agent,
         GossipAnswer answer,
         IReadOnlyList<ObservedMember> currentMembers,
@@ -115,7 +115,7 @@ internal static class AgentRules
     }
 
     /// <summary>Returns the warning for agents that remain without servers. Null if there are none.</summary>
-    public static string? Warning(IReadOnlyList<KnownAgent> agents, ObservedWorkload workload)
+    public static string? DescribeLostAgents(IReadOnlyList<KnownAgent> agents, ObservedWorkload workload)
     {
         if (agents.Count == 0)
         {

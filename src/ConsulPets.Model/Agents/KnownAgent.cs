@@ -7,9 +7,9 @@ namespace ConsulPets.Agents;
 internal sealed record KnownAgent(string Name, IPEndPoint Address, bool IsRecent = true)
 {
     /// <summary>Returns the client agents in an observation that have neither failed nor left.</summary>
-    public static IEnumerable<KnownAgent> In(PetSetObservation? set)
+    public static IEnumerable<KnownAgent> FromObservation(PetSetObservation? set)
     {
-        foreach (ObservedMember member in AgentRules.MembersOf(set))
+        foreach (ObservedMember member in AgentRules.GetMembers(set))
         {
             bool isAgent = member is { IsServer: false, Status: ConsulMemberStatus.Alive };
             if (isAgent && IPEndPoint.TryParse(member.GossipAddress, out IPEndPoint? address))
@@ -23,7 +23,7 @@ internal sealed record KnownAgent(string Name, IPEndPoint Address, bool IsRecent
     /// Returns the members in a server's file <c>serf/local.snapshot</c>, which also lists servers. A server that
     /// leaves appends the line <c>leave</c>. Consul then ignores the earlier lines, but they remain in the file.
     /// </summary>
-    public static IEnumerable<KnownAgent> InGossipHistory(string history)
+    public static IEnumerable<KnownAgent> ParseGossipHistory(string history)
     {
         var members = new Dictionary<string, (IPEndPoint Address, int Leaves)>();
         int leaveCount = 0;

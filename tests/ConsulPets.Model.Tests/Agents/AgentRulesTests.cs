@@ -26,7 +26,7 @@ public sealed class AgentRulesTests
 
         Assert.Equal(
             [new("old", IPEndPoint.Parse("10.1.0.1:8301"), false), new("moved", IPEndPoint.Parse("[fd00::2]:9301"))],
-            KnownAgent.InGossipHistory(string.Join('\n', lines))
+            KnownAgent.ParseGossipHistory(string.Join('\n', lines))
         );
     }
 
@@ -58,14 +58,14 @@ public sealed class AgentRulesTests
         var answer = new GossipAnswer(GossipAnswerKind.NotAsked);
         HashSet<string> ids = [];
 
-        Assert.Equal(AgentState.Unproven, AgentRules.StateOf(Known, answer, [Server], ids));
-        Assert.Equal(AgentState.Connected, AgentRules.StateOf(Known, answer, [Server, Agent], ids));
+        Assert.Equal(AgentState.Unproven, AgentRules.Classify(Known, answer, [Server], ids));
+        Assert.Equal(AgentState.Connected, AgentRules.Classify(Known, answer, [Server, Agent], ids));
     }
 
     private static AgentState StateWith(params ObservedMember[] members)
     {
         var answer = new GossipAnswer(GossipAnswerKind.Members) { Members = members };
-        return AgentRules.StateOf(Known, answer, [Server], new HashSet<string> { "server-id" });
+        return AgentRules.Classify(Known, answer, [Server], new HashSet<string> { "server-id" });
     }
 
     private static ObservedMember Member(string name, string address, string role, string id)
