@@ -17,7 +17,7 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
 
     /// <summary>Changes a CronJob so that its Pods are admitted and end.</summary>
     /// <param name="liveCronJob">The existing CronJob, or null.</param>
-    public async Task<BackupFit> FitAsync(
+    public async Task<BackupAdmissionResult> AdjustAsync(
         JsonObject cronJob,
         JsonElement? liveCronJob,
         CancellationToken cancellationToken
@@ -35,11 +35,11 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         }
 
         DryRunResult result = await AdjustResourcesAsync(template, liveCronJob, cancellationToken);
-        string[] sidecars = result.Admitted is { } pod ? BackupManifest.SidecarsOf(pod) : [];
+        string[] sidecars = result.AdmittedPod is { } pod ? BackupManifest.GetSidecarNames(pod) : [];
         bool hadSidecars =
             liveCronJob is { } previousCronJob
-            && BackupManifest.Template(previousCronJob).Find("spec", "activeDeadlineSeconds") is not null;
-        bool expectsSidecars = result.Admitted is null ? hadSidecars : sidecars.Length > 0;
+            && BackupManifest.GetTemplate(previousCronJob).Find("spec", "activeDeadlineSeconds") is not null;
+        bool expectsSidecars = result.AdmittedPod is null ? hadSidecars : sidecars.Length > 0;
         if (expectsSidecars)
         {
             template["spec"]!["activeDeadlineSeconds"] = PodDeadlineSeconds;
@@ -49,20 +49,20 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
 
         string? limit = FindMemoryLimit(template);
         string? changedLimit = Quantity.Parse(limit) == Quantity.Parse(desiredLimit) ? null : limit;
-        return new BackupFit(result.Rejection?.Reason, changedLimit, sidecars);
+        return new BackupAdmissionResult(result.Rejection?.Reason, changedLimit, sidecars);
     }
 
     /// <summary>
     /// Returns why the next run of a CronJob would get no Pod. Null if it would, or if that is unknown.
     /// </summary>
     /// <param name="newestBackupTime">The time of the newest backup, or null.</param>
-    public async Task<BackupObstacle?> ObstacleAsync(
+    public async Task<BackupPodRejection?> FindObstacleAsync(
         JsonElement cronJob,
         DateTimeOffset? newestBackupTime,
         CancellationToken cancellationToken
     )
     {
-        JsonObject template = TemplateOf(cronJob);
+        JsonObject template = CopyTemplate(cronJob);
         DryRunResult result = await DryRun.TryAsync(template, cancellationToken);
         if (result.Rejection is { Quota.Count: > 0 })
         {
@@ -73,30 +73,30 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         if (result.Rejection is { } rejection)
         {
             DryRunResult adjustedResult = await AdjustResourcesAsync(template, null, cancellationToken);
-            return new BackupObstacle(rejection.Reason, CanFit: adjustedResult.Rejection is null);
+            return new BackupPodRejection(rejection.Reason, CanFit: adjustedResult.Rejection is null);
         }
 
-        if (result.Admitted is not null)
+        if (result.AdmittedPod is not null)
         {
             return null;
         }
 
         // An account that cannot create Pods gets no answer from the dry run, but can read the Event of a failed run.
-        if (await RejectedRunAsync(null, cancellationToken) is not { } run)
+        if (await FindRejectedRunAsync(null, cancellationToken) is not { } run)
         {
             return null;
         }
 
         bool hasNewerBackup =
             newestBackupTime is not null && run.Time is not null && newestBackupTime.Value > run.Time.Value;
-        return hasNewerBackup ? null : new BackupObstacle(run.Reason, CanFit: false);
+        return hasNewerBackup ? null : new BackupPodRejection(run.Reason, CanFit: false);
     }
 
     /// <summary>
     /// Returns the latest rejection of a backup's Pod that Kubernetes has reported. It keeps these Events for an hour.
     /// </summary>
     /// <param name="job">Null for all Jobs of the backups.</param>
-    public async Task<(string Reason, DateTimeOffset? Time)?> RejectedRunAsync(
+    public async Task<(string Reason, DateTimeOffset? Time)?> FindRejectedRunAsync(
         string? job,
         CancellationToken cancellationToken
     )
@@ -131,7 +131,8 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         }
     }
 
-    public static JsonObject TemplateOf(JsonElement cronJob) => JsonObject.Create(BackupManifest.Template(cronJob))!;
+    public static JsonObject CopyTemplate(JsonElement cronJob) =>
+        JsonObject.Create(BackupManifest.GetTemplate(cronJob))!;
 
     private async Task<DryRunResult> AdjustResourcesAsync(
         JsonObject template,
@@ -150,7 +151,7 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
             bool isUpdateWithoutGrowth = DryRun is { Servers: not null, ServersGrow: false };
             if (exceedsQuota && isUpdateWithoutGrowth && liveCronJob is not null)
             {
-                JsonElement currentResources = BackupManifest.Container(liveCronJob.Value).GetProperty("resources");
+                JsonElement currentResources = BackupManifest.GetContainer(liveCronJob.Value).GetProperty("resources");
                 fit.Use(JsonObject.Create(currentResources)!);
                 return result with { Rejection = null };
             }

@@ -3,11 +3,11 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Backups;
 
-/// <param name="Admitted">
+/// <param name="AdmittedPod">
 /// The Pod as Kubernetes would store it. Null if it is rejected, or if the dry run gives no answer.
 /// </param>
 /// <param name="Rejection">Why the Pod of a run would be rejected. Null if it would not, or if that is unknown.</param>
-internal sealed record DryRunResult(JsonElement? Admitted, AdmissionRejection? Rejection);
+internal sealed record DryRunResult(JsonElement? AdmittedPod, AdmissionRejection? Rejection);
 
 /// <summary>
 /// Tries the Pod of a backup in a dry run, because Kubernetes accepts a CronJob whose Pods it rejects.
@@ -70,12 +70,12 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
             );
             if (AdmissionRejection.Of(exception) is not { IsCertain: true } rejection)
             {
-                return new DryRunResult(Admitted: null, Rejection: null);
+                return new DryRunResult(AdmittedPod: null, Rejection: null);
             }
 
             if (rejection.Quota.Count == 0)
             {
-                return new DryRunResult(Admitted: null, rejection);
+                return new DryRunResult(AdmittedPod: null, rejection);
             }
 
             IReadOnlyList<JsonElement> helperPods = await new PodCreator(cluster, workload.Namespace).HelpersAsync(
@@ -86,7 +86,7 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
                 .. rejection.Quota.Select(PredictForNextRun).Where(static excess => excess.Missing > 0),
             ];
             return new DryRunResult(
-                Admitted: null,
+                AdmittedPod: null,
                 remainingExcesses.Length == 0 ? null : rejection with { Quota = remainingExcesses }
             );
 
@@ -107,7 +107,7 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
 
     private JsonObject BuildPod(JsonObject template, int serverCount)
     {
-        string name = $"{BackupManifest.NameOf(workload.Name)}-dry-run";
+        string name = $"{BackupManifest.GetName(workload.Name)}-dry-run";
 
         // A policy can forbid Pods without a controller.
         JsonObject owner = HelperPod.Owner(KubernetesResource.Jobs, name, workload.Uid);

@@ -28,39 +28,40 @@ internal static class BackupManifest
         $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager},app.kubernetes.io/component=backup";
 
     /// <summary>Returns a container of the CronJob. It is undefined if there is none.</summary>
-    public static JsonElement Container(JsonElement cronJob, string name = BackupContainer) =>
-        Template(cronJob)
+    public static JsonElement GetContainer(JsonElement cronJob, string name = BackupContainer) =>
+        GetTemplate(cronJob)
             .Items("spec", "initContainers")
-            .Concat(Template(cronJob).Items("spec", "containers"))
+            .Concat(GetTemplate(cronJob).Items("spec", "containers"))
             .FirstOrDefault(container => container.Text("name") == name);
 
     /// <inheritdoc cref="VaultRisk.AllowsHttp"/>
-    public static bool AllowsHttp(JsonElement cronJob) => Container(cronJob).Texts("command").Any(VaultRisk.AllowsHttp);
+    public static bool AllowsHttp(JsonElement cronJob) =>
+        GetContainer(cronJob).Texts("command").Any(VaultRisk.AllowsHttp);
 
-    public static JsonElement Template(JsonElement cronJob) =>
+    public static JsonElement GetTemplate(JsonElement cronJob) =>
         cronJob.Find("spec", "jobTemplate", "spec", "template") ?? default;
 
-    public static JsonElement WithoutAccount(JsonObject template)
+    public static JsonElement RemoveServiceAccount(JsonObject template)
     {
         template["spec"]!.AsObject().Remove("serviceAccountName");
         return JsonSerializer.SerializeToElement(template);
     }
 
     /// <summary>Returns the value of a variable of a container. Empty if there is none.</summary>
-    public static string Variable(JsonElement container, string name) =>
+    public static string GetVariable(JsonElement container, string name) =>
         container.Items("env").FirstOrDefault(variable => variable.Text("name") == name).Text("value");
 
-    public static string NameOf(string setName) => $"{setName}-backup";
+    public static string GetName(string setName) => $"{setName}-backup";
 
     /// <summary>Returns whether a Job is a run of the backups of a set. Its name ends with the time.</summary>
     public static bool IsJobOf(string setName, string job) =>
-        job.TrimEnd("0123456789".ToCharArray()) == $"{NameOf(setName)}-";
+        job.TrimEnd("0123456789".ToCharArray()) == $"{GetName(setName)}-";
 
     /// <summary>
     /// Returns the names of the containers that a webhook has added to the Pod of a run, and that Kubernetes does not
     /// end.
     /// </summary>
-    public static string[] SidecarsOf(JsonElement pod) =>
+    public static string[] GetSidecarNames(JsonElement pod) =>
         [
             .. pod.Items("spec", "containers")
                 .Select(static container => container.Text("name"))
@@ -68,14 +69,14 @@ internal static class BackupManifest
         ];
 
     /// <summary>Returns the volume for the specification of a Pod.</summary>
-    public static JsonObject PodVolume(string setName) => HelperPod.ClaimVolume(Volume, NameOf(setName));
+    public static JsonObject BuildPodVolume(string setName) => HelperPod.ClaimVolume(Volume, GetName(setName));
 
-    public static JsonObject Claim(ObservedWorkload workload, string size, string? storageClass) =>
-        Object(KubernetesResource.Claims, workload, "spec", KubernetesJson.ClaimSpec(size, storageClass));
+    public static JsonObject BuildClaim(ObservedWorkload workload, string size, string? storageClass) =>
+        BuildObject(KubernetesResource.Claims, workload, "spec", KubernetesJson.ClaimSpec(size, storageClass));
 
     /// <param name="template">The template of the servers' Pods.</param>
     /// <param name="service">The Service that leads to the servers, and their port.</param>
-    public static JsonObject CronJob(
+    public static JsonObject BuildCronJob(
         KubernetesResource resource,
         ObservedWorkload workload,
         JsonElement template,
@@ -85,7 +86,7 @@ internal static class BackupManifest
     )
     {
         var labels = new Dictionary<string, string>(
-            BuildLabels(workload.Name).Concat(DestinationPod.Labels(schedule.Destination))
+            BuildLabels(workload.Name).Concat(DestinationPod.BuildLabels(schedule.Destination))
         );
         var podTemplate = new JsonObject
         {
@@ -115,7 +116,7 @@ internal static class BackupManifest
             ["failedJobsHistoryLimit"] = 3,
             ["jobTemplate"] = new JsonObject { ["spec"] = jobSpec },
         };
-        return Object(resource, workload, "spec", spec);
+        return BuildObject(resource, workload, "spec", spec);
     }
 
     // These Pods must not match the selector of the set or of its Services.
@@ -123,13 +124,13 @@ internal static class BackupManifest
         new(StringComparer.Ordinal)
         {
             ["app.kubernetes.io/name"] = "consul-backup",
-            ["app.kubernetes.io/instance"] = NameOf(setName),
+            ["app.kubernetes.io/instance"] = GetName(setName),
             ["app.kubernetes.io/component"] = "backup",
             [PetSetLabels.ManagedBy] = PetSetLabels.Manager,
         };
 
     /// <summary>Returns an object with the name and the labels of the backups, and one more field.</summary>
-    public static JsonObject Object(
+    public static JsonObject BuildObject(
         KubernetesResource resource,
         ObservedWorkload workload,
         string field,
@@ -141,7 +142,7 @@ internal static class BackupManifest
             ["kind"] = resource.Kind,
             ["metadata"] = new JsonObject
             {
-                ["name"] = NameOf(workload.Name),
+                ["name"] = GetName(workload.Name),
                 ["namespace"] = workload.Namespace,
                 ["labels"] = PetSetLabels.Json(BuildLabels(workload.Name)),
             },
@@ -159,7 +160,7 @@ internal static class BackupManifest
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
         JsonObject[] credentials = [.. BuildCredentialSources(workload.Credentials)];
         List<JsonNode> mounts = [HelperPod.Mount(Volume, Folder), HelperPod.Mount("tmp", "/tmp")];
-        List<JsonNode> volumes = [PodVolume(workload.Name), HelperPod.EmptyVolume("tmp")];
+        List<JsonNode> volumes = [BuildPodVolume(workload.Name), HelperPod.EmptyVolume("tmp")];
         if (credentials.Length > 0)
         {
             mounts.Add(HelperPod.Mount("credentials", CredentialsFolder));

@@ -18,11 +18,11 @@ internal sealed class BackupReader(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement> cronJobs = await CronJobsAsync(namespaceName, setName, cancellationToken);
+        IReadOnlyList<JsonElement> cronJobs = await ListCronJobsAsync(namespaceName, setName, cancellationToken);
         return await ReadAsync(cronJobs, cancellationToken);
     }
 
-    /// <param name="cronJobs">The result of <see cref="CronJobsAsync"/>.</param>
+    /// <param name="cronJobs">The result of <see cref="ListCronJobsAsync"/>.</param>
     public async Task<IReadOnlyList<ObservedBackups>> ReadAsync(
         IReadOnlyList<JsonElement> cronJobs,
         CancellationToken cancellationToken
@@ -46,7 +46,7 @@ internal sealed class BackupReader(KubernetesApi api)
     /// <summary>
     /// Returns the result of a Job: the backups after its last attempt, and the problem. Null if no Pod has reported.
     /// </summary>
-    public async Task<BackupReport?> ResultAsync(
+    public async Task<BackupReport?> FindJobReportAsync(
         string namespaceName,
         string setName,
         string job,
@@ -65,22 +65,22 @@ internal sealed class BackupReader(KubernetesApi api)
     }
 
     /// <param name="setName">The name of the set; null for all in the namespace.</param>
-    public async Task<IReadOnlyList<JsonElement>> CronJobsAsync(
+    public async Task<IReadOnlyList<JsonElement>> ListCronJobsAsync(
         string namespaceName,
         string? setName,
         CancellationToken cancellationToken
     )
     {
-        string? fieldSelector = setName is null ? null : $"metadata.name={BackupManifest.NameOf(setName)}";
+        string? fieldSelector = setName is null ? null : $"metadata.name={BackupManifest.GetName(setName)}";
         return await api.CronJobsAsync(cancellationToken) is { } resource
             ? await api.ListAsync(resource, namespaceName, BackupManifest.Selector, fieldSelector, cancellationToken)
             : [];
     }
 
     /// <summary>Returns the Pod template of a CronJob, without an account that was deleted with the set.</summary>
-    public async Task<JsonElement> TemplateAsync(JsonElement cronJob, CancellationToken cancellationToken)
+    public async Task<JsonElement> ReadTemplateAsync(JsonElement cronJob, CancellationToken cancellationToken)
     {
-        JsonElement template = BackupManifest.Template(cronJob);
+        JsonElement template = BackupManifest.GetTemplate(cronJob);
         string? accountName = template.TextOrNull("spec", "serviceAccountName");
         if (accountName is null)
         {
@@ -93,7 +93,7 @@ internal sealed class BackupReader(KubernetesApi api)
             accountName,
             cancellationToken
         );
-        return account is null ? BackupManifest.WithoutAccount(JsonObject.Create(template)!) : template;
+        return account is null ? BackupManifest.RemoveServiceAccount(JsonObject.Create(template)!) : template;
     }
 
     /// <exception cref="ConsulPetsException">BackupNotEnabled.</exception>
@@ -104,42 +104,42 @@ internal sealed class BackupReader(KubernetesApi api)
     )
     {
         KubernetesResource resource = await api.CronJobsAsync(cancellationToken)
-            ?? throw BackupStopper.NotEnabled(namespaceName, setName);
+            ?? throw BackupStopper.CreateNotEnabledError(namespaceName, setName);
         JsonElement cronJob = await api.FindAsync(
             resource,
             namespaceName,
-            BackupManifest.NameOf(setName),
+            BackupManifest.GetName(setName),
             cancellationToken
-        ) ?? throw BackupStopper.NotEnabled(namespaceName, setName);
+        ) ?? throw BackupStopper.CreateNotEnabledError(namespaceName, setName);
         return (resource, cronJob);
     }
 
-    public static BackupSchedule Schedule(JsonElement cronJob) =>
+    public static BackupSchedule ParseSchedule(JsonElement cronJob) =>
         new(
             cronJob.Text("spec", "schedule"),
             int.Parse(GetVariable(cronJob, BackupManifest.KeepVariable), CultureInfo.InvariantCulture),
             cronJob.Is("spec", "suspend")
         )
         {
-            Destination = DestinationPod.Read(cronJob),
+            Destination = DestinationPod.FindDestination(cronJob),
         };
 
     private ObservedBackups ParseBackups(JsonElement cronJob, IReadOnlyList<JsonElement> pods)
     {
         string setName = GetVariable(cronJob, BackupManifest.SetVariable);
-        BackupSchedule schedule = Schedule(cronJob);
+        BackupSchedule schedule = ParseSchedule(cronJob);
         JsonElement[] runs =
         [
             .. pods.Where(pod => pod.Labels().GetValueOrDefault("app.kubernetes.io/instance") == cronJob.Name())
                 .OrderByDescending(static pod =>
-                    Status(pod, BackupManifest.BackupContainer).Time("state", "terminated", "finishedAt")
+                    GetContainerStatus(pod, BackupManifest.BackupContainer).Time("state", "terminated", "finishedAt")
                 ),
         ];
         BackupReport? report = runs.Select(pod => FindReport(pod, setName))
             .FirstOrDefault(static podReport => podReport is not null);
         BackupReport[] uploads =
         [
-            .. runs.Where(pod => DestinationPod.PathOf(pod) == schedule.Destination?.Path)
+            .. runs.Where(pod => DestinationPod.GetUploadPath(pod) == schedule.Destination?.Path)
                 .Select(pod => FindReport(pod, setName))
                 .OfType<BackupReport>(),
         ];
@@ -148,9 +148,13 @@ internal sealed class BackupReader(KubernetesApi api)
             PetSet = setName,
             CronJob = cronJob.Name(),
             Schedule = schedule,
-            NextRun = CronSchedule.Next(schedule.Cron, cronJob.TextOrNull("spec", "timeZone"), DateTimeOffset.UtcNow),
+            NextRun = CronSchedule.FindNextRun(
+                schedule.Cron,
+                cronJob.TextOrNull("spec", "timeZone"),
+                DateTimeOffset.UtcNow
+            ),
             HasActivePod = runs.Any(static pod => pod.Text("status", "phase") is "Pending" or "Running"),
-            Image = BackupManifest.Container(cronJob).Text("image"),
+            Image = BackupManifest.GetContainer(cronJob).Text("image"),
             AllowsHttp = BackupManifest.AllowsHttp(cronJob),
             IsRunning = cronJob.Items("status", "active").Any(),
             LastRun = cronJob.Time("status", "lastScheduleTime"),
@@ -164,13 +168,13 @@ internal sealed class BackupReader(KubernetesApi api)
         };
 
         ConsulBackup WithLocationAndUpload(ConsulBackup backup) =>
-            Located(backup, api, cronJob.Namespace()) with
+            WithLocation(backup, api, cronJob.Namespace()) with
             {
                 IsUploaded = schedule.Destination is null ? false : BackupReport.IsUploaded(backup, uploads),
             };
     }
 
-    public static ConsulBackup Located(ConsulBackup backup, KubernetesApi api, string namespaceName) =>
+    public static ConsulBackup WithLocation(ConsulBackup backup, KubernetesApi api, string namespaceName) =>
         backup with
         {
             Namespace = namespaceName,
@@ -181,7 +185,7 @@ internal sealed class BackupReader(KubernetesApi api)
     // An upload that still runs has no result, so the report of the previous run counts.
     private static BackupReport? FindReport(JsonElement pod, string setName)
     {
-        JsonElement backup = Status(pod, BackupManifest.BackupContainer);
+        JsonElement backup = GetContainerStatus(pod, BackupManifest.BackupContainer);
         BackupReport? report = BackupReport.Parse(backup.Text("state", "terminated", "message"), setName);
         if (report is { Problem: not null } && backup.Text("state", "terminated", "reason") == "OOMKilled")
         {
@@ -193,7 +197,7 @@ internal sealed class BackupReader(KubernetesApi api)
             };
         }
 
-        JsonElement upload = Status(pod, DestinationPod.UploadContainer);
+        JsonElement upload = GetContainerStatus(pod, DestinationPod.UploadContainer);
         if (report is null || report.Problem is not null || upload.ValueKind == JsonValueKind.Undefined)
         {
             return report;
@@ -213,19 +217,19 @@ internal sealed class BackupReader(KubernetesApi api)
         string message = termination.Text("message");
         if (BackupReport.Parse(message, setName) is { } uploadReport)
         {
-            return report with { Uploaded = uploadReport.Uploaded, Problem = uploadReport.Problem };
+            return report with { UploadedNames = uploadReport.UploadedNames, Problem = uploadReport.Problem };
         }
 
         string lastLine = message.Trim().Split('\n')[^1];
         string problem = $"The upload was interrupted ({termination.Text("reason")}): {lastLine}";
-        return report with { Uploaded = null, Problem = problem.TrimEnd(':', ' ') };
+        return report with { UploadedNames = null, Problem = problem.TrimEnd(':', ' ') };
     }
 
-    public static JsonElement Status(JsonElement pod, string container) =>
+    public static JsonElement GetContainerStatus(JsonElement pod, string container) =>
         pod.Items("status", "initContainerStatuses")
             .Concat(pod.Items("status", "containerStatuses"))
             .FirstOrDefault(status => status.Text("name") == container);
 
     private static string GetVariable(JsonElement cronJob, string name) =>
-        BackupManifest.Variable(BackupManifest.Container(cronJob), name);
+        BackupManifest.GetVariable(BackupManifest.GetContainer(cronJob), name);
 }

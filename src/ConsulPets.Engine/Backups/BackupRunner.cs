@@ -69,16 +69,20 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             if (pods.Count == 0)
             {
                 var admission = new BackupAdmission(cluster, workload);
-                return await admission.RejectedRunAsync(jobName, cancellationToken) is { } rejection
+                return await admission.FindRejectedRunAsync(jobName, cancellationToken) is { } rejection
                     ? $"Kubernetes rejects its Pod: {rejection.Reason}"
                     : "there is no Pod yet";
             }
 
             JsonElement pod = pods.MaxBy(static pod => pod.Created());
             string lastContainer =
-                DestinationPod.PathOf(pod).Length > 0 ? DestinationPod.UploadContainer : BackupManifest.BackupContainer;
-            long? exitCode = BackupReader.Status(pod, lastContainer).Number("state", "terminated", "exitCode");
-            if (BackupManifest.SidecarsOf(pod).Length > 0 && exitCode is not null)
+                DestinationPod.GetUploadPath(pod).Length > 0
+                    ? DestinationPod.UploadContainer
+                    : BackupManifest.BackupContainer;
+            long? exitCode = BackupReader
+                .GetContainerStatus(pod, lastContainer)
+                .Number("state", "terminated", "exitCode");
+            if (BackupManifest.GetSidecarNames(pod).Length > 0 && exitCode is not null)
             {
                 succeeded = exitCode == 0;
                 await EndSidecarsAsync(liveJob, pod, cancellationToken);
@@ -112,7 +116,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
 
         // A longer name would be too long for the Pods of a CronJob whose name has the maximum length.
         string jobName = FormattableString.Invariant(
-            $"{BackupManifest.NameOf(workload.Name)}-{cluster.Clock.GetUtcNow().ToUnixTimeSeconds()}"
+            $"{BackupManifest.GetName(workload.Name)}-{cluster.Clock.GetUtcNow().ToUnixTimeSeconds()}"
         );
         JsonObject owner = HelperPod.Owner(resource, cronJob);
         owner["controller"] = true;
@@ -141,7 +145,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
         CancellationToken cancellationToken
     )
     {
-        BackupReport? report = await new BackupReader(api).ResultAsync(
+        BackupReport? report = await new BackupReader(api).FindJobReportAsync(
             workload.Namespace,
             workload.Name,
             jobName,

@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Backups;
 internal sealed partial class BackupScheduler
 {
     private JsonObject BuildClaim(BackupSettings settings) =>
-        BackupManifest.Claim(workload, settings.StorageSize ?? DefaultSize, settings.StorageClass);
+        BackupManifest.BuildClaim(workload, settings.StorageSize ?? DefaultSize, settings.StorageClass);
 
     private JsonObject? PlanResize(JsonElement claim, BackupSettings settings)
     {

@@ -51,7 +51,7 @@ internal sealed partial class BackupScheduler
                 cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), timeoutToken),
             cancellationToken
         );
-        string image = BackupManifest.Container(cronJob).Text("image");
+        string image = BackupManifest.GetContainer(cronJob).Text("image");
         return set is not null && await ReachesVaultAsync(image, set, cancellationToken);
     }
 

@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Backups;
 /// <summary>The settings of Enable-ConsulBackup. Null keeps the current value.</summary>
 internal sealed record BackupSettings(string? Schedule, int? Keep, string? StorageSize, string? StorageClass)
 {
-    public GivenDestination Destination { get; init; } = new();
+    public DestinationArguments Destination { get; init; } = new();
 }
 
 /// <param name="Claim">The volume claim to create, or a patch for the existing one. Null if it does not change.</param>
@@ -26,13 +26,13 @@ internal sealed record BackupPlan(
     public bool EndsEncryption { get; init; }
 
     /// <summary>The existing CronJob, if it changes.</summary>
-    public JsonElement? Changed { get; init; }
+    public JsonElement? ChangedCronJob { get; init; }
 
     /// <summary>Whether the CronJob is left to the controller that applies it with the same settings.</summary>
     public bool StaysInGit { get; init; }
 
     /// <summary>What the rules of the namespace mean for the runs.</summary>
-    public required BackupFit Fit { get; init; }
+    public required BackupAdmissionResult Fit { get; init; }
 
     /// <summary>Whether the backups are enabled with these settings already.</summary>
     public bool IsUnchanged { get; init; }
@@ -48,7 +48,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(2);
 
     private readonly KubernetesApi api = cluster.Api;
-    private readonly string name = BackupManifest.NameOf(workload.Name);
+    private readonly string name = BackupManifest.GetName(workload.Name);
 
     /// <summary>Prepares the objects, and validates them with a dry run.</summary>
     public async Task<BackupPlan> PlanAsync(BackupSettings settings, CancellationToken cancellationToken)
@@ -60,11 +60,11 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
 
         KubernetesResource resource = await GetCronJobResourceAsync(cancellationToken);
         JsonElement? liveCronJob = await FindManagedObjectAsync(resource, cancellationToken);
-        BackupSchedule? currentSchedule = liveCronJob is { } cronJob ? BackupReader.Schedule(cronJob) : null;
+        BackupSchedule? currentSchedule = liveCronJob is { } cronJob ? BackupReader.ParseSchedule(cronJob) : null;
         BackupDestination? currentDestination = currentSchedule?.Destination is null
             ? null
             : await CreateRemote(currentSchedule.Destination).WithEncryptionAsync(cancellationToken);
-        BackupDestination? newDestination = BackupDestination.Of(settings.Destination, currentDestination);
+        BackupDestination? newDestination = BackupDestination.FromArguments(settings.Destination, currentDestination);
         if (newDestination is not null)
         {
             bool isEncrypted = await CreateRemote(newDestination).IsEncryptedAsync(cancellationToken);
@@ -78,7 +78,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
         JsonElement template = liveWorkload.GetProperty("spec").GetProperty("template");
         CheckCA(template);
         ManifestObject desiredCronJob = await BuildCronJobAsync(resource, template, schedule, cancellationToken);
-        BackupFit fit = await new BackupAdmission(cluster, workload).FitAsync(
+        BackupAdmissionResult fit = await new BackupAdmission(cluster, workload).AdjustAsync(
             desiredCronJob.Json,
             liveCronJob,
             cancellationToken
@@ -109,7 +109,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
             ? PlanResize(existingClaim, settings)
             : BuildClaim(settings);
         var steps = new List<ConsulPetStep>();
-        bool checksDestination = schedule.Destination is not null && settings.Destination != new GivenDestination();
+        bool checksDestination = schedule.Destination is not null && settings.Destination != new DestinationArguments();
         if (checksDestination)
         {
             steps.Add(new("write and read a test object in", schedule.Destination!.Path, "before anything changes"));
@@ -140,7 +140,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
             EndsEncryption = EndsEncryption(currentDestination, newDestination),
             StaysInGit = staysInGit,
             IsUnchanged = isSame && claimChange is null,
-            Changed = isSame ? null : liveCronJob,
+            ChangedCronJob = isSame ? null : liveCronJob,
         };
     }
 
@@ -158,7 +158,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
     /// <returns>Why the uploads will not have the manifest of the set, or null.</returns>
     public async Task<string?> EnableAsync(BackupPlan plan, CancellationToken cancellationToken)
     {
-        JsonElement template = BackupManifest.Template(JsonSerializer.SerializeToElement(plan.CronJob.Json));
+        JsonElement template = BackupManifest.GetTemplate(JsonSerializer.SerializeToElement(plan.CronJob.Json));
         if (
             plan.ChecksDestination
             && !await CreateRemote(plan.Schedule.Destination!).CheckAsync(template, cancellationToken)
@@ -212,7 +212,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
     /// </summary>
     /// <param name="currentTemplate">The Pod template that the set has.</param>
     /// <param name="template">The new Pod template of the set.</param>
-    public Task<ManifestObject?> FollowAsync(
+    public Task<ManifestObject?> PlanCronJobUpdateAsync(
         JsonElement currentTemplate,
         JsonElement template,
         CancellationToken cancellationToken
@@ -239,7 +239,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
                 return null;
             }
 
-            BackupSchedule schedule = BackupReader.Schedule(liveCronJob);
+            BackupSchedule schedule = BackupReader.ParseSchedule(liveCronJob);
             ManifestObject desiredCronJob = await BuildCronJobAsync(resource, template, schedule, cancellationToken);
             var dryRunAfterUpdate = new BackupDryRun(cluster, workload)
             {
@@ -248,11 +248,10 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
                     ConsulContainer.Find(template.GetProperty("spec"))
                 ),
             };
-            BackupFit fit = await new BackupAdmission(cluster, workload) { DryRun = dryRunAfterUpdate }.FitAsync(
-                desiredCronJob.Json,
-                liveCronJob,
-                cancellationToken
-            );
+            BackupAdmissionResult fit = await new BackupAdmission(cluster, workload)
+            {
+                DryRun = dryRunAfterUpdate,
+            }.AdjustAsync(desiredCronJob.Json, liveCronJob, cancellationToken);
             bool isSame = await IsUnchangedInDryRunAsync(desiredCronJob, liveCronJob, cancellationToken);
             if (
                 !isSame
@@ -265,7 +264,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
                         + $"because {controller.Title} applies it. Update the CronJob in Git."
                 );
                 DryRunResult result = await dryRunAfterUpdate.TryAsync(
-                    BackupAdmission.TemplateOf(liveCronJob),
+                    BackupAdmission.CopyTemplate(liveCronJob),
                     cancellationToken
                 );
                 await ReportRejectionAsync(result.Rejection?.Reason);
@@ -278,7 +277,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
                 return null;
             }
 
-            foreach (string note in fit.Notes())
+            foreach (string note in fit.GetNotes())
             {
                 cluster.OnRemark?.Invoke(note);
             }
@@ -298,14 +297,14 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
                 {
                     var dryRun = new BackupDryRun(cluster, workload);
                     DryRunResult currentResult = await dryRun.TryAsync(
-                        BackupAdmission.TemplateOf(liveCronJob),
+                        BackupAdmission.CopyTemplate(liveCronJob),
                         cancellationToken
                     );
                     isCausedByUpdate = currentResult.Rejection is null;
                 }
 
                 Action<string>? report = isCausedByUpdate ? cluster.OnWarning : cluster.OnRemark;
-                report?.Invoke(BackupFit.Problem(rejection));
+                report?.Invoke(BackupAdmissionResult.DescribeRejection(rejection));
             }
         }
     }
@@ -323,7 +322,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
 
     private static bool HasSameImage(JsonElement cronJob, JsonElement template) =>
         ImageReference.AreSame(
-            BackupManifest.Container(cronJob).Text("image"),
+            BackupManifest.GetContainer(cronJob).Text("image"),
             ConsulContainer.Find(template.GetProperty("spec")).Text("image")
         );
 
@@ -373,7 +372,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
         );
         return new ManifestObject(
             resource,
-            BackupManifest.CronJob(resource, workload, template, (service, ports.Port), schedule, licensePath),
+            BackupManifest.BuildCronJob(resource, workload, template, (service, ports.Port), schedule, licensePath),
             []
         );
     }

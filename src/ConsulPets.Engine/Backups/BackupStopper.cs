@@ -14,7 +14,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
 
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(2);
 
-    private readonly string name = BackupManifest.NameOf(setName);
+    private readonly string name = BackupManifest.GetName(setName);
 
     /// <summary>Returns the CronJob; null if backups are not enabled.</summary>
     public async Task<(RemovalTarget CronJob, bool IsDisabled)?> FindAsync(CancellationToken cancellationToken)
@@ -45,13 +45,13 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         JsonElement? claim = await FindAsync(KubernetesResource.Claims, cancellationToken);
         if (cronJob is null && claim is null)
         {
-            throw NotEnabled(namespaceName, setName);
+            throw CreateNotEnabledError(namespaceName, setName);
         }
 
         if (!purgesVolume)
         {
             bool isEnabled = cronJob is not null && !cronJob.Value.Is("spec", "suspend");
-            return (isEnabled ? [Pause] : [], cronJob);
+            return (isEnabled ? [PauseStep] : [], cronJob);
         }
 
         var steps = new List<ConsulPetStep>();
@@ -71,7 +71,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
     /// <summary>
     /// Returns the places that can have backups, as parts of a sentence: the volume, and the destination.
     /// </summary>
-    public async Task<IReadOnlyList<string>> PlacesAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> DescribeLocationsAsync(CancellationToken cancellationToken)
     {
         JsonElement? cronJob = await api.CronJobsAsync(cancellationToken) is { } resource
             ? await FindAsync(resource, cancellationToken)
@@ -82,7 +82,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
             locations.Add($"the volume {name}");
         }
 
-        if (cronJob is not null && DestinationPod.Read(cronJob.Value) is { } destination)
+        if (cronJob is not null && DestinationPod.FindDestination(cronJob.Value) is { } destination)
         {
             locations.Add(destination.Path);
         }
@@ -90,7 +90,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         return locations;
     }
 
-    public ConsulPetStep Pause =>
+    public ConsulPetStep PauseStep =>
         new(
             "pause the CronJob",
             name,
@@ -153,7 +153,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         }
     }
 
-    public static ConsulPetsException NotEnabled(string namespaceName, string setName) =>
+    public static ConsulPetsException CreateNotEnabledError(string namespaceName, string setName) =>
         new(
             ErrorId.BackupNotEnabled,
             $"The pet set '{namespaceName}/{setName}' has no scheduled backups.",

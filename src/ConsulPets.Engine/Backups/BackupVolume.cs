@@ -40,7 +40,7 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
         return
         [
             .. report.Backups.Select(backup =>
-                BackupReader.Located(backup, api, namespaceName) with
+                BackupReader.WithLocation(backup, api, namespaceName) with
                 {
                     IsUploaded = BackupReport.IsUploaded(backup, [report]),
                 }
@@ -80,22 +80,22 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
             setName,
             cancellationToken
         );
-        JsonElement template = await reader.TemplateAsync(cronJob, cancellationToken);
+        JsonElement template = await reader.ReadTemplateAsync(cronJob, cancellationToken);
         var container = new JsonObject
         {
             ["name"] = BackupManifest.BackupContainer,
             ["command"] = new JsonArray([.. ReadingPod.Life.Select(static word => (JsonNode)word)]),
-            ["resources"] = HelperResources.OfShell(BackupManifest.Container(cronJob)),
+            ["resources"] = HelperResources.OfShell(BackupManifest.GetContainer(cronJob)),
             ["volumeMounts"] = new JsonArray(HelperPod.Mount(BackupManifest.Volume, BackupManifest.Folder)),
         };
         JsonObject spec = HelperPod.Spec(
             template,
-            BackupManifest.Container(cronJob),
+            BackupManifest.GetContainer(cronJob),
             container,
-            BackupManifest.PodVolume(setName)
+            BackupManifest.BuildPodVolume(setName)
         );
         JsonObject owner = HelperPod.Owner(resource, cronJob);
-        string name = $"{BackupManifest.NameOf(setName)}-{Guid.NewGuid().ToString("n")[..8]}";
+        string name = $"{BackupManifest.GetName(setName)}-{Guid.NewGuid().ToString("n")[..8]}";
         return Sidecars.Refuse(HelperPod.Build(name, namespaceName, owner, template, spec));
     }
 }

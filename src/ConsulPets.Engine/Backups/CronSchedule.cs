@@ -9,7 +9,7 @@ internal static class CronSchedule
     /// 1h</c>.
     /// </summary>
     /// <param name="timeZone">Null for that of the controllers, which is assumed to be UTC.</param>
-    public static DateTimeOffset? Next(string schedule, string? timeZone, DateTimeOffset now)
+    public static DateTimeOffset? FindNextRun(string schedule, string? timeZone, DateTimeOffset now)
     {
         if (!TimeZoneInfo.TryFindSystemTimeZoneById(timeZone ?? "UTC", out TimeZoneInfo? zone))
         {

@@ -23,11 +23,11 @@ internal static class DestinationPod
     /// Returns the command for a task in a Pod of <see cref="Build"/>. It is short, because a command for a running Pod
     /// is sent in the URL.
     /// </summary>
-    public static string[] Command(params string[] task) =>
+    public static string[] BuildCommand(params string[] task) =>
         ["/bin/sh", "-c", $"eval \"${ScriptVariable}\"", "sh", .. task];
 
     /// <summary>Azure gives a Pod the identity of its account only with this label.</summary>
-    public static Dictionary<string, string> Labels(BackupDestination? destination) =>
+    public static Dictionary<string, string> BuildLabels(BackupDestination? destination) =>
         destination?.ServiceAccount is null ? [] : new() { ["azure.workload.identity/use"] = "true" };
 
     /// <summary>Lets the Pod of a CronJob upload its backup after the test.</summary>
@@ -57,7 +57,7 @@ internal static class DestinationPod
             upload["env"]!.AsArray().Add(HelperPod.Variable(EncryptedVariable, isEncrypted ? "true" : "false"));
         }
 
-        var manifest = new JsonObject { ["name"] = StoredManifest.NameOf(workload.Name), ["optional"] = true };
+        var manifest = new JsonObject { ["name"] = StoredManifest.GetName(workload.Name), ["optional"] = true };
         spec["volumes"]!.AsArray().Add(new JsonObject { ["name"] = ManifestVolume, ["configMap"] = manifest });
     }
 
@@ -81,7 +81,7 @@ internal static class DestinationPod
         );
         pod["metadata"]!["labels"] = Sidecars.Labels(
             template,
-            new(Labels(destination)) { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }
+            new(BuildLabels(destination)) { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }
         );
         ConfigureRclone(pod["spec"]!.AsObject(), destination, secret.Namespace());
         JsonNode container = pod["spec"]!["containers"]![0]!;
@@ -91,35 +91,35 @@ internal static class DestinationPod
     }
 
     /// <summary>Returns the destination of a CronJob. Null if it has none.</summary>
-    public static BackupDestination? Read(JsonElement cronJob)
+    public static BackupDestination? FindDestination(JsonElement cronJob)
     {
-        JsonElement upload = BackupManifest.Container(cronJob, UploadContainer);
+        JsonElement upload = BackupManifest.GetContainer(cronJob, UploadContainer);
         if (upload.ValueKind != JsonValueKind.Object)
         {
             return null;
         }
 
-        string path = BackupManifest.Variable(upload, PathVariable);
+        string path = BackupManifest.GetVariable(upload, PathVariable);
         if (path.Length == 0)
         {
             return null;
         }
 
         string secretName = upload.Items("envFrom").FirstOrDefault().Text("secretRef", "name");
-        string account = BackupManifest.Variable(upload, AccountVariable);
-        string encryptionFlag = BackupManifest.Variable(upload, EncryptedVariable);
+        string account = BackupManifest.GetVariable(upload, AccountVariable);
+        string encryptionFlag = BackupManifest.GetVariable(upload, EncryptedVariable);
         return new BackupDestination(path, secretName)
         {
             Image = upload.Text("image"),
             ServiceAccount = account.Length > 0 ? account : null,
-            Keep = int.Parse(BackupManifest.Variable(upload, KeepVariable), CultureInfo.InvariantCulture),
+            Keep = int.Parse(BackupManifest.GetVariable(upload, KeepVariable), CultureInfo.InvariantCulture),
             IsEncrypted = bool.TryParse(encryptionFlag, out bool isEncrypted) ? isEncrypted : null,
         };
     }
 
     /// <summary>Returns the path to which the Pod of a run uploads. Empty if there is none.</summary>
-    public static string PathOf(JsonElement pod) =>
-        BackupManifest.Variable(
+    public static string GetUploadPath(JsonElement pod) =>
+        BackupManifest.GetVariable(
             pod.Items("spec", "containers")
                 .FirstOrDefault(static container => container.Text("name") == UploadContainer),
             PathVariable

@@ -48,7 +48,12 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
 
         async Task<string> RunInPodAsync(string task)
         {
-            JsonObject pod = DestinationPod.Build(destination, secret, template, DestinationPod.Command(task, name));
+            JsonObject pod = DestinationPod.Build(
+                destination,
+                secret,
+                template,
+                DestinationPod.BuildCommand(task, name)
+            );
             ShortPodResult result = await new ShortPod(cluster).RunAsync(pod, cancellationToken);
             if (result.LacksImage)
             {
@@ -83,8 +88,8 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
         return
         [
             .. destination
-                .Backups(Encoding.UTF8.GetString(output.ToArray()))
-                .Select(backup => BackupReader.Located(backup, cluster.Api, namespaceName)),
+                .ParseListing(Encoding.UTF8.GetString(output.ToArray()))
+                .Select(backup => BackupReader.WithLocation(backup, cluster.Api, namespaceName)),
         ];
     }
 
@@ -102,19 +107,19 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
     /// to this destination, from another backup CronJob (without its service account), or from the defaults of a
     /// server.
     /// </summary>
-    public async Task<JsonElement> TemplateAsync(CancellationToken cancellationToken)
+    public async Task<JsonElement> ReadTemplateAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(cluster.Api);
-        IReadOnlyList<JsonElement> cronJobs = await reader.CronJobsAsync(namespaceName, null, cancellationToken);
+        IReadOnlyList<JsonElement> cronJobs = await reader.ListCronJobsAsync(namespaceName, null, cancellationToken);
         JsonElement[] uploaders = [.. cronJobs.Where(HasSameDestination)];
         if (uploaders.Length > 0)
         {
-            return await reader.TemplateAsync(uploaders[0], cancellationToken);
+            return await reader.ReadTemplateAsync(uploaders[0], cancellationToken);
         }
 
         if (cronJobs.Count > 0)
         {
-            return BackupManifest.WithoutAccount(JsonObject.Create(BackupManifest.Template(cronJobs[0]))!);
+            return BackupManifest.RemoveServiceAccount(JsonObject.Create(BackupManifest.GetTemplate(cronJobs[0]))!);
         }
 
         bool hasAssignedUser = await UserRange.IsAssignedAsync(cluster, namespaceName, cancellationToken);
@@ -124,12 +129,12 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
             Namespace = namespaceName,
             HasAssignedUser = hasAssignedUser,
         };
-        return BackupManifest.WithoutAccount(PodTemplate.Build(set));
+        return BackupManifest.RemoveServiceAccount(PodTemplate.Build(set));
     }
 
     private bool HasSameDestination(JsonElement cronJob)
     {
-        BackupDestination? jobDestination = DestinationPod.Read(cronJob);
+        BackupDestination? jobDestination = DestinationPod.FindDestination(cronJob);
         return jobDestination is not null
             && jobDestination with { IsEncrypted = destination.IsEncrypted } == destination;
     }
@@ -137,14 +142,14 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
     private async Task RunAsync(string[] task, Stream output, string? action, CancellationToken cancellationToken)
     {
         JsonElement secret = await ReadSecretAsync(cancellationToken);
-        JsonElement template = await TemplateAsync(cancellationToken);
+        JsonElement template = await ReadTemplateAsync(cancellationToken);
         JsonObject pod = DestinationPod.Build(destination, secret, template, ReadingPod.Life);
         try
         {
             await ReadingPod.RunAsync(
                 cluster,
                 pod,
-                DestinationPod.Command(task),
+                DestinationPod.BuildCommand(task),
                 output,
                 CreateNotStartedError,
                 cancellationToken
@@ -171,7 +176,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
             cancellationToken
         );
         string? problem = liveSecret is { } secret
-            ? ParseSettings(secret).Undefined(destination.Path)
+            ? ParseSettings(secret).CheckDefined(destination.Path)
             : "does not exist";
         if (problem is null)
         {
@@ -196,7 +201,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
 
     private ConsulPetsException CreateRcloneError(JsonElement secret, string problem, string? action = null)
     {
-        string flaws = string.Join(' ', ParseSettings(secret).Flaws());
+        string flaws = string.Join(' ', ParseSettings(secret).DescribeLikelyTypos());
         if (flaws.Length == 0)
         {
             return CreateNotUsableError(problem, action);

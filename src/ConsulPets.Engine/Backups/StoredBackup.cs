@@ -78,7 +78,7 @@ internal sealed class StoredBackup(ClusterConnection cluster, ConsulBackup backu
     }
 
     /// <summary>Runs code with the path of a temporary copy that only the current user can read.</summary>
-    public async Task UseAsync(Func<string, Task> work, CancellationToken cancellationToken)
+    public async Task UseTemporaryCopyAsync(Func<string, Task> work, CancellationToken cancellationToken)
     {
         using TemporaryPath folder = TemporaryPath.CreateFolder();
         string path = Path.Combine(folder.FullName, backup.Name);

@@ -12,9 +12,9 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
 {
     private const string FileName = "manifest.yaml";
 
-    private readonly string name = NameOf(workload.Name);
+    private readonly string name = GetName(workload.Name);
 
-    public static string NameOf(string setName) => $"{BackupManifest.NameOf(setName)}-manifest";
+    public static string GetName(string setName) => $"{BackupManifest.GetName(setName)}-manifest";
 
     /// <summary>Creates or updates the ConfigMap. Kubernetes deletes it with the CronJob.</summary>
     /// <returns>Why there is no manifest, or null.</returns>
@@ -27,7 +27,7 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
         try
         {
             string text = await ExportAsync(cancellationToken);
-            JsonObject configMap = BackupManifest.Object(
+            JsonObject configMap = BackupManifest.BuildObject(
                 KubernetesResource.ConfigMaps,
                 workload,
                 "data",

@@ -146,7 +146,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
 
         if (backupCronJob is not null)
         {
-            steps.Add(backups.Pause);
+            steps.Add(backups.PauseStep);
         }
 
         string? consequence = observation is null ? null : RemovalRules.Consequence(observation);
@@ -240,7 +240,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
     {
         var copies = new List<string>();
         IReadOnlyList<string>? locations = await cluster.TryAsync("cannot read the backups", () =>
-            backups.PlacesAsync(cancellationToken)
+            backups.DescribeLocationsAsync(cancellationToken)
         );
         if (locations is { Count: > 0 })
         {

@@ -333,7 +333,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                 GetVolumesWithoutGuard(Template(patchedWorkload))
             ),
             ReplacedHash = OperationAnnotation.HashOf(workloadJson.Template()),
-            Backups = await new BackupScheduler(cluster, workload).FollowAsync(
+            Backups = await new BackupScheduler(cluster, workload).PlanCronJobUpdateAsync(
                 workloadJson.Template(),
                 result,
                 cancellationToken

@@ -31,10 +31,10 @@ internal sealed partial record BackupDestination(string Path, string Secret)
 
     /// <summary>Returns the present destination with the specified values. Null if there is none.</summary>
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
-    public static BackupDestination? Of(GivenDestination arguments, BackupDestination? current)
+    public static BackupDestination? FromArguments(DestinationArguments arguments, BackupDestination? current)
     {
         string path = arguments.Path ?? current?.Path ?? string.Empty;
-        bool hasOtherArguments = arguments with { Path = null } != new GivenDestination();
+        bool hasOtherArguments = arguments with { Path = null } != new DestinationArguments();
         if (path.Length == 0 && !hasOtherArguments)
         {
             return null;
@@ -70,7 +70,7 @@ internal sealed partial record BackupDestination(string Path, string Secret)
     /// <summary>
     /// Returns the backups in a list of objects with their sizes, with the newest first. Other objects are ignored.
     /// </summary>
-    public IEnumerable<ConsulBackup> Backups(string listing)
+    public IEnumerable<ConsulBackup> ParseListing(string listing)
     {
         HashSet<string> objectNames = [.. listing.Split('\n').Select(static line => line.Split(' ')[0])];
         return ListingLinePattern()
@@ -146,7 +146,7 @@ internal sealed partial record BackupDestination(string Path, string Secret)
 /// <summary>
 /// The parameters for a destination. Null keeps the present value, and an empty path or account removes it.
 /// </summary>
-internal sealed record GivenDestination(
+internal sealed record DestinationArguments(
     string? Path = null,
     string? Secret = null,
     string? ServiceAccount = null,

@@ -16,7 +16,7 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
     /// The names of the backups that the destination has, from the line <c>uploaded:</c> of an upload. Null without
     /// this line.
     /// </summary>
-    public IReadOnlyList<string>? Uploaded { get; init; }
+    public IReadOnlyList<string>? UploadedNames { get; init; }
 
     /// <returns>The report; null if the message is not from a backup run, but from Kubernetes.</returns>
     public static BackupReport? Parse(string message, string petSet)
@@ -42,7 +42,7 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
 
         return report with
         {
-            Uploaded = [.. uploadedLine.Groups["file"].Captures.Select(file => $"{petSet}-{file}")],
+            UploadedNames = [.. uploadedLine.Groups["file"].Captures.Select(file => $"{petSet}-{file}")],
         };
     }
 
@@ -60,7 +60,7 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
 
         foreach (BackupReport run in runs)
         {
-            if (run.Uploaded is { } names)
+            if (run.UploadedNames is { } names)
             {
                 return names.Contains(backup.Name);
             }

@@ -42,7 +42,7 @@ internal sealed record ObservedBackups
     public string? Controller { get; init; }
 
     /// <summary>Why the next run would get no Pod. Only a diagnosis finds this out.</summary>
-    public BackupObstacle? Obstacle { get; init; }
+    public BackupPodRejection? PodRejection { get; init; }
 
     /// <summary>
     /// Whether the manifest that each run uploads differs from the set. Only a diagnosis finds this out.
@@ -68,7 +68,7 @@ internal sealed record ObservedBackups
     public BackupReport? Report { get; init; }
 
     /// <summary>The newest backup that a temporary server has restored.</summary>
-    public ConsulBackup? Newest => Report?.Backups.FirstOrDefault(static backup => backup.IsTested);
+    public ConsulBackup? NewestTestedBackup => Report?.Backups.FirstOrDefault(static backup => backup.IsTested);
 
     /// <summary>
     /// Returns whether the latest run has left no result: it was interrupted, or its Pod was deleted. Newer backups can
@@ -86,13 +86,13 @@ internal sealed record ObservedBackups
             return false;
         }
 
-        ConsulBackup? newestBackup = Newest;
+        ConsulBackup? newestBackup = NewestTestedBackup;
         return newestBackup is null || lastRun - newestBackup.Time > MaxClockSkew;
     }
 
     /// <summary>Returns a sentence with the age of the newest tested backup.</summary>
     public string DescribeNewest(DateTimeOffset now) =>
-        Newest is { } backup
+        NewestTestedBackup is { } backup
             ? $"The newest tested backup is {FormatAge(now - backup.Time)} old."
             : "There is no tested backup.";
 

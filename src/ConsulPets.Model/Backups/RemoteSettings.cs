@@ -10,7 +10,7 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
     private const int MaxNestedRemotes = 8;
 
     /// <summary>Returns the name of the entry for a setting of the remote in a path.</summary>
-    public static string EntryOf(string path, string setting) =>
+    public static string GetEntryName(string path, string setting) =>
         $"RCLONE_CONFIG_{path.Split(':')[0].ToUpperInvariant()}_{setting}";
 
     /// <summary>
@@ -40,9 +40,9 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
     /// Returns why the entries do not define the remote of a path, as the end of a sentence about the Secret. Null if
     /// they define it.
     /// </summary>
-    public string? Undefined(string path)
+    public string? CheckDefined(string path)
     {
-        string typeEntry = EntryOf(path, "TYPE");
+        string typeEntry = GetEntryName(path, "TYPE");
         if (entries.GetValueOrDefault(typeEntry) is { Length: > 0 })
         {
             return null;
@@ -54,7 +54,7 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
     /// <summary>
     /// Returns sentences about values that look mistyped. Some of them can work, so use this only to explain a failure.
     /// </summary>
-    public IEnumerable<string> Flaws() =>
+    public IEnumerable<string> DescribeLikelyTypos() =>
         from entry in entries.OrderBy(static entry => entry.Key, StringComparer.Ordinal)
         let typo = FindTypo(entry.Key, entry.Value)
         where typo is not null
@@ -115,7 +115,7 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
         };
 
     private string? FindSetting(string path, string setting) =>
-        entries.GetValueOrDefault(EntryOf(path, setting)) is [_, ..] value ? value : null;
+        entries.GetValueOrDefault(GetEntryName(path, setting)) is [_, ..] value ? value : null;
 
     private static string GetRemoteName(Match entry) => $"{entry.Groups["remote"].Value.ToLowerInvariant()}:";
 

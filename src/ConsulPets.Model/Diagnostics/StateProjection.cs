@@ -48,7 +48,7 @@ internal static class StateProjection
             Operation = set.Operation is null ? null : Printable(set.Operation),
             WaitingFor =
                 set.Operation is not null && DescribeWait(observation) is { } reason ? Printable(reason) : null,
-            LastBackup = backups is [var backup, ..] ? backup.Newest?.Time : null,
+            LastBackup = backups is [var backup, ..] ? backup.NewestTestedBackup?.Time : null,
             Backup = DescribeBackups(backups, observation.Taken),
             CertificateExpires = nextToExpire?.NotAfter.LocalDateTime,
             Certificate = DescribeCertificate(observation, nextToExpire, isReadable: certificates is not null),

@@ -18,7 +18,7 @@ public class CronScheduleTests
         Assert.Equal(
             expected,
             CronSchedule
-                .Next(schedule, zone, Thursday)
+                .FindNextRun(schedule, zone, Thursday)
                 ?.UtcDateTime.ToString("MM-dd HH:mm", CultureInfo.InvariantCulture)
         );
 }

@@ -25,7 +25,7 @@ public sealed class DestinationScriptTests : IDisposable
         string.Concat(
             BackupReport
                 .Parse(File.ReadAllText($"{folder}/result"), "consul")!
-                .Uploaded!.Select(static name => name[^14])
+                .UploadedNames!.Select(static name => name[^14])
         );
 
     private string[] Objects =>

@@ -8,7 +8,13 @@ namespace ConsulPets.Engine.Tests.Backups;
 
 public class DestinationTests : FakeClusterTest
 {
-    private static readonly GivenDestination Given = new("safe:consul", "backups", "uploader", "registry/rclone:1", 5);
+    private static readonly DestinationArguments Given = new(
+        "safe:consul",
+        "backups",
+        "uploader",
+        "registry/rclone:1",
+        5
+    );
 
     private JsonObject CronJob => Lab.Set.Cluster.Find("default", "cronjobs", "consul-backup")!;
 
@@ -99,9 +105,9 @@ public class DestinationTests : FakeClusterTest
         Lab.Set.Change(static set => set["spec"]!["template"]!["spec"]!["serviceAccountName"] = "consul");
         await EnableAsync(new("safe:consul", "backups"));
         var remote = new RemoteBackups(Lab.Cluster, "default", new(path, "backups"));
-        Assert.Null((await remote.TemplateAsync(Token)).TextOrNull("spec", "serviceAccountName"));
+        Assert.Null((await remote.ReadTemplateAsync(Token)).TextOrNull("spec", "serviceAccountName"));
         Put("serviceaccounts", """{"apiVersion":"v1","metadata":{"name":"consul","namespace":"default"}}""");
-        Assert.Equal(expected, (await remote.TemplateAsync(Token)).TextOrNull("spec", "serviceAccountName"));
+        Assert.Equal(expected, (await remote.ReadTemplateAsync(Token)).TextOrNull("spec", "serviceAccountName"));
     }
 
     // An upload without a result leaves the report of the previous run, which lists one backup.
@@ -169,7 +175,7 @@ public class DestinationTests : FakeClusterTest
         Assert.Single(await new BackupReader(Lab.Api).ReadAsync("default", "consul", Token));
 
     // The fake runs no Pod that could check the destination.
-    private async Task<BackupPlan> EnableAsync(GivenDestination given)
+    private async Task<BackupPlan> EnableAsync(DestinationArguments given)
     {
         var scheduler = new BackupScheduler(Lab.Cluster, await Lab.WorkloadAsync());
         BackupPlan plan = await scheduler.PlanAsync(

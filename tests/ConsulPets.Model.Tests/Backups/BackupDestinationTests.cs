@@ -16,34 +16,34 @@ public class BackupDestinationTests
     [InlineData("my_safe:", "my_safe:", "RCLONE_CONFIG_MY_SAFE_TYPE")]
     public void Remote_names_the_entry_of_the_Secret(string given, string path, string entry)
     {
-        BackupDestination destination = BackupDestination.Of(new(given, "backups"), null)!;
+        BackupDestination destination = BackupDestination.FromArguments(new(given, "backups"), null)!;
         Assert.Equal(
             (new BackupDestination(path, "backups"), entry),
-            (destination, RemoteSettings.EntryOf(destination.Path, "TYPE"))
+            (destination, RemoteSettings.GetEntryName(destination.Path, "TYPE"))
         );
     }
 
     [Fact]
     public void Omitted_values_stay_and_empty_ones_are_removed()
     {
-        Assert.Null(BackupDestination.Of(new(), null));
-        Assert.Equal(Current, BackupDestination.Of(new(), Current));
+        Assert.Null(BackupDestination.FromArguments(new(), null));
+        Assert.Equal(Current, BackupDestination.FromArguments(new(), Current));
         Assert.Equal(
             Current with
             {
                 Path = "safe:other",
                 Keep = 9,
             },
-            BackupDestination.Of(new("safe:other", Keep: 9), Current)
+            BackupDestination.FromArguments(new("safe:other", Keep: 9), Current)
         );
         Assert.Equal(
             Current with
             {
                 ServiceAccount = null,
             },
-            BackupDestination.Of(new(ServiceAccount: string.Empty), Current)
+            BackupDestination.FromArguments(new(ServiceAccount: string.Empty), Current)
         );
-        Assert.Null(BackupDestination.Of(new(string.Empty), Current));
+        Assert.Null(BackupDestination.FromArguments(new(string.Empty), Current));
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public class BackupDestinationTests
     public void Other_forms_are_refused_with_their_cause_and_without_being_repeated(string path, string cause)
     {
         ConsulPetsException error = Assert.Throws<ConsulPetsException>(() =>
-            BackupDestination.Of(new(path, "backups"), null)
+            BackupDestination.FromArguments(new(path, "backups"), null)
         );
         Assert.Equal(ErrorId.InvalidArgument, error.ErrorId);
         Assert.Contains(cause, error.Message, StringComparison.Ordinal);
@@ -74,7 +74,9 @@ public class BackupDestinationTests
     public void Incomplete_destination_is_refused(string? path, string? secret, int? keep) =>
         Assert.Contains(
             "needs -Destination and -DestinationSecret",
-            Assert.Throws<ConsulPetsException>(() => BackupDestination.Of(new(path, secret, Keep: keep), null)).Message,
+            Assert
+                .Throws<ConsulPetsException>(() => BackupDestination.FromArguments(new(path, secret, Keep: keep), null))
+                .Message,
             StringComparison.Ordinal
         );
 
@@ -101,7 +103,7 @@ public class BackupDestinationTests
                 ("consul", "shop/20260101-0a1b2c3d", "consul-20260102T030000Z.snap", 100, "safe:consul"),
             ],
             Current
-                .Backups(string.Join('\n', lines))
+                .ParseListing(string.Join('\n', lines))
                 .Select(static backup => (backup.PetSet, backup.Series!, backup.Name, backup.Size, backup.Destination!))
         );
     }

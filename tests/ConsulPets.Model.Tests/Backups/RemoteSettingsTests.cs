@@ -27,7 +27,7 @@ public class RemoteSettingsTests
     [InlineData("password", "hunter2", "It defines no remote")]
     public void Secret_without_the_remote_is_explained_without_its_values(string entry, string value, string cause)
     {
-        string problem = new RemoteSettings(new Dictionary<string, string> { [entry] = value }).Undefined(
+        string problem = new RemoteSettings(new Dictionary<string, string> { [entry] = value }).CheckDefined(
             "safe:consul"
         )!;
         Assert.Contains(cause, problem, StringComparison.Ordinal);
@@ -49,7 +49,7 @@ public class RemoteSettingsTests
         );
         Assert.Matches(
             flaw is null ? "^$" : $"^The value of RCLONE_CONFIG_{entry} {flaw}",
-            string.Join(' ', settings.Flaws())
+            string.Join(' ', settings.DescribeLikelyTypos())
         );
     }
 }

@@ -62,7 +62,7 @@ public class BackupChecksTests
         ["no room for the Pod"] = (
             Good with
             {
-                Obstacle = new("exceeded quota: q", CanFit: false),
+                PodRejection = new("exceeded quota: q", CanFit: false),
             },
             CheckResult.Warning,
             "rejects their Pod: exceeded quota: q. Change the quota",
@@ -71,7 +71,7 @@ public class BackupChecksTests
         ["no room for the Pod of an upload"] = (
             Good with
             {
-                Obstacle = new("exceeded quota: q", CanFit: true),
+                PodRejection = new("exceeded quota: q", CanFit: true),
                 Schedule = Uploading.Schedule,
             },
             CheckResult.Warning,
@@ -81,7 +81,7 @@ public class BackupChecksTests
         ["no room, and a run was missed"] = (
             Uploading with
             {
-                Obstacle = new("exceeded quota: q", CanFit: false),
+                PodRejection = new("exceeded quota: q", CanFit: false),
             },
             CheckResult.Failed,
             "exceeded quota",

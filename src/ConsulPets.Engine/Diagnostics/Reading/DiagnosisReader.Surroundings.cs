@@ -178,7 +178,7 @@ internal sealed partial class DiagnosisReader
     private async Task<IReadOnlyList<ObservedBackups>> ReadBackupsAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(cluster.Api);
-        IReadOnlyList<JsonElement> cronJobs = await reader.CronJobsAsync(
+        IReadOnlyList<JsonElement> cronJobs = await reader.ListCronJobsAsync(
             workload.Namespace,
             workload.Name,
             cancellationToken
@@ -195,14 +195,14 @@ internal sealed partial class DiagnosisReader
             Task<bool> isOutdated = backups.Schedule.Destination is null
                 ? Task.FromResult(false)
                 : new StoredManifest(cluster, workload).IsOutdatedAsync(cancellationToken);
-            BackupObstacle? obstacle = backups.HasActivePod
+            BackupPodRejection? obstacle = backups.HasActivePod
                 ? null
-                : await new BackupAdmission(cluster, workload).ObstacleAsync(
+                : await new BackupAdmission(cluster, workload).FindObstacleAsync(
                     cronJobs[0],
-                    backups.Newest?.Time,
+                    backups.NewestTestedBackup?.Time,
                     cancellationToken
                 );
-            backups = backups with { Obstacle = obstacle, HasOutdatedManifest = await isOutdated };
+            backups = backups with { PodRejection = obstacle, HasOutdatedManifest = await isOutdated };
         }
 
         if (backups.Schedule.Destination is not { IsEncrypted: null } destination)

@@ -29,7 +29,7 @@ internal static class BackupChecks
         }
 
         CheckVerdict verdict = CheckLastRun(subject, backups, newestBackup);
-        if (backups.Obstacle is { } obstacle)
+        if (backups.PodRejection is { } obstacle)
         {
             verdict = WithObstacle(subject, obstacle, verdict, newestBackup);
         }
@@ -44,7 +44,7 @@ internal static class BackupChecks
     // The obstacle can be gone before the next run, so it only warns.
     private static CheckVerdict WithObstacle(
         CheckSubject subject,
-        BackupObstacle obstacle,
+        BackupPodRejection obstacle,
         CheckVerdict lastRun,
         string newestBackup
     )
@@ -102,7 +102,7 @@ internal static class BackupChecks
                 : CheckVerdict.Warning($"The result of the last backup is missing. {newestBackup}", fix);
         }
 
-        if (backups is { LastRun: null, Newest: null })
+        if (backups is { LastRun: null, NewestTestedBackup: null })
         {
             return CheckVerdict.Warning(newestBackup, fix);
         }

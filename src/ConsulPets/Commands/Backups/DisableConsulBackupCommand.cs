@@ -33,7 +33,7 @@ public sealed class DisableConsulBackupCommand : OnePetSetCmdlet
             return;
         }
 
-        BackupDestination? destination = cronJob is null ? null : DestinationPod.Read(cronJob.Value);
+        BackupDestination? destination = cronJob is null ? null : DestinationPod.FindDestination(cronJob.Value);
         string? uploadNote = destination is null ? null : $" The uploaded backups remain in {destination.Path}.";
         string dataNote = PurgeVolumes
             ? $"This deletes all backups in the cluster. It cannot be undone.{uploadNote}"

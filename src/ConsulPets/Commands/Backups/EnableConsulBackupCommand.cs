@@ -72,7 +72,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
         var scheduler = new BackupScheduler(Show(cluster, $"Scheduling backups of {target}"), workload);
-        var destinationSettings = new GivenDestination(
+        var destinationSettings = new DestinationArguments(
             Destination,
             DestinationSecret,
             ServiceAccount,
@@ -91,7 +91,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             Remark("The destination ends with a space, which becomes a part of the name of its folder.");
         }
 
-        string[] gitOpsWarnings = await CheckControllerAsync(cluster, plan.Changed, GitOpsRules.Backups, Force);
+        string[] gitOpsWarnings = await CheckControllerAsync(cluster, plan.ChangedCronJob, GitOpsRules.Backups, Force);
         if (!await ConfirmAsync(TableText.Plan(target, plan.Steps), question, notes, gitOpsWarnings))
         {
             return;
@@ -153,10 +153,10 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             notes.Add($"A backup contains all keys and ACL tokens. {encryption}");
         }
 
-        notes.AddRange(plan.Fit.Notes());
+        notes.AddRange(plan.Fit.GetNotes());
         if (plan.Fit.Rejection is { } rejection)
         {
-            notes.Add(BackupFit.Problem(rejection));
+            notes.Add(BackupAdmissionResult.DescribeRejection(rejection));
         }
 
         return notes;
@@ -197,7 +197,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
 
         if (plan.Fit.Rejection is { } rejection)
         {
-            await NotifyAsync(BackupFit.Problem(rejection));
+            await NotifyAsync(BackupAdmissionResult.DescribeRejection(rejection));
         }
 
         if (manifestProblem is not null)

@@ -64,11 +64,11 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             BackupDestination? scheduledDestination = backupsBySet
                 .Select(static backups => backups.Schedule.Destination)
                 .FirstOrDefault(destination => destination?.Path == Destination.TrimEnd('/'));
-            var settings = new GivenDestination(Destination, DestinationSecret, ServiceAccount, UploadImage);
+            var settings = new DestinationArguments(Destination, DestinationSecret, ServiceAccount, UploadImage);
             await ListUploadsAsync(
                 cluster,
                 namespaceName,
-                BackupDestination.Of(settings, scheduledDestination)!,
+                BackupDestination.FromArguments(settings, scheduledDestination)!,
                 names
             );
             return;
@@ -76,7 +76,7 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
 
         if (setName is not null && backupsBySet.Count == 0)
         {
-            throw BackupStopper.NotEnabled(namespaceName, setName);
+            throw BackupStopper.CreateNotEnabledError(namespaceName, setName);
         }
 
         foreach (ObservedBackups backups in backupsBySet.Where(backups => names.Match(backups.PetSet)))

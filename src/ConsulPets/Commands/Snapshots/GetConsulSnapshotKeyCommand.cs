@@ -41,7 +41,7 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
 
         ClusterConnection cluster = await OpenAsync();
         var storedBackup = new StoredBackup(Show(cluster, $"Reading {Backup.Name}"), Backup);
-        await storedBackup.UseAsync(ListAsync, StopToken);
+        await storedBackup.UseTemporaryCopyAsync(ListAsync, StopToken);
     }
 
     private async Task ListAsync(string path)

@@ -63,7 +63,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         }
         else
         {
-            await new StoredBackup(cluster, sources.Backup).UseAsync(RestoreFromFileAsync, StopToken);
+            await new StoredBackup(cluster, sources.Backup).UseTemporaryCopyAsync(RestoreFromFileAsync, StopToken);
         }
 
         async Task RestoreFromFileAsync(string path)

@@ -135,7 +135,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         }
         else
         {
-            await new StoredBackup(cluster, Backup).UseAsync(
+            await new StoredBackup(cluster, Backup).UseTemporaryCopyAsync(
                 localPath => RestoreKeysFromFileAsync(cluster, workload, localPath),
                 StopToken
             );

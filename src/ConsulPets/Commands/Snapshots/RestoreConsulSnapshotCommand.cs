@@ -115,7 +115,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         }
 
         var storedBackup = new StoredBackup(Show(cluster, $"Restoring {target}"), Backup);
-        await storedBackup.UseAsync(
+        await storedBackup.UseTemporaryCopyAsync(
             async localPath =>
             {
                 RestoreRequest localRequest = request with

@@ -24,7 +24,7 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
             SnapshotContent? content = null;
             ClusterConnection cluster = await OpenAsync();
             var storedBackup = new StoredBackup(Show(cluster, $"Reading {backup.Name}"), backup);
-            await storedBackup.UseAsync(
+            await storedBackup.UseTemporaryCopyAsync(
                 async localPath => content = await ReadFileAsync(localPath, backup.Name, forComparing, items),
                 StopToken
             );

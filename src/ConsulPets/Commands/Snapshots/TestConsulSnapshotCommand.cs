@@ -53,7 +53,7 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
         }
 
         var storedBackup = new StoredBackup(Show(cluster, $"Testing {Backup.Name}"), Backup);
-        await storedBackup.UseAsync(localPath => TestAsync(cluster, localPath, Backup.Name), StopToken);
+        await storedBackup.UseTemporaryCopyAsync(localPath => TestAsync(cluster, localPath, Backup.Name), StopToken);
     }
 
     private async Task TestAsync(ClusterConnection cluster, string path, string name)

@@ -5,7 +5,7 @@ namespace ConsulPets.Backups;
 /// <param name="CanFit">
 /// Whether Kubernetes would admit the Pod with other resources, which Enable-ConsulBackup then sets.
 /// </param>
-internal sealed record BackupObstacle(string Reason, bool CanFit);
+internal sealed record BackupPodRejection(string Reason, bool CanFit);
 
 /// <summary>What the rules of a namespace mean for the backups that a command schedules.</summary>
 /// <param name="Rejection">
@@ -13,14 +13,14 @@ internal sealed record BackupObstacle(string Reason, bool CanFit);
 /// </param>
 /// <param name="MemoryLimit">The memory limit of the Pod, if it is not that of the servers.</param>
 /// <param name="Sidecars">The containers that a webhook adds, and that do not end with the backup.</param>
-internal sealed record BackupFit(string? Rejection, string? MemoryLimit, IReadOnlyList<string> Sidecars)
+internal sealed record BackupAdmissionResult(string? Rejection, string? MemoryLimit, IReadOnlyList<string> Sidecars)
 {
-    public static string Problem(string rejection) =>
+    public static string DescribeRejection(string rejection) =>
         $"Scheduled backups cannot run, because Kubernetes rejects their Pod: {rejection}. "
         + "Change the quota or the policy of the namespace.";
 
     /// <summary>Returns what belongs in the plan, although the backups can run.</summary>
-    public IEnumerable<string> Notes()
+    public IEnumerable<string> GetNotes()
     {
         if (Rejection is null && MemoryLimit is not null)
         {
