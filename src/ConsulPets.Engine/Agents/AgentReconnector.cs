@@ -267,7 +267,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         var waiter = new ClusterWaiter(cluster.Clock, timeout)
         {
             OnWaiting = cluster.OnWaiting,
-            Pause = static () => TimeSpan.FromSeconds(1),
+            PollInterval = static () => TimeSpan.FromSeconds(1),
         };
         return waiter.TryWaitAsync(TryCheckAsync, cancellationToken);
 

@@ -122,7 +122,7 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         }
 
         JsonElement latestEvent = jobEvents[^1];
-        return (AdmissionRejection.OfText(latestEvent.Text("message")).Reason, latestEvent.Time("lastTimestamp"));
+        return (AdmissionRejection.Parse(latestEvent.Text("message")).Reason, latestEvent.Time("lastTimestamp"));
 
         bool IsAboutJob(JsonElement jobEvent)
         {
@@ -140,7 +140,7 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         CancellationToken cancellationToken
     )
     {
-        var fit = new PodFit(template);
+        var fit = new PodAdjuster(template);
         while (true)
         {
             DryRunResult result = await DryRun.TryAsync(template, cancellationToken);
@@ -152,7 +152,7 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
             if (exceedsQuota && isUpdateWithoutGrowth && liveCronJob is not null)
             {
                 JsonElement currentResources = BackupManifest.GetContainer(liveCronJob.Value).GetProperty("resources");
-                fit.Use(JsonObject.Create(currentResources)!);
+                fit.SetResources(JsonObject.Create(currentResources)!);
                 return result with { Rejection = null };
             }
 

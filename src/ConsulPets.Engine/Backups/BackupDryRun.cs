@@ -68,7 +68,7 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
             cluster.OnDetail?.Invoke(
                 $"{workload.FullName}: the dry run of a backup's Pod has failed: {exception.Message}"
             );
-            if (AdmissionRejection.Of(exception) is not { IsCertain: true } rejection)
+            if (AdmissionRejection.FromException(exception) is not { AppliesToAllAccounts: true } rejection)
             {
                 return new DryRunResult(AdmittedPod: null, Rejection: null);
             }
@@ -78,12 +78,13 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
                 return new DryRunResult(AdmittedPod: null, rejection);
             }
 
-            IReadOnlyList<JsonElement> helperPods = await new PodCreator(cluster, workload.Namespace).HelpersAsync(
-                cancellationToken
-            );
+            IReadOnlyList<JsonElement> helperPods = await new PodCreator(
+                cluster,
+                workload.Namespace
+            ).ListActiveHelpersAsync(cancellationToken);
             QuotaExcess[] remainingExcesses =
             [
-                .. rejection.Quota.Select(PredictForNextRun).Where(static excess => excess.Missing > 0),
+                .. rejection.Quota.Select(PredictForNextRun).Where(static excess => excess.Shortfall > 0),
             ];
             return new DryRunResult(
                 AdmittedPod: null,
@@ -94,15 +95,16 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
                 excess with
                 {
                     Requested =
-                        excess.Requested - (serverCount * QuotaExcess.UseOf(excess.Name, Servers?.After ?? default)),
-                    Used = excess.Used + GetQuotaGrowth(excess.Name) - helperPods.Sum(excess.UseOfPod),
+                        excess.Requested
+                        - (serverCount * QuotaExcess.GetContainerUse(excess.Name, Servers?.After ?? default)),
+                    Used = excess.Used + GetQuotaGrowth(excess.Name) - helperPods.Sum(excess.GetPodUse),
                 };
         }
     }
 
     private decimal GetQuotaGrowth(string name) =>
         Servers is var (before, after)
-            ? workload.Replicas * (QuotaExcess.UseOf(name, after) - QuotaExcess.UseOf(name, before))
+            ? workload.Replicas * (QuotaExcess.GetContainerUse(name, after) - QuotaExcess.GetContainerUse(name, before))
             : 0;
 
     private JsonObject BuildPod(JsonObject template, int serverCount)
@@ -110,7 +112,7 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
         string name = $"{BackupManifest.GetName(workload.Name)}-dry-run";
 
         // A policy can forbid Pods without a controller.
-        JsonObject owner = HelperPod.Owner(KubernetesResource.Jobs, name, workload.Uid);
+        JsonObject owner = HelperPod.CreateOwnerReference(KubernetesResource.Jobs, name, workload.Uid);
         owner["controller"] = true;
         JsonObject pod = template.DeepClone().AsObject();
         pod["apiVersion"] = KubernetesResource.Pods.ApiVersion;

@@ -69,7 +69,7 @@ internal static class BackupManifest
         ];
 
     /// <summary>Returns the volume for the specification of a Pod.</summary>
-    public static JsonObject BuildPodVolume(string setName) => HelperPod.ClaimVolume(Volume, GetName(setName));
+    public static JsonObject BuildPodVolume(string setName) => HelperPod.CreateClaimVolume(Volume, GetName(setName));
 
     public static JsonObject BuildClaim(ObservedWorkload workload, string size, string? storageClass) =>
         BuildObject(KubernetesResource.Claims, workload, "spec", KubernetesJson.ClaimSpec(size, storageClass));
@@ -92,8 +92,8 @@ internal static class BackupManifest
         {
             ["metadata"] = new JsonObject
             {
-                ["labels"] = Sidecars.Labels(template, labels),
-                ["annotations"] = Sidecars.Annotations(template),
+                ["labels"] = Sidecars.CreateLabels(template, labels),
+                ["annotations"] = Sidecars.CreateAnnotations(template),
             },
             ["spec"] = BuildPodSpec(workload, template, service, schedule, licensePath),
         };
@@ -159,11 +159,11 @@ internal static class BackupManifest
     {
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
         JsonObject[] credentials = [.. BuildCredentialSources(workload.Credentials)];
-        List<JsonNode> mounts = [HelperPod.Mount(Volume, Folder), HelperPod.Mount("tmp", "/tmp")];
-        List<JsonNode> volumes = [BuildPodVolume(workload.Name), HelperPod.EmptyVolume("tmp")];
+        List<JsonNode> mounts = [HelperPod.CreateMount(Volume, Folder), HelperPod.CreateMount("tmp", "/tmp")];
+        List<JsonNode> volumes = [BuildPodVolume(workload.Name), HelperPod.CreateEmptyVolume("tmp")];
         if (credentials.Length > 0)
         {
-            mounts.Add(HelperPod.Mount("credentials", CredentialsFolder));
+            mounts.Add(HelperPod.CreateMount("credentials", CredentialsFolder));
             volumes.Add(
                 new JsonObject
                 {
@@ -185,11 +185,11 @@ internal static class BackupManifest
             ["name"] = BackupContainer,
             ["command"] = new JsonArray("/bin/sh", "-c", ShellScript.Read("backup.sh")),
             ["env"] = new JsonArray([.. BuildVariables(workload, service.Port, service.Name, schedule)]),
-            ["resources"] = HelperResources.OfBackup(server),
+            ["resources"] = HelperResources.CreateForBackup(server),
             ["securityContext"] = security,
             ["volumeMounts"] = new JsonArray([.. mounts]),
         };
-        JsonObject spec = HelperPod.Spec(template, server, container, [.. volumes]);
+        JsonObject spec = HelperPod.BuildSpec(template, server, container, [.. volumes]);
         HelperPod.AddLicense(spec, template, server, licensePath);
         if (schedule.Destination is { } destination)
         {
@@ -206,24 +206,24 @@ internal static class BackupManifest
         BackupSchedule schedule
     )
     {
-        yield return HelperPod.Variable(SetVariable, workload.Name);
-        yield return HelperPod.Variable(KeepVariable, FormattableString.Invariant($"{schedule.Keep}"));
-        yield return HelperPod.Variable(
+        yield return HelperPod.CreateVariable(SetVariable, workload.Name);
+        yield return HelperPod.CreateVariable(KeepVariable, FormattableString.Invariant($"{schedule.Keep}"));
+        yield return HelperPod.CreateVariable(
             "CONSUL_HTTP_ADDR",
             FormattableString.Invariant($"{port.Scheme}://{service}.{workload.Namespace}.svc:{port.Number}")
         );
         if (workload.Credentials.Token is not null)
         {
-            yield return HelperPod.Variable("CONSUL_HTTP_TOKEN_FILE", $"{CredentialsFolder}/token");
+            yield return HelperPod.CreateVariable("CONSUL_HTTP_TOKEN_FILE", $"{CredentialsFolder}/token");
         }
 
         if (workload.Credentials.CACertificate is not null)
         {
-            yield return HelperPod.Variable("CONSUL_CACERT", $"{CredentialsFolder}/ca.crt");
+            yield return HelperPod.CreateVariable("CONSUL_CACERT", $"{CredentialsFolder}/ca.crt");
 
             // The certificates of this module and of HashiCorp's chart contain this name, but not always that of the
             // Service.
-            yield return HelperPod.Variable("CONSUL_TLS_SERVER_NAME", "localhost");
+            yield return HelperPod.CreateVariable("CONSUL_TLS_SERVER_NAME", "localhost");
         }
     }
 

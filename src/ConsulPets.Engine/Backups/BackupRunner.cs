@@ -89,7 +89,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
                 return null;
             }
 
-            return $"{pod.Name()} is {ShortPod.StateOf(WorkloadReader.Pod(pod, lastContainer))}";
+            return $"{pod.Name()} is {TemporaryPod.DescribeState(WorkloadReader.Pod(pod, lastContainer))}";
         }
     }
 
@@ -118,7 +118,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
         string jobName = FormattableString.Invariant(
             $"{BackupManifest.GetName(workload.Name)}-{cluster.Clock.GetUtcNow().ToUnixTimeSeconds()}"
         );
-        JsonObject owner = HelperPod.Owner(resource, cronJob);
+        JsonObject owner = HelperPod.CreateOwnerReference(resource, cronJob);
         owner["controller"] = true;
         var manifest = new JsonObject
         {
@@ -161,7 +161,8 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
         throw new ConsulPetsException(
             ErrorId.BackupRunFailed,
             $"The backup of '{target}' failed: {problem}.",
-            $"Fix the problem, then run: {workload.Scope.Locate($"Enable-ConsulBackup {workload.Name} -RunNow")}",
+            "Fix the problem, then run: "
+                + $"{workload.Scope.FormatCommand($"Enable-ConsulBackup {workload.Name} -RunNow")}",
             target
         );
     }

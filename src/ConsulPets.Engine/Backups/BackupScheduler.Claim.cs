@@ -13,7 +13,7 @@ internal sealed partial class BackupScheduler
     {
         if (settings.StorageClass is { } storageClass && storageClass != claim.Text("spec", "storageClassName"))
         {
-            string purgeCommand = workload.Scope.Locate($"Disable-ConsulBackup {workload.Name} -PurgeVolumes");
+            string purgeCommand = workload.Scope.FormatCommand($"Disable-ConsulBackup {workload.Name} -PurgeVolumes");
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 $"The volume '{name}' has the StorageClass '{claim.Text("spec", "storageClassName")}', "

@@ -84,18 +84,18 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
         var container = new JsonObject
         {
             ["name"] = BackupManifest.BackupContainer,
-            ["command"] = new JsonArray([.. ReadingPod.Life.Select(static word => (JsonNode)word)]),
-            ["resources"] = HelperResources.OfShell(BackupManifest.GetContainer(cronJob)),
-            ["volumeMounts"] = new JsonArray(HelperPod.Mount(BackupManifest.Volume, BackupManifest.Folder)),
+            ["command"] = new JsonArray([.. ReadingPod.KeepAliveCommand.Select(static word => (JsonNode)word)]),
+            ["resources"] = HelperResources.CreateForShell(BackupManifest.GetContainer(cronJob)),
+            ["volumeMounts"] = new JsonArray(HelperPod.CreateMount(BackupManifest.Volume, BackupManifest.Folder)),
         };
-        JsonObject spec = HelperPod.Spec(
+        JsonObject spec = HelperPod.BuildSpec(
             template,
             BackupManifest.GetContainer(cronJob),
             container,
             BackupManifest.BuildPodVolume(setName)
         );
-        JsonObject owner = HelperPod.Owner(resource, cronJob);
+        JsonObject owner = HelperPod.CreateOwnerReference(resource, cronJob);
         string name = $"{BackupManifest.GetName(setName)}-{Guid.NewGuid().ToString("n")[..8]}";
-        return Sidecars.Refuse(HelperPod.Build(name, namespaceName, owner, template, spec));
+        return Sidecars.DisableInjection(HelperPod.Build(name, namespaceName, owner, template, spec));
     }
 }

@@ -34,7 +34,7 @@ internal static class DestinationPod
     public static void AddUpload(JsonObject spec, BackupDestination destination, ObservedWorkload workload)
     {
         JsonNode backup = spec["containers"]![0]!.DeepClone();
-        backup["env"]!.AsArray().Add(HelperPod.Variable("UPLOADS", "true"));
+        backup["env"]!.AsArray().Add(HelperPod.CreateVariable("UPLOADS", "true"));
         var upload = new JsonObject
         {
             ["name"] = UploadContainer,
@@ -43,18 +43,18 @@ internal static class DestinationPod
             ["resources"] = backup["resources"]!.DeepClone(),
             ["securityContext"] = backup["securityContext"]!.DeepClone(),
             ["volumeMounts"] = new JsonArray(
-                HelperPod.Mount(BackupManifest.Volume, BackupManifest.Folder),
-                HelperPod.Mount("tmp", "/tmp"),
-                HelperPod.Mount(ManifestVolume, "/manifest")
+                HelperPod.CreateMount(BackupManifest.Volume, BackupManifest.Folder),
+                HelperPod.CreateMount("tmp", "/tmp"),
+                HelperPod.CreateMount(ManifestVolume, "/manifest")
             ),
         };
         spec["initContainers"] = new JsonArray(backup);
         spec["containers"] = new JsonArray(upload);
         ConfigureRclone(spec, destination, workload.Namespace);
-        upload["env"]!.AsArray().Add(HelperPod.Variable(BackupManifest.SetVariable, workload.Name));
+        upload["env"]!.AsArray().Add(HelperPod.CreateVariable(BackupManifest.SetVariable, workload.Name));
         if (destination.IsEncrypted is { } isEncrypted)
         {
-            upload["env"]!.AsArray().Add(HelperPod.Variable(EncryptedVariable, isEncrypted ? "true" : "false"));
+            upload["env"]!.AsArray().Add(HelperPod.CreateVariable(EncryptedVariable, isEncrypted ? "true" : "false"));
         }
 
         var manifest = new JsonObject { ["name"] = StoredManifest.GetName(workload.Name), ["optional"] = true };
@@ -70,23 +70,23 @@ internal static class DestinationPod
         IEnumerable<string> command
     )
     {
-        JsonObject pod = HelperPod.ForCommand(
+        JsonObject pod = HelperPod.BuildForCommand(
             $"consul-destination-{Guid.NewGuid().ToString("n")[..8]}",
             secret.Namespace(),
-            HelperPod.Owner(KubernetesResource.Secrets, secret),
+            HelperPod.CreateOwnerReference(KubernetesResource.Secrets, secret),
             template,
             template.Items("spec", "containers").First(),
             command,
-            (HelperPod.EmptyVolume("tmp"), HelperPod.Mount("tmp", "/tmp"))
+            (HelperPod.CreateEmptyVolume("tmp"), HelperPod.CreateMount("tmp", "/tmp"))
         );
-        pod["metadata"]!["labels"] = Sidecars.Labels(
+        pod["metadata"]!["labels"] = Sidecars.CreateLabels(
             template,
             new(BuildLabels(destination)) { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }
         );
         ConfigureRclone(pod["spec"]!.AsObject(), destination, secret.Namespace());
         JsonNode container = pod["spec"]!["containers"]![0]!;
-        container["resources"] = HelperResources.OfProgram(template.Items("spec", "containers").First());
-        container["env"]!.AsArray().Add(HelperPod.Variable(ScriptVariable, ShellScript.Read("destination.sh")));
+        container["resources"] = HelperResources.CreateForProgram(template.Items("spec", "containers").First());
+        container["env"]!.AsArray().Add(HelperPod.CreateVariable(ScriptVariable, ShellScript.Read("destination.sh")));
         return pod;
     }
 
@@ -135,16 +135,16 @@ internal static class DestinationPod
             new JsonObject { ["secretRef"] = new JsonObject { ["name"] = destination.Secret } }
         );
         container["env"] = new JsonArray(
-            HelperPod.Variable(PathVariable, destination.Path),
-            HelperPod.Variable(KeepVariable, destination.Keep.ToString(CultureInfo.InvariantCulture)),
-            HelperPod.Variable("NAMESPACE", namespaceName)
+            HelperPod.CreateVariable(PathVariable, destination.Path),
+            HelperPod.CreateVariable(KeepVariable, destination.Keep.ToString(CultureInfo.InvariantCulture)),
+            HelperPod.CreateVariable("NAMESPACE", namespaceName)
         );
         if (destination.ServiceAccount is { } account)
         {
             // Kubernetes fills in the deprecated field. Unless an apply owns it too, it brings a removed account back.
             spec["serviceAccountName"] = account;
             spec["serviceAccount"] = account;
-            container["env"]!.AsArray().Add(HelperPod.Variable(AccountVariable, account));
+            container["env"]!.AsArray().Add(HelperPod.CreateVariable(AccountVariable, account));
         }
     }
 }

@@ -54,7 +54,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
                 template,
                 DestinationPod.BuildCommand(task, name)
             );
-            ShortPodResult result = await new ShortPod(cluster).RunAsync(pod, cancellationToken);
+            TemporaryPodResult result = await new TemporaryPod(cluster).RunAsync(pod, cancellationToken);
             if (result.LacksImage)
             {
                 throw CreateNotUsableError(
@@ -143,7 +143,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
     {
         JsonElement secret = await ReadSecretAsync(cancellationToken);
         JsonElement template = await ReadTemplateAsync(cancellationToken);
-        JsonObject pod = DestinationPod.Build(destination, secret, template, ReadingPod.Life);
+        JsonObject pod = DestinationPod.Build(destination, secret, template, ReadingPod.KeepAliveCommand);
         try
         {
             await ReadingPod.RunAsync(

@@ -34,7 +34,9 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
                 new JsonObject { [FileName] = text }
             );
             configMap["metadata"]!["name"] = name;
-            configMap["metadata"]!["ownerReferences"] = new JsonArray(HelperPod.Owner(resource, cronJob));
+            configMap["metadata"]!["ownerReferences"] = new JsonArray(
+                HelperPod.CreateOwnerReference(resource, cronJob)
+            );
             await cluster.Api.ApplyAsync(
                 KubernetesResource.ConfigMaps,
                 configMap,

@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Changing;
 internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkload workload)
 {
     /// <summary>Returns whether a Service has a temporary selector that no command uses.</summary>
-    public async Task<bool> IsInAsync(string service, CancellationToken cancellationToken)
+    public async Task<bool> ExistsInServiceAsync(string service, CancellationToken cancellationToken)
     {
         // The order of these reads matters. A command can restore the selector at any time, so the Service must be the
         // same before and after the others.
@@ -65,7 +65,7 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
         // The holder's clock can differ from this one, so only a renewal proves that the holder runs.
         var waiter = new ClusterWaiter(cluster.Clock, TimeSpan.FromSeconds(lease.Count("spec", "leaseDurationSeconds")))
         {
-            Pause = static () => TimeSpan.FromSeconds(1),
+            PollInterval = static () => TimeSpan.FromSeconds(1),
         };
         string? timeoutReason = await waiter.TryWaitAsync(
             async () =>
@@ -83,7 +83,7 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
             cluster.Api.FindAsync(
                 KubernetesResource.Leases,
                 workload.Namespace,
-                OperationLease.NameOf(workload),
+                OperationLease.GetName(workload),
                 cancellationToken
             );
     }

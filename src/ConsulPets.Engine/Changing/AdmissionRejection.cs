@@ -7,20 +7,20 @@ namespace ConsulPets.Engine.Changing;
 /// <param name="Name">The name in the quota, such as <c>limits.memory</c> or <c>pods</c>.</param>
 internal sealed record QuotaExcess(string Name, decimal Requested, decimal Used, decimal Limit)
 {
-    public decimal Missing => Used + Requested - Limit;
+    public decimal Shortfall => Used + Requested - Limit;
 
     /// <summary>Returns the path of a quota's value in the resources of a container.</summary>
-    public static (string Field, string Resource) PlaceOf(string name) =>
+    public static (string Field, string Resource) ParseName(string name) =>
         name.Split('.', 2) is [var field and ("limits" or "requests"), var resource]
             ? (field, resource)
             : ("requests", name);
 
     /// <summary>Returns what a quota's value counts for a container.</summary>
-    public static decimal UseOf(string name, JsonElement container) =>
-        Quantity.Parse(container.TextOrNull("resources", PlaceOf(name).Field, PlaceOf(name).Resource)) ?? 0;
+    public static decimal GetContainerUse(string name, JsonElement container) =>
+        Quantity.Parse(container.TextOrNull("resources", ParseName(name).Field, ParseName(name).Resource)) ?? 0;
 
     /// <summary>Returns what the quota counts for a Pod (kubernetes, pkg/quota/v1/evaluator/core/pods.go).</summary>
-    public decimal UseOfPod(JsonElement pod)
+    public decimal GetPodUse(JsonElement pod)
     {
         if (Name is "pods" or "count/pods")
         {
@@ -28,21 +28,21 @@ internal sealed record QuotaExcess(string Name, decimal Requested, decimal Used,
         }
 
         // Sidecars run together with the containers. Other init containers run one at a time, before the containers.
-        decimal runningUse = pod.Items("spec", "containers").Sum(container => UseOf(Name, container));
+        decimal runningUse = pod.Items("spec", "containers").Sum(container => GetContainerUse(Name, container));
         decimal maxInitUse = 0;
         foreach (JsonElement container in pod.Items("spec", "initContainers"))
         {
             if (container.Text("restartPolicy") == "Always")
             {
-                runningUse += UseOf(Name, container);
+                runningUse += GetContainerUse(Name, container);
             }
             else
             {
-                maxInitUse = Math.Max(maxInitUse, UseOf(Name, container));
+                maxInitUse = Math.Max(maxInitUse, GetContainerUse(Name, container));
             }
         }
 
-        decimal overhead = Quantity.Parse(pod.TextOrNull("spec", "overhead", PlaceOf(Name).Resource)) ?? 0;
+        decimal overhead = Quantity.Parse(pod.TextOrNull("spec", "overhead", ParseName(Name).Resource)) ?? 0;
         return Math.Max(runningUse, maxInitUse) + overhead;
     }
 }
@@ -78,21 +78,21 @@ internal sealed partial record AdmissionRejection(string Reason)
     /// <summary>
     /// Whether a quota, a LimitRange, or PodSecurity rejects the Pod, which they do for each account.
     /// </summary>
-    public bool IsCertain => Limits.Any() || Certain().IsMatch(Reason);
+    public bool AppliesToAllAccounts => Limits.Any() || Certain().IsMatch(Reason);
 
     /// <returns>Null if the request has failed for another reason, so that it says nothing about the Pod.</returns>
-    public static AdmissionRejection? Of(ConsulPetsException exception)
+    public static AdmissionRejection? FromException(ConsulPetsException exception)
     {
         if (exception.ErrorId is not (ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid))
         {
             return null;
         }
 
-        return Unanswered().IsMatch(exception.Message) ? null : OfText(exception.Message);
+        return Unanswered().IsMatch(exception.Message) ? null : Parse(exception.Message);
     }
 
     /// <param name="text">The message of an error, or of a controller's Event.</param>
-    public static AdmissionRejection OfText(string text) => new(Preamble().Replace(text, string.Empty).TrimEnd('.'));
+    public static AdmissionRejection Parse(string text) => new(Preamble().Replace(text, string.Empty).TrimEnd('.'));
 
     private static QuotaExcess[] ParseQuotaExcesses(string reason)
     {

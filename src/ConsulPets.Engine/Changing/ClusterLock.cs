@@ -13,9 +13,9 @@ internal sealed class ClusterLock : IAsyncDisposable
     private ClusterLock() { }
 
     /// <summary>Canceled when a Lease is lost. The command must not write anything afterwards.</summary>
-    public CancellationToken Lost => lossSource!.Token;
+    public CancellationToken LossToken => lossSource!.Token;
 
-    public bool HasEnded => leases.Any(static lease => lease.HasEnded);
+    public bool HasExpired => leases.Any(static lease => lease.HasExpired);
 
     /// <summary>Whether an earlier command did not release its Lease.</summary>
     public bool IsTakenOver => leases.Any(static lease => lease.IsTakenOver);
@@ -56,7 +56,7 @@ internal sealed class ClusterLock : IAsyncDisposable
             }
 
             clusterLock.lossSource = CancellationTokenSource.CreateLinkedTokenSource([
-                .. clusterLock.leases.Select(static lease => lease.Lost),
+                .. clusterLock.leases.Select(static lease => lease.LossToken),
             ]);
             return clusterLock;
         }

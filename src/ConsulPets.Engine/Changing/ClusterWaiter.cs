@@ -10,7 +10,7 @@ internal sealed class ClusterWaiter(TimeProvider clock, TimeSpan timeout)
     public ClusterEvents? Events { get; init; }
 
     /// <summary>Returns the longest time until the next check.</summary>
-    public Func<TimeSpan> Pause { get; init; } = static () => TimeSpan.FromSeconds(10);
+    public Func<TimeSpan> PollInterval { get; init; } = static () => TimeSpan.FromSeconds(10);
 
     /// <param name="check">Returns the reason to wait, or null to end the wait.</param>
     /// <param name="createTimeoutError">Returns the error after the timeout, for the last reason to wait.</param>
@@ -45,7 +45,7 @@ internal sealed class ClusterWaiter(TimeProvider clock, TimeSpan timeout)
                 return reason;
             }
 
-            TimeSpan pause = TimeSpan.FromTicks(Math.Min(Pause().Ticks, remainingTime.Ticks));
+            TimeSpan pause = TimeSpan.FromTicks(Math.Min(PollInterval().Ticks, remainingTime.Ticks));
             if (Events is null)
             {
                 await Task.Delay(pause, clock, cancellationToken);

@@ -35,8 +35,11 @@ internal static class HelperPod
                 ["namespace"] = namespaceName,
 
                 // Not the labels of the set, whose Services and controller select Pods by them.
-                ["labels"] = Sidecars.Labels(serverPod, new() { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }),
-                ["annotations"] = Sidecars.Annotations(serverPod),
+                ["labels"] = Sidecars.CreateLabels(
+                    serverPod,
+                    new() { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }
+                ),
+                ["annotations"] = Sidecars.CreateAnnotations(serverPod),
                 ["ownerReferences"] = new JsonArray(owner),
             },
             ["spec"] = spec,
@@ -45,7 +48,7 @@ internal static class HelperPod
     /// <param name="serverPod">The Pod of a server, or the template.</param>
     /// <param name="consulContainer">Its Consul container.</param>
     /// <param name="container">What the new container has instead of the server's settings, or in addition.</param>
-    public static JsonObject Spec(
+    public static JsonObject BuildSpec(
         JsonElement serverPod,
         JsonElement consulContainer,
         JsonObject container,
@@ -80,32 +83,32 @@ internal static class HelperPod
         return spec;
     }
 
-    /// <summary>Returns a Pod that runs one small command to its end, for <see cref="ShortPod"/>.</summary>
+    /// <summary>Returns a Pod that runs one small command to its end, for <see cref="TemporaryPod"/>.</summary>
     /// <param name="serverPod">The Pod of a server, or the template.</param>
     /// <param name="consulContainer">Its Consul container.</param>
     /// <param name="command">What it writes to <c>/dev/termination-log</c> is the result.</param>
     /// <param name="volumes">
-    /// The volumes, for example <see cref="ClaimVolume"/>, each with its <see cref="Mount"/>.
+    /// The volumes, for example <see cref="CreateClaimVolume"/>, each with its <see cref="CreateMount"/>.
     /// </param>
-    public static JsonObject ForCommand(
+    public static JsonObject BuildForCommand(
         string name,
         string namespaceName,
         JsonObject owner,
         JsonElement serverPod,
         JsonElement consulContainer,
         IEnumerable<string> command,
-        params (JsonObject Volume, JsonObject Mount)[] volumes
+        params (JsonObject Volume, JsonObject CreateMount)[] volumes
     )
     {
         var container = new JsonObject
         {
             ["name"] = "task",
             ["command"] = new JsonArray([.. command.Select(static argument => (JsonNode)argument)]),
-            ["resources"] = HelperResources.OfShell(consulContainer),
+            ["resources"] = HelperResources.CreateForShell(consulContainer),
             ["terminationMessagePolicy"] = "FallbackToLogsOnError",
-            ["volumeMounts"] = new JsonArray([.. volumes.Select(static volume => volume.Mount)]),
+            ["volumeMounts"] = new JsonArray([.. volumes.Select(static volume => volume.CreateMount)]),
         };
-        JsonObject spec = Spec(
+        JsonObject spec = BuildSpec(
             serverPod,
             consulContainer,
             container,
@@ -143,7 +146,7 @@ internal static class HelperPod
         // Consul prefers the variables to license_path.
         if (variables.Length == 0 && path is not null)
         {
-            variables = [Variable(ServerLicense.PathVariable, path)];
+            variables = [CreateVariable(ServerLicense.PathVariable, path)];
         }
 
         foreach (JsonObject variable in variables)
@@ -162,13 +165,13 @@ internal static class HelperPod
         }
     }
 
-    public static JsonObject Owner(KubernetesResource resource, JsonElement item) =>
-        Owner(resource, item.Name(), item.Uid());
+    public static JsonObject CreateOwnerReference(KubernetesResource resource, JsonElement item) =>
+        CreateOwnerReference(resource, item.Name(), item.Uid());
 
-    public static JsonObject Owner(ObservedWorkload workload) =>
-        Owner(KubernetesResource.Of(workload.Kind), workload.Name, workload.Uid);
+    public static JsonObject CreateOwnerReference(ObservedWorkload workload) =>
+        CreateOwnerReference(KubernetesResource.Of(workload.Kind), workload.Name, workload.Uid);
 
-    public static JsonObject Owner(KubernetesResource resource, string name, string uid) =>
+    public static JsonObject CreateOwnerReference(KubernetesResource resource, string name, string uid) =>
         new()
         {
             ["apiVersion"] = resource.ApiVersion,
@@ -177,19 +180,21 @@ internal static class HelperPod
             ["uid"] = uid,
         };
 
-    public static JsonObject Mount(string volume, string folder) => new() { ["name"] = volume, ["mountPath"] = folder };
+    public static JsonObject CreateMount(string volume, string folder) =>
+        new() { ["name"] = volume, ["mountPath"] = folder };
 
-    public static JsonObject Variable(string name, string value) => new() { ["name"] = name, ["value"] = value };
+    public static JsonObject CreateVariable(string name, string value) => new() { ["name"] = name, ["value"] = value };
 
     /// <summary>Returns a volume of a PersistentVolumeClaim, which no Pod needs to use.</summary>
-    public static JsonObject ClaimVolume(string name, string claim) =>
+    public static JsonObject CreateClaimVolume(string name, string claim) =>
         new()
         {
             ["name"] = name,
             ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = claim },
         };
 
-    public static JsonObject EmptyVolume(string name) => new() { ["name"] = name, ["emptyDir"] = new JsonObject() };
+    public static JsonObject CreateEmptyVolume(string name) =>
+        new() { ["name"] = name, ["emptyDir"] = new JsonObject() };
 
     private static bool IsInFolder(string path, string folder) =>
         $"{path}/".StartsWith($"{folder.TrimEnd('/')}/", StringComparison.Ordinal);

@@ -9,16 +9,17 @@ namespace ConsulPets.Engine.Changing;
 internal static class HelperResources
 {
     /// <summary>Returns what a shell with small tools needs, for example to copy a file or to resolve a name.</summary>
-    public static JsonObject OfShell(JsonElement server) => Create(server, ("100m", "250m"), ("32Mi", "64Mi"));
+    public static JsonObject CreateForShell(JsonElement server) => Create(server, ("100m", "250m"), ("32Mi", "64Mi"));
 
     /// <summary>Returns what rclone needs, or a command of Consul that loads no data.</summary>
-    public static JsonObject OfProgram(JsonElement server) => Create(server, ("100m", "500m"), ("128Mi", "256Mi"));
+    public static JsonObject CreateForProgram(JsonElement server) =>
+        Create(server, ("100m", "500m"), ("128Mi", "256Mi"));
 
     /// <summary>
     /// Returns what a backup needs. It loads the data, so it has the limits of a server. Its requests are small,
     /// because the node of its volume can lack the resources for a second server.
     /// </summary>
-    public static JsonObject OfBackup(JsonElement server)
+    public static JsonObject CreateForBackup(JsonElement server)
     {
         var requests = new JsonObject { ["cpu"] = "100m", ["memory"] = "128Mi" };
         var limits = new JsonObject();

@@ -36,16 +36,16 @@ internal sealed class OperationLease : IAsyncDisposable
     }
 
     /// <summary>Canceled when the Lease is lost. The command must not write anything afterwards.</summary>
-    public CancellationToken Lost => lossSource.Token;
+    public CancellationToken LossToken => lossSource.Token;
 
     /// <summary>Whether the previous holder did not release the Lease.</summary>
     public bool IsTakenOver { get; private set; }
 
     /// <summary>
-    /// Whether another command can have the Lease. After a freeze, this is true sooner than <see cref="Lost"/>, which
-    /// needs a timer. While a computer sleeps, only its wall clock advances.
+    /// Whether another command can have the Lease. After a freeze, this is true sooner than <see cref="LossToken"/>,
+    /// which needs a timer. While a computer sleeps, only its wall clock advances.
     /// </summary>
-    public bool HasEnded =>
+    public bool HasExpired =>
         !disposalSource.IsCancellationRequested
         && (
             lossSource.IsCancellationRequested
@@ -53,9 +53,9 @@ internal sealed class OperationLease : IAsyncDisposable
             || cluster.Clock.GetUtcNow().UtcTicks - renewedAtUtcTicks >= Duration.Ticks
         );
 
-    private string Name => NameOf(workload);
+    private string Name => GetName(workload);
 
-    public static string NameOf(ObservedWorkload workload) => $"{workload.Name}-consulpets";
+    public static string GetName(ObservedWorkload workload) => $"{workload.Name}-consulpets";
 
     /// <summary>Takes the Lease of a set, or takes it over if it is not renewed.</summary>
     /// <param name="waits">Whether to wait until another command releases it, instead of throwing an exception.</param>
@@ -84,7 +84,7 @@ internal sealed class OperationLease : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        bool hasExpired = HasEnded;
+        bool hasExpired = HasExpired;
         await disposalSource.CancelAsync();
         await renewalTask;
 
@@ -178,7 +178,7 @@ internal sealed class OperationLease : IAsyncDisposable
         {
             await Task.Delay(pause, cluster.Clock, disposalSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (disposalSource.IsCancellationRequested || HasEnded)
+            if (disposalSource.IsCancellationRequested || HasExpired)
             {
                 return;
             }
@@ -312,7 +312,7 @@ internal sealed class OperationLease : IAsyncDisposable
     {
         JsonArray owners = IsHolder(currentLease)
             ? new JsonArray([.. currentLease!.Value.Owners().Select(static owner => JsonObject.Create(owner))])
-            : new JsonArray(HelperPod.Owner(workload));
+            : new JsonArray(HelperPod.CreateOwnerReference(workload));
         var metadata = new JsonObject
         {
             ["name"] = Name,

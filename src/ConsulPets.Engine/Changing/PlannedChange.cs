@@ -38,7 +38,7 @@ internal abstract class PlannedChange<TStep, TObservation>(
         Decision<TStep> decision = Decide(observation);
         if (decision.Step is not { } step)
         {
-            return StepResult.Without(decision, Workload);
+            return StepResult.FromDecision(decision, Workload);
         }
 
         StepResult result = await WriteAsync(decision, observation, cancellationToken);

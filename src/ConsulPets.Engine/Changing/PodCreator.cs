@@ -18,7 +18,7 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
     /// <exception cref="ConsulPetsException">KubernetesForbidden, KubernetesInvalid, and others.</exception>
     public async Task<bool> TryCreateAsync(JsonObject pod, CancellationToken cancellationToken)
     {
-        var adjuster = new PodFit(pod);
+        var adjuster = new PodAdjuster(pod);
         long startedAt = cluster.Clock.GetTimestamp();
         long lastHelperSeenAt = startedAt;
         while (true)
@@ -27,10 +27,10 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
             {
                 return await cluster.Api.TryCreateAsync(KubernetesResource.Pods, pod, cancellationToken);
             }
-            catch (ConsulPetsException exception) when (AdmissionRejection.Of(exception) is { } rejection)
+            catch (ConsulPetsException exception) when (AdmissionRejection.FromException(exception) is { } rejection)
             {
                 IReadOnlyList<JsonElement> helperPods =
-                    rejection.Quota.Count == 0 ? [] : await HelpersAsync(cancellationToken);
+                    rejection.Quota.Count == 0 ? [] : await ListActiveHelpersAsync(cancellationToken);
                 if (helperPods.Any(helperPod => helperPod.Name() == pod.Name()))
                 {
                     return false;
@@ -38,7 +38,7 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
 
                 // A Pod that has run for long, for example because of a sidecar, does not end soon.
                 bool waitsForHelper =
-                    cluster.Clock.GetElapsedTime(startedAt) < ShortPod.StartTimeout && helperPods.Any(IsRecent);
+                    cluster.Clock.GetElapsedTime(startedAt) < TemporaryPod.StartTimeout && helperPods.Any(IsRecent);
                 if (!waitsForHelper && adjuster.TryChange(rejection))
                 {
                     continue;
@@ -66,7 +66,7 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
     }
 
     /// <summary>Returns the Pods of checks and backups that use the quota now, and will end.</summary>
-    public async Task<IReadOnlyList<JsonElement>> HelpersAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<JsonElement>> ListActiveHelpersAsync(CancellationToken cancellationToken)
     {
         ReadAhead.End();
         string selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
@@ -87,7 +87,7 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
     }
 
     private bool IsRecent(JsonElement pod) =>
-        pod.Created() is { } createdAt && cluster.Clock.GetUtcNow() - createdAt < ShortPod.StartTimeout;
+        pod.Created() is { } createdAt && cluster.Clock.GetUtcNow() - createdAt < TemporaryPod.StartTimeout;
 
     private ConsulPetsException CreateQuotaError(
         string name,

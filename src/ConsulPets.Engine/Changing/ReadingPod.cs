@@ -9,7 +9,7 @@ internal static class ReadingPod
     /// <summary>
     /// If the command is killed, the Pod ends after the copy, and other Pods can mount its volume again.
     /// </summary>
-    public static readonly string[] Life =
+    public static readonly string[] KeepAliveCommand =
     [
         "sh",
         "-c",
@@ -18,7 +18,7 @@ internal static class ReadingPod
 
     private const int MaxLifetimeSeconds = 4 * 3600;
 
-    /// <param name="pod">A Pod whose container runs <see cref="Life"/>.</param>
+    /// <param name="pod">A Pod whose container runs <see cref="KeepAliveCommand"/>.</param>
     /// <param name="createStartError">Returns the error for the last state of a Pod that does not start.</param>
     public static Task RunAsync(
         ClusterConnection cluster,
@@ -30,7 +30,7 @@ internal static class ReadingPod
     )
     {
         pod["spec"]!["terminationGracePeriodSeconds"] = 1;
-        return UseAsync(cluster, pod, ShortPod.StartTimeout, ReadAsync, createStartError, cancellationToken);
+        return UseAsync(cluster, pod, TemporaryPod.StartTimeout, ReadAsync, createStartError, cancellationToken);
 
         Task ReadAsync()
         {
@@ -39,7 +39,7 @@ internal static class ReadingPod
                 cluster.Api.Connection,
                 (string)pod["metadata"]!["namespace"]!,
                 pod.Name(),
-                ShortPod.ContainerOf(pod)
+                TemporaryPod.GetContainerName(pod)
             );
             return container.RunAsync(command, output, cancellationToken);
         }
@@ -57,9 +57,9 @@ internal static class ReadingPod
     {
         string namespaceName = (string)pod["metadata"]!["namespace"]!;
         string name = pod.Name();
-        string container = ShortPod.ContainerOf(pod);
+        string container = TemporaryPod.GetContainerName(pod);
         pod["spec"]!["activeDeadlineSeconds"] = MaxLifetimeSeconds;
-        return new ShortPod(cluster).UseAsync(
+        return new TemporaryPod(cluster).UseAsync(
             pod,
             async events =>
             {
@@ -103,7 +103,7 @@ internal static class ReadingPod
                 throw createStartError(imageProblem);
             }
 
-            return ShortPod.StateOf(observedPod);
+            return TemporaryPod.DescribeState(observedPod);
         }
     }
 }

@@ -21,7 +21,7 @@ internal static class Sidecars
     /// Returns the annotations of a Pod that is in a mesh only if the servers are. Istio's proxy must run before the
     /// Pod connects.
     /// </summary>
-    public static JsonObject Annotations(JsonElement serverPod) =>
+    public static JsonObject CreateAnnotations(JsonElement serverPod) =>
         MergeWithServerOptOuts(
             serverPod,
             "annotations",
@@ -33,19 +33,21 @@ internal static class Sidecars
         );
 
     /// <summary>Adds the servers' labels that keep sidecars out. Istio prefers them to annotations.</summary>
-    public static JsonObject Labels(JsonElement serverPod, Dictionary<string, string> helperEntries) =>
+    public static JsonObject CreateLabels(JsonElement serverPod, Dictionary<string, string> helperEntries) =>
         MergeWithServerOptOuts(serverPod, "labels", helperEntries);
 
     /// <summary>Keeps sidecars out of a Pod that connects to nothing. They would cost time and quota.</summary>
-    public static JsonObject Refuse(JsonObject pod)
+    public static JsonObject DisableInjection(JsonObject pod)
     {
         pod["metadata"]!["labels"]![IstioInjectLabel] = "false";
         pod["metadata"]!["annotations"]![LinkerdInjectAnnotation] = "disabled";
         return pod;
     }
 
-    /// <summary>Reverts <see cref="Refuse"/>, which a policy can forbid. Returns whether the Pod has changed.</summary>
-    public static bool Allow(JsonObject pod)
+    /// <summary>
+    /// Reverts <see cref="DisableInjection"/>, which a policy can forbid. Returns whether the Pod has changed.
+    /// </summary>
+    public static bool AllowInjection(JsonObject pod)
     {
         bool hadLabel = pod["metadata"]!["labels"]!.AsObject().Remove(IstioInjectLabel);
         bool hadAnnotation = pod["metadata"]!["annotations"]!.AsObject().Remove(LinkerdInjectAnnotation);

@@ -13,9 +13,9 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
 
     private readonly KubernetesApi api = cluster.Api;
 
-    private string Name => NameOf(setName);
+    private string Name => GetName(setName);
 
-    public static string NameOf(string setName) => $"{setName}-statefulset";
+    public static string GetName(string setName) => $"{setName}-statefulset";
 
     public async Task<JsonObject?> FindAsync(CancellationToken cancellationToken)
     {
@@ -55,7 +55,7 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
 
     /// <summary>Returns the error for a set that does not exist. An interrupted command can have deleted it.</summary>
     /// <param name="defaultError">The error to return if no interrupted command has deleted it.</param>
-    public async Task<ConsulPetsException> MissingAsync(
+    public async Task<ConsulPetsException> CreateNotFoundErrorAsync(
         ConsulPetsException defaultError,
         CancellationToken cancellationToken
     )

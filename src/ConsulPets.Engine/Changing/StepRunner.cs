@@ -1,8 +1,8 @@
 namespace ConsulPets.Engine.Changing;
 
 /// <summary>The result of one step of a change.</summary>
-/// <param name="Waiting">The reason why nothing was written.</param>
-internal readonly record struct StepResult(bool IsDone, string? Waiting)
+/// <param name="WaitReason">The reason why nothing was written.</param>
+internal readonly record struct StepResult(bool IsDone, string? WaitReason)
 {
     public static readonly StepResult Done = new(true, null);
 
@@ -16,15 +16,15 @@ internal readonly record struct StepResult(bool IsDone, string? Waiting)
 
     public static StepResult Wait(string reason) => new(false, reason);
 
-    public static StepResult Of(bool isWritten) => isWritten ? Written : Conflict;
+    public static StepResult FromWrite(bool isWritten) => isWritten ? Written : Conflict;
 
     /// <summary>Returns the result of a decision that contains no step.</summary>
     /// <exception cref="ConsulPetsException">The refusal.</exception>
-    public static StepResult Without<TStep>(Decision<TStep> decision, ObservedWorkload workload)
+    public static StepResult FromDecision<TStep>(Decision<TStep> decision, ObservedWorkload workload)
         where TStep : struct, Enum
     {
         decision.Refusal?.Throw(workload.FullName);
-        return decision.Waiting is { } reason ? Wait(reason) : Done;
+        return decision.WaitReason is { } reason ? Wait(reason) : Done;
     }
 }
 
@@ -62,10 +62,13 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
     public async Task RunAsync(Func<CancellationToken, Task> change, CancellationToken cancellationToken)
     {
         await using ClusterLock lease = await ClusterLock.TakeAsync(cluster, workload, cancellationToken);
-        using var leaseCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        using var leaseCancellation = CancellationTokenSource.CreateLinkedTokenSource(
+            cancellationToken,
+            lease.LossToken
+        );
         RequestGuard.Set(() =>
         {
-            if (lease.HasEnded)
+            if (lease.HasExpired)
             {
                 throw CreateLeaseLostError();
             }
@@ -74,13 +77,13 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
         {
             if (lease.IsTakenOver)
             {
-                await new ShortPod(cluster).DeleteLeftOverAsync(workload, leaseCancellation.Token);
+                await new TemporaryPod(cluster).DeleteLeftOverAsync(workload, leaseCancellation.Token);
             }
 
             await change(leaseCancellation.Token);
         }
         catch (OperationCanceledException)
-            when (lease.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            when (lease.LossToken.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             throw CreateLeaseLostError();
         }
@@ -108,7 +111,7 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
         {
             Events = events,
             OnWaiting = cluster.OnWaiting,
-            Pause = () => result.EndsSoon && events is not null ? PollInterval / 5 : PollInterval,
+            PollInterval = () => result.EndsSoon && events is not null ? PollInterval / 5 : PollInterval,
         };
 
         // Each write is progress, and starts the timeout again.
@@ -135,7 +138,7 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
                 result = StepResult.Wait(exception.Message);
             }
 
-            return result.Waiting;
+            return result.WaitReason;
         }
     }
 }

@@ -369,7 +369,7 @@ internal sealed partial class AgentConnection(
                 $"Consul on '{name}' does not know the set's token.",
                 "If the set is new, wait for its first leader, which creates the token. "
                     + "Otherwise, specify another token with -Token. "
-                    + ConsulPreconditions.NewToken,
+                    + ConsulPreconditions.NewTokenAdvice,
                 name
             );
         }

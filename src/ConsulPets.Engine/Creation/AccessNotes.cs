@@ -34,7 +34,9 @@ internal static class AccessNotes
         SecurityFeature[] missingFeatures = GetMissingFeatures(specification);
         if (missingFeatures.Length > 0)
         {
-            string command = new Suggestion.Protect(new ProtectionGoal(missingFeatures, Enforce: false)).Text(set);
+            string command = new Suggestion.Protect(new ProtectionGoal(missingFeatures, Enforce: false)).ToCommandText(
+                set
+            );
             string advice =
                 specification.Replicas < ProtectionPlanner.FewestServers
                     ? "Protect-ConsulPetSet can secure it when it has three servers."

@@ -102,7 +102,7 @@ internal sealed class AdmissionTrial(
             await cluster.Api.TryOutCreateAsync(KubernetesResource.Pods, pod, cancellationToken);
             return null;
         }
-        catch (ConsulPetsException exception) when (AdmissionRejection.Of(exception) is { } rejection)
+        catch (ConsulPetsException exception) when (AdmissionRejection.FromException(exception) is { } rejection)
         {
             if (rejection.Quota.Count == 0)
             {

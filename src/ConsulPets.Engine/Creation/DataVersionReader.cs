@@ -23,13 +23,13 @@ internal sealed class DataVersionReader(ClusterConnection cluster)
     )
     {
         var pods = new ClaimPods(cluster, namespaceName, template) { IsReadOnly = true };
-        (string Claim, ShortPodResult Result)[] results = await pods.RunAsync(
+        (string Claim, TemporaryPodResult Result)[] results = await pods.RunAsync(
             claims,
             "version",
             ShellScript.Command("data-versions.sh"),
             cancellationToken
         );
-        foreach ((string claim, ShortPodResult result) in results.Where(static run => run.Result.ExitCode != 0))
+        foreach ((string claim, TemporaryPodResult result) in results.Where(static run => run.Result.ExitCode != 0))
         {
             cluster.OnRemark?.Invoke(
                 $"The version of the data in {claim} was not checked: {result.Output.TrimEnd('.')}."

@@ -248,7 +248,7 @@ internal sealed class ExistingSet
                     cancellationToken
                 )
             );
-            if (changes.Count > 0 && result is not null && Mutations.InTemplate(liveWorkload, result.Value) is null)
+            if (changes.Count > 0 && result is not null && Mutations.FindInTemplate(liveWorkload, result.Value) is null)
             {
                 differences.Remove(difference);
             }

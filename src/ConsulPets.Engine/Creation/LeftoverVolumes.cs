@@ -38,10 +38,11 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.VolumesInUse)
             {
-                throw await new StatefulSetCopy(cluster, specification.Namespace, specification.Name).MissingAsync(
-                    exception,
-                    cancellationToken
-                );
+                throw await new StatefulSetCopy(
+                    cluster,
+                    specification.Namespace,
+                    specification.Name
+                ).CreateNotFoundErrorAsync(exception, cancellationToken);
             }
         }
         else if (leftoverClaims.Length > 0 && !options.Force)

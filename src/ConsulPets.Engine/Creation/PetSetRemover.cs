@@ -62,7 +62,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         // With an old copy, a later command could create an outdated StatefulSet.
         List<RemovalTarget> targets =
         [
-            .. await FindManagedSecretsAsync(namespaceName, [StatefulSetCopy.NameOf(name)], cancellationToken),
+            .. await FindManagedSecretsAsync(namespaceName, [StatefulSetCopy.GetName(name)], cancellationToken),
         ];
         if (workload is not null)
         {

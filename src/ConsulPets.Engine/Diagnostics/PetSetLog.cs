@@ -23,7 +23,7 @@ internal sealed class PetSetLog(
     {
         LogSource[] allSources = await ListSourcesAsync(cancellationToken);
         LogSource[] sources = [.. allSources.Where(IsSelected)];
-        string testCommand = set.Scope.Locate($"Test-ConsulPetSet {set.Name}");
+        string testCommand = set.Scope.FormatCommand($"Test-ConsulPetSet {set.Name}");
         if (allSources.Length == 0)
         {
             cluster.OnWarning?.Invoke(

@@ -92,7 +92,8 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         VersionChange? change = VersionChange.Of(set, image);
         if (change is null)
         {
-            PlanRefusal refusal = ConsulPreconditions.Refusal(set) ?? ConsulPreconditions.VersionUnknown(workload.Name);
+            PlanRefusal refusal = ConsulPreconditions.Check(set)
+                ?? ConsulPreconditions.RefuseUnknownVersion(workload.Name);
             throw refusal.ToException(workload.FullName);
         }
 

@@ -311,14 +311,14 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
                 {
                     string? keyToStore = ca is null ? nextCA.Key : null;
                     isWritten = await store.SaveAsync(storedCAs, nextCA.Certificate, keyToStore, cancellationToken);
-                    return StepResult.Of(isWritten);
+                    return StepResult.FromWrite(isWritten);
                 }
 
             case CAStep.Reload:
                 return await reloader.ReloadAsync(
                     state.Observation.Set,
                     decision.Target!,
-                    decision.Others!.Count,
+                    decision.OtherServers!.Count,
                     cancellationToken
                 );
             case CAStep.Reissue:
@@ -342,7 +342,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
                 return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
             default:
                 isWritten = await store.CompleteAsync(storedCAs, cancellationToken);
-                return StepResult.Of(isWritten);
+                return StepResult.FromWrite(isWritten);
         }
     }
 }

@@ -132,11 +132,11 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
                 return await reloader.ReloadAsync(
                     state.Observation.Set,
                     decision.Target!,
-                    decision.Others!.Count,
+                    decision.OtherServers!.Count,
                     cancellationToken
                 );
             default:
-                return StepResult.Of(await secret.FinishAsync(state.Stored.Version, cancellationToken));
+                return StepResult.FromWrite(await secret.FinishAsync(state.Stored.Version, cancellationToken));
         }
     }
 

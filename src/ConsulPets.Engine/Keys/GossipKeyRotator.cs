@@ -74,7 +74,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         switch (decision.Step)
         {
             case GossipKeyStep.Save:
-                return StepResult.Of(await secret.AddNextAsync(storedKeys.Current, version, cancellationToken));
+                return StepResult.FromWrite(await secret.AddNextAsync(storedKeys.Current, version, cancellationToken));
             case GossipKeyStep.Install:
                 await agent.InstallGossipKeyAsync(storedKeys.Next!, cancellationToken);
                 return StepResult.Written;
@@ -82,11 +82,11 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                 await agent.UseGossipKeyAsync(storedKeys.Next ?? storedKeys.Current, cancellationToken);
                 return StepResult.Written;
             case GossipKeyStep.Promote:
-                return StepResult.Of(
+                return StepResult.FromWrite(
                     await secret.PromoteAsync(storedKeys.Next!, storedKeys.Current, version, cancellationToken)
                 );
             case GossipKeyStep.Correct:
-                return StepResult.Of(
+                return StepResult.FromWrite(
                     await secret.PromoteAsync(state.Observation.InUse!, previous: null, version, cancellationToken)
                 );
             case GossipKeyStep.Share:
@@ -94,7 +94,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                     .First(neighbor => neighbor.FullName == decision.Target);
                 var neighborSecret = new GossipKeySecret(Cluster.Api, targetSet);
                 (_, string otherVersion) = await neighborSecret.ReadAsync(cancellationToken);
-                return StepResult.Of(
+                return StepResult.FromWrite(
                     await neighborSecret.PromoteAsync(
                         storedKeys.Current,
                         previous: null,
@@ -106,7 +106,9 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                 await agent.RemoveGossipKeyAsync(storedKeys.Previous!, cancellationToken);
                 return StepResult.Written;
             default:
-                return StepResult.Of(await secret.DeletePreviousAsync(storedKeys.Current, version, cancellationToken));
+                return StepResult.FromWrite(
+                    await secret.DeletePreviousAsync(storedKeys.Current, version, cancellationToken)
+                );
         }
     }
 

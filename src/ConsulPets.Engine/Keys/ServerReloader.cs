@@ -23,7 +23,7 @@ internal sealed class ServerReloader(ClusterConnection cluster)
     {
         if (!isWritten)
         {
-            return StepResult.Of(isWritten);
+            return StepResult.FromWrite(isWritten);
         }
 
         var annotations = new JsonObject { ["consulpets.io/refreshed"] = cluster.Clock.GetUtcNow() };
@@ -41,7 +41,7 @@ internal sealed class ServerReloader(ClusterConnection cluster)
             }
         }
 
-        return StepResult.Of(isWritten);
+        return StepResult.FromWrite(isWritten);
     }
 
     /// <param name="outdatedCount">

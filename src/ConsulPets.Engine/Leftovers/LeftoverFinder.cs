@@ -29,7 +29,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
         );
         return set.Consul is { HasLeader: true }
             ? set
-            : throw ConsulPreconditions.Refusal(set)!.ToException(workload.Name);
+            : throw ConsulPreconditions.Check(set)!.ToException(workload.Name);
     }
 
     public async Task<IReadOnlyList<StalePet>> FindAsync(

@@ -142,7 +142,7 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
         bool wasListed = false;
         var waiter = new ClusterWaiter(cluster.Clock, ClientTimeout)
         {
-            Pause = static () => TimeSpan.FromMilliseconds(250),
+            PollInterval = static () => TimeSpan.FromMilliseconds(250),
         };
         await waiter.WaitAsync(
             async () =>

@@ -141,7 +141,7 @@ internal sealed record PetSetExport(
         {
             otherObjects = [.. otherObjects.Where(item => !IsCAConfigMap(item, set))];
         }
-        string patchCommand = set.Scope.Locate(
+        string patchCommand = set.Scope.FormatCommand(
             $"kubectl patch {KubernetesResource.Of(set.Kind).Plural} {set.Name} --type merge -p "
                 + $"{ObservedUpdate.OnDeletePatch}"
         );

@@ -90,7 +90,10 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         }
 
         notFound = await WorkloadFinder.DeploymentAsync(cluster, namespaceName, name, cancellationToken) ?? notFound;
-        return await new StatefulSetCopy(cluster, namespaceName, name).MissingAsync(notFound, cancellationToken);
+        return await new StatefulSetCopy(cluster, namespaceName, name).CreateNotFoundErrorAsync(
+            notFound,
+            cancellationToken
+        );
     }
 
     /// <summary>Returns the names of the Pods of one set, or of all sets in a namespace.</summary>

@@ -60,7 +60,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
                 pause = MinPause;
                 cluster.OnWaiting?.Invoke(reason);
             },
-            Pause = () =>
+            PollInterval = () =>
             {
                 TimeSpan currentPause = needsPolling ? pause : TimeSpan.MaxValue;
                 pause = TimeSpan.FromTicks(Math.Min(pause.Ticks * 3 / 2, MaxPause.Ticks));

@@ -34,7 +34,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         string kind = $"{workload.Kind}";
         ShellCommand labels = $"{PetSetLabels.Component}=server";
         labels = role == ConsulRole.Unclear ? ShellCommand.Of($"{PetSetLabels.Name}=consul {labels}") : labels;
-        string labelCommand = workload.Scope.Locate(
+        string labelCommand = workload.Scope.FormatCommand(
             $"kubectl label {kind.ToLowerInvariant()} {workload.Name} {labels}"
         );
         if (role is ConsulRole.None or ConsulRole.Client)

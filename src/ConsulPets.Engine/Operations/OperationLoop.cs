@@ -187,7 +187,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         {
             var waiter = new ClusterWaiter(cluster.Clock, LoadingPollTimeout)
             {
-                Pause = static () => TimeSpan.FromMilliseconds(200),
+                PollInterval = static () => TimeSpan.FromMilliseconds(200),
             };
             await waiter.TryWaitAsync(
                 async () =>

@@ -169,7 +169,7 @@ internal sealed class OperationObserver(
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),
             OnDelete = PlacementReader.Update(json).IsOnDelete,
-            PartitionBeforePause = RolloutPause.PreviousPartition(json),
+            PartitionBeforePause = RolloutPause.FindPreviousPartition(json),
             Autopilot = await ReadAutopilotAsync(set, cancellationToken),
             State = OperationAnnotation.Read(json.Annotations(), workload.Kind, target),
             Bootstrap =

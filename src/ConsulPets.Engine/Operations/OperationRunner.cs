@@ -118,7 +118,10 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                         "To complete the rollback with a new Pod",
                         $"Undo-ConsulPetSet {failedRollout.Workload.Name} -ReplacePods"
                     )
-                    : Advice.Run("To complete the rollback", new Suggestion.Undo().For(failedRollout.Workload.Name));
+                    : Advice.Run(
+                        "To complete the rollback",
+                        new Suggestion.Undo().ToCommand(failedRollout.Workload.Name)
+                    );
         }
 
         return new ConsulPetsException(failure.ErrorId, $"{failure.Message} {result}", advice, failure.Target, failure)

@@ -90,7 +90,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
                 cancellationToken
             );
         }
-        catch (ConsulPetsException exception) when (AdmissionRejection.Of(exception) is { } rejection)
+        catch (ConsulPetsException exception) when (AdmissionRejection.FromException(exception) is { } rejection)
         {
             IReadOnlyList<QuotaUse> quota =
                 rejection.Quota.Count == 0
@@ -156,7 +156,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
         JsonObject metadata = podTemplate.Find("metadata")?.Copy("labels", "annotations") ?? [];
         metadata["name"] = $"{workload.Name}-dry-run";
         metadata["namespace"] = workload.Namespace;
-        JsonObject owner = HelperPod.Owner(KubernetesResource.Of(workload.Kind), workloadJson);
+        JsonObject owner = HelperPod.CreateOwnerReference(KubernetesResource.Of(workload.Kind), workloadJson);
         owner["controller"] = true;
         metadata["ownerReferences"] = new JsonArray(owner);
         JsonObject spec = JsonObject.Create(podTemplate.GetProperty("spec"))!.DeepClone().AsObject();
@@ -206,7 +206,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
                 excess.Requested,
                 excess.Used,
                 excess.Limit,
-                serverPods.Sum(excess.UseOfPod)
+                serverPods.Sum(excess.GetPodUse)
             )),
         ];
     }

@@ -371,7 +371,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     {
         Advice action = Advice.Run(
             "Change the configuration in your Helm values or manifests. To apply the change afterwards",
-            new Suggestion.Restart().For(workload.Name)
+            new Suggestion.Restart().ToCommand(workload.Name)
         );
         foreach (string name in PodTemplateEditor.ConfigMaps(template))
         {

@@ -87,13 +87,13 @@ internal sealed class LogReplay(
             license ?? string.Empty,
         ];
         JsonObject helperPod = BuildHelperPod(podJson, container, memoryBudget, license);
-        TimeSpan startTimeout = fallbackPods.Count > 0 ? ShortStartTimeout : ShortPod.StartTimeout;
+        TimeSpan startTimeout = fallbackPods.Count > 0 ? ShortStartTimeout : TemporaryPod.StartTimeout;
         bool isDone = await TryReplayAsync(() =>
             ReadingPod.UseAsync(
                 cluster,
                 helperPod,
                 startTimeout,
-                () => ReplayAsync(helperPod.Name(), ShortPod.ContainerOf(helperPod), HelperFolder),
+                () => ReplayAsync(helperPod.Name(), TemporaryPod.GetContainerName(helperPod), HelperFolder),
                 state => CreateNotStartedError(helperPod.Name(), state),
                 cancellationToken
             )
@@ -189,7 +189,7 @@ internal sealed class LogReplay(
 
     private JsonObject BuildHelperPod(JsonElement pod, JsonElement server, SurvivorRoom memoryBudget, string? license)
     {
-        JsonObject resources = HelperResources.OfBackup(server);
+        JsonObject resources = HelperResources.CreateForBackup(server);
         if (memoryBudget.Limit is { } limit)
         {
             resources["limits"]!["memory"] = FormattableString.Invariant(
@@ -203,15 +203,21 @@ internal sealed class LogReplay(
             ["command"] = new JsonArray("sh", "-c", KeepAliveScript),
             ["env"] = new JsonArray(),
             ["resources"] = resources,
-            ["volumeMounts"] = new JsonArray(HelperPod.Mount("replay", HelperFolder)),
+            ["volumeMounts"] = new JsonArray(HelperPod.CreateMount("replay", HelperFolder)),
         };
-        JsonObject spec = HelperPod.Spec(pod, server, container, HelperPod.EmptyVolume("replay"));
+        JsonObject spec = HelperPod.BuildSpec(pod, server, container, HelperPod.CreateEmptyVolume("replay"));
 
         // With a grace period, a Pod on a lost node would block the next repair.
         spec["terminationGracePeriodSeconds"] = 0;
         HelperPod.AddLicense(spec, pod, server, license);
-        return Sidecars.Refuse(
-            HelperPod.Build($"{workload.Name}-log-replay", workload.Namespace, HelperPod.Owner(workload), pod, spec)
+        return Sidecars.DisableInjection(
+            HelperPod.Build(
+                $"{workload.Name}-log-replay",
+                workload.Namespace,
+                HelperPod.CreateOwnerReference(workload),
+                pod,
+                spec
+            )
         );
     }
 }

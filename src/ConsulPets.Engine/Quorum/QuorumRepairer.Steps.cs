@@ -20,7 +20,7 @@ internal sealed partial class QuorumRepairer
         switch (step)
         {
             case QuorumRepairStep.JoinServers:
-                return await JoinAsync(observedServer!, decision.Others!, observation.Set, cancellationToken);
+                return await JoinAsync(observedServer!, decision.OtherServers!, observation.Set, cancellationToken);
             case QuorumRepairStep.SetBootstrapExpect:
                 await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(
                     workload,
@@ -188,7 +188,7 @@ internal sealed partial class QuorumRepairer
                 $"{server} cannot start, and the reason is not a damaged peers.json. "
                     + "Its data might still be there when it starts.",
                 "To find the reason, run: "
-                    + $"{workload.Scope.Locate($"kubectl logs {server} --previous --tail=50")}. "
+                    + $"{workload.Scope.FormatCommand($"kubectl logs {server} --previous --tail=50")}. "
                     + $"{QuorumRepairPlanner.IfLost}",
                 server
             );

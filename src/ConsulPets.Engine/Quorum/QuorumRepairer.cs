@@ -61,7 +61,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         await new ClusterWaiter(cluster.Clock, timeout < ElectionTimeout ? timeout : ElectionTimeout)
         {
             OnWaiting = cluster.OnWaiting,
-            Pause = static () => TimeSpan.FromSeconds(1),
+            PollInterval = static () => TimeSpan.FromSeconds(1),
         }.WaitAsync(
             async () =>
             {
@@ -156,7 +156,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             CleanupWarning =
                 $"The command cannot remove the file peers.json from {podWithPeersFile.Name}. "
                 + "If this server restarts with the file, it can form its own cluster. Unless another user is "
-                + $"repairing the set, run this command now: {new Suggestion.Repair().Text(workload)}";
+                + $"repairing the set, run this command now: {new Suggestion.Repair().ToCommandText(workload)}";
             cluster.OnWarning?.Invoke(CleanupWarning);
         }
     }
@@ -173,7 +173,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         Decision<QuorumRepairStep> decision = QuorumRepairPlanner.Decide(observation);
         if (decision.Step is null && !decision.IsDone)
         {
-            return StepResult.Without(decision, workload);
+            return StepResult.FromDecision(decision, workload);
         }
 
         if (decision.Step is { } step and not QuorumRepairStep.EndRepair)
@@ -218,7 +218,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
         }
 
-        return StepResult.Without(
+        return StepResult.FromDecision(
             QuorumRepairPlanner.AfterRepair(set, comparer.For(set), serverRelyingOnGuard),
             workload
         );

@@ -35,7 +35,7 @@ internal sealed class SurvivorWatch(ClusterConnection cluster, ObservedWorkload 
         string? exitReason = null;
         var waiter = new ClusterWaiter(cluster.Clock, timeout < ReportDelay ? timeout : ReportDelay)
         {
-            Pause = static () => TimeSpan.FromSeconds(1),
+            PollInterval = static () => TimeSpan.FromSeconds(1),
         };
         await cluster.TryAsync("cannot read the Pods of the survivors", () =>
             waiter.TryWaitAsync(CheckAsync, cancellationToken)

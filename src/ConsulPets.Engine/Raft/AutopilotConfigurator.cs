@@ -83,7 +83,7 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
                 ? Advice.Run("To find unavailable servers", $"Get-ConsulMember -Address {agent.Name}")
                 : Advice.Run(
                     "To wait for a leader",
-                    new Suggestion.Wait(WaitCondition.Leader).For(observation.Workload.Name)
+                    new Suggestion.Wait(WaitCondition.Leader).ToCommand(observation.Workload.Name)
                 ),
             Target
         );

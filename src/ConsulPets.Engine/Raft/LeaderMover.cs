@@ -88,7 +88,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
         var waiter = new ClusterWaiter(cluster.Clock, timeout)
         {
             OnWaiting = cluster.OnWaiting,
-            Pause = static () => PollInterval,
+            PollInterval = static () => PollInterval,
         };
         if (await waiter.TryWaitAsync(CheckLeaderAsync, cancellationToken) is { } waitReason)
         {

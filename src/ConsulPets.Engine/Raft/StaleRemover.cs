@@ -68,7 +68,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             AskEveryAgentAndWan,
             cancellationToken
         );
-        PlanRefusal? refusal = ConsulPreconditions.Refusal(firstObservation);
+        PlanRefusal? refusal = ConsulPreconditions.Check(firstObservation);
         bool isTolerated = refusal is { ErrorId: ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown };
         if (refusal is not null && !isTolerated && firstObservation.Workload.Replicas > 0)
         {
@@ -194,7 +194,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         }
 
         await cluster.Agent(observation).RemoveRaftPeerAsync(nodeId, cancellationToken);
-        var waiter = new ClusterWaiter(cluster.Clock, PeerTimeout) { Pause = static () => PollInterval };
+        var waiter = new ClusterWaiter(cluster.Clock, PeerTimeout) { PollInterval = static () => PollInterval };
         if (await waiter.TryWaitAsync(CheckRemovedAsync, cancellationToken) is { } message)
         {
             throw new ConsulPetsException(
@@ -244,7 +244,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         ObservedWorkload workload = observation.Workload;
         bool isFirstStep = true;
         bool hasLeft = false;
-        var waiter = new ClusterWaiter(cluster.Clock, MemberTimeout) { Pause = static () => PollInterval };
+        var waiter = new ClusterWaiter(cluster.Clock, MemberTimeout) { PollInterval = static () => PollInterval };
         if (await waiter.TryWaitAsync(RunNextStepAsync, cancellationToken) is { } name)
         {
             throw new ConsulPetsException(
@@ -275,7 +275,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
 
             if (observation.Consul is not { Leader: not null })
             {
-                throw ConsulPreconditions.Refusal(observation)!.ToException(workload.Name);
+                throw ConsulPreconditions.Check(observation)!.ToException(workload.Name);
             }
 
             ConsulClient agent = cluster.Agent(observation);

@@ -51,7 +51,7 @@ internal static class PetSetSessions
             ErrorId.SessionClosed,
             FormattableString.Invariant($"Session {session.Id} with '{session.Namespace}/{session.PetSet}' is closed."),
             "To open a new session, run: "
-                + new CommandScope(session.Namespace, session.Context, session.KubeConfig).Locate(
+                + new CommandScope(session.Namespace, session.Context, session.KubeConfig).FormatCommand(
                     $"Connect-ConsulPetSet {session.PetSet}"
                 ),
             session

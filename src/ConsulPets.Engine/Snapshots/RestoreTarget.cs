@@ -102,7 +102,7 @@ internal sealed class RestoreTarget(
         ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
         PetSetObservation observation = await cluster.Observer.RepeatAsync(
             () => cluster.Observer.ObserveAsync(currentWorkload, default, cancellationToken),
-            static attempt => WaitRules.CanPassSoon(ConsulPreconditions.Refusal(attempt), attempt),
+            static attempt => WaitRules.CanPassSoon(ConsulPreconditions.Check(attempt), attempt),
             cancellationToken
         );
         KeyRestoreRules.Refusal(request, scope, observation)?.Throw(workload.FullName);

@@ -43,7 +43,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
                 $"Consul no longer accepts the token in the Secret '{reference.Name}', "
                     + "so commands without -Token are denied. "
                     + "To store a management token from the snapshot in that Secret, replace TOKEN and run: "
-                    + workload.Scope.Locate($"kubectl patch secret {reference.Name} -p {patch}")
+                    + workload.Scope.FormatCommand($"kubectl patch secret {reference.Name} -p {patch}")
             );
         }
 
@@ -61,7 +61,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
         ];
         if (restoredAccessors.Length > 0 && !knowsPreviousTokens)
         {
-            string listCommand = workload.Scope.Locate($"Invoke-ConsulApi acl/tokens {workload.Name}");
+            string listCommand = workload.Scope.FormatCommand($"Invoke-ConsulApi acl/tokens {workload.Name}");
             notes.Add(
                 "All management tokens in the snapshot are valid, including the tokens of a lost cluster. "
                     + $"To review the tokens, run: {listCommand}"
@@ -77,7 +77,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
             );
             notes.AddRange(
                 restoredAccessors.Select(id =>
-                    workload.Scope.Locate($"Invoke-ConsulApi acl/token/{id} {workload.Name} -Method Delete")
+                    workload.Scope.FormatCommand($"Invoke-ConsulApi acl/token/{id} {workload.Name} -Method Delete")
                 )
             );
         }

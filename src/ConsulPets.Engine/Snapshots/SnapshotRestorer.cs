@@ -59,7 +59,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             cancellationToken
         );
         var observation = new RestoreObservation { Set = set, State = state };
-        if (state is null || ConsulPreconditions.Refusal(set) is not null)
+        if (state is null || ConsulPreconditions.Check(set) is not null)
         {
             return observation;
         }

@@ -105,7 +105,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
 
         if (set.Consul is null && set.ConsulRefusal is null)
         {
-            throw ConsulPreconditions.Refusal(set)!.ToException(workload.Name);
+            throw ConsulPreconditions.Check(set)!.ToException(workload.Name);
         }
 
         throw CreateNoLeaderError(cause);
@@ -150,7 +150,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                 Workload = workload,
                 Pods = pods,
             };
-            throw ConsulPreconditions.Refusal(observation)!.ToException(workload.Name);
+            throw ConsulPreconditions.Check(observation)!.ToException(workload.Name);
         }
 
         var newestFirst = states.OrderByDescending(static state => state.Index).ToList();

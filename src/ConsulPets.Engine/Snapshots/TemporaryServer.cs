@@ -43,7 +43,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         var agent = new ConsulClient(
             new AgentConnection(Name, ConsulRoute.PortForward, _ => Task.FromResult(client), token: string.Empty)
         );
-        return await new ShortPod(cluster).UseAsync(
+        return await new TemporaryPod(cluster).UseAsync(
             TemporaryServerPod.Build(Name, workload, set, license, Image, Options),
             async _ =>
             {
@@ -60,7 +60,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     {
         // Kubernetes notices the end of a container after a moment.
         JsonElement? pod = null;
-        await new ClusterWaiter(cluster.Clock, ExitTimeout) { Pause = static () => Interval }.WaitAsync(
+        await new ClusterWaiter(cluster.Clock, ExitTimeout) { PollInterval = static () => Interval }.WaitAsync(
             async () =>
             {
                 pod = await FindPodAsync(cancellationToken);
@@ -111,10 +111,10 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         containers.FirstOrDefault(static container => container.Text("name") == TemporaryServerPod.Container);
 
     private Task WaitUntilReadyAsync(ConsulClient agent, CancellationToken cancellationToken) =>
-        new ClusterWaiter(cluster.Clock, ShortPod.StartTimeout)
+        new ClusterWaiter(cluster.Clock, TemporaryPod.StartTimeout)
         {
             OnWaiting = reason => cluster.OnWaiting?.Invoke($"starting a temporary server: {reason}"),
-            Pause = static () => Interval,
+            PollInterval = static () => Interval,
         }.WaitAsync(
             async () =>
             {
@@ -139,7 +139,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     {
         if (!pod.Running)
         {
-            return ShortPod.StateOf(pod);
+            return TemporaryPod.DescribeState(pod);
         }
 
         try

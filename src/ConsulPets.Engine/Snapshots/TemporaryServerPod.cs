@@ -52,19 +52,19 @@ internal static class TemporaryServerPod
             ["env"] = new JsonArray(
                 // Without the stack, the end of the log contains the reason of a crash. Kubernetes copies the end into
                 // the status.
-                HelperPod.Variable("GOTRACEBACK", "none")
+                HelperPod.CreateVariable("GOTRACEBACK", "none")
             ),
             ["terminationMessagePolicy"] = "FallbackToLogsOnError",
-            ["volumeMounts"] = new JsonArray(HelperPod.Mount(Volume, Folder)),
+            ["volumeMounts"] = new JsonArray(HelperPod.CreateMount(Volume, Folder)),
         };
-        JsonObject spec = HelperPod.Spec(template, server, container, HelperPod.EmptyVolume(Volume));
+        JsonObject spec = HelperPod.BuildSpec(template, server, container, HelperPod.CreateEmptyVolume(Volume));
         HelperPod.AddLicense(spec, template, server, license);
         spec["activeDeadlineSeconds"] = DeadlineSeconds;
 
         // A deletion then does not wait for the kubelet, and the next test can use the name at once.
         spec["terminationGracePeriodSeconds"] = 0;
-        JsonObject owner = HelperPod.Owner(KubernetesResource.Of(workload.Kind), json);
-        return Sidecars.Refuse(HelperPod.Build(name, workload.Namespace, owner, template, spec));
+        JsonObject owner = HelperPod.CreateOwnerReference(KubernetesResource.Of(workload.Kind), json);
+        return Sidecars.DisableInjection(HelperPod.Build(name, workload.Namespace, owner, template, spec));
     }
 
     // Without ACLs, the server serves everything to everybody, so it listens only inside its Pod.

@@ -18,7 +18,7 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
     /// </param>
     /// <param name="nameSuffix">The end of the names of the Pods.</param>
     /// <param name="script">It finds the volume in <c>$0</c>.</param>
-    public async Task<(string Claim, ShortPodResult Result)[]> RunAsync(
+    public async Task<(string Claim, TemporaryPodResult Result)[]> RunAsync(
         IReadOnlyCollection<string> claims,
         string nameSuffix,
         string script,
@@ -45,7 +45,7 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
             cancellationToken
         );
         ObservedPod[] mountingPods = [.. pods.Select(WorkloadReader.Pod).Where(pod => pod.Claims.Any(claims.Contains))];
-        var runs = new List<Task<(string, ShortPodResult)>>();
+        var runs = new List<Task<(string, TemporaryPodResult)>>();
         foreach (JsonElement claim in liveClaims)
         {
             if (!claims.Contains(claim.Name()) || claim.Text("status", "phase") != "Bound")
@@ -64,7 +64,7 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
     }
 
     // A volume that a Pod uses can usually be mounted only on the node of that Pod.
-    private async Task<(string, ShortPodResult)> RunAsync(
+    private async Task<(string, TemporaryPodResult)> RunAsync(
         JsonElement claim,
         string nameSuffix,
         string script,
@@ -73,20 +73,20 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
     )
     {
         string name = claim.Name();
-        JsonObject mount = HelperPod.Mount("data", PetSetVolumes.DataFolder);
+        JsonObject mount = HelperPod.CreateMount("data", PetSetVolumes.DataFolder);
         if (IsReadOnly)
         {
             mount["readOnly"] = true;
         }
 
-        JsonObject pod = HelperPod.ForCommand(
+        JsonObject pod = HelperPod.BuildForCommand(
             $"{name}-{nameSuffix}",
             namespaceName,
-            HelperPod.Owner(KubernetesResource.Claims, claim),
+            HelperPod.CreateOwnerReference(KubernetesResource.Claims, claim),
             template,
             ConsulContainer.Find(template.GetProperty("spec")),
             ["sh", "-c", script, PetSetVolumes.DataFolder],
-            (HelperPod.ClaimVolume("data", name), mount)
+            (HelperPod.CreateClaimVolume("data", name), mount)
         );
         if (node is not null)
         {
@@ -95,14 +95,14 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
 
         try
         {
-            var runner = new ShortPod(cluster with { OnWaiting = cluster.OnDetail });
-            ShortPodResult result = await runner.RunAsync(Sidecars.Refuse(pod), cancellationToken);
+            var runner = new TemporaryPod(cluster with { OnWaiting = cluster.OnDetail });
+            TemporaryPodResult result = await runner.RunAsync(Sidecars.DisableInjection(pod), cancellationToken);
             return (name, result);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid)
         {
-            return (name, new ShortPodResult(null, exception.Message));
+            return (name, new TemporaryPodResult(null, exception.Message));
         }
     }
 }

@@ -186,7 +186,7 @@ internal sealed class StorageUpdater(
         IReadOnlyList<ObservedPod> pods = await Cluster.Observer.PodsAsync(Workload, cancellationToken);
         if (mutation.StartsRollout && image != Workload.Image && pods.All(static pod => pod.Ready))
         {
-            throw mutation.Refusal(image).ToException(Workload.FullName);
+            throw mutation.ToRefusal(image).ToException(Workload.FullName);
         }
 
         Cluster.OnRemark?.Invoke(mutation.Note);

@@ -23,8 +23,8 @@ internal sealed class VolumeAccepter(ClusterConnection cluster)
     )
     {
         var pods = new ClaimPods(cluster, namespaceName, template);
-        (string, ShortPodResult)[] results = await pods.RunAsync(claims, "start", Script, cancellationToken);
-        foreach ((string name, ShortPodResult result) in results)
+        (string, TemporaryPodResult)[] results = await pods.RunAsync(claims, "start", Script, cancellationToken);
+        foreach ((string name, TemporaryPodResult result) in results)
         {
             bool succeeded = result.ExitCode == 0;
             if (!succeeded && result.Output.Length > 0)

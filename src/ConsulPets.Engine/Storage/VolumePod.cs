@@ -39,18 +39,18 @@ internal sealed class VolumePod(ClusterConnection cluster, ObservedWorkload work
             );
         }
 
-        JsonObject helperPod = HelperPod.ForCommand(
+        JsonObject helperPod = HelperPod.BuildForCommand(
             Name,
             workload.Namespace,
-            HelperPod.Owner(KubernetesResource.Pods, pod),
+            HelperPod.CreateOwnerReference(KubernetesResource.Pods, pod),
             pod,
             container,
             ["sh", "-c", Script, server.DataFolder],
             (JsonObject.Create(volume)!, JsonObject.Create(mount)!)
         );
         helperPod["spec"]!["nodeName"] = pod.Text("spec", "nodeName");
-        ShortPodResult result = await new ShortPod(cluster with { OnWaiting = null }).RunAsync(
-            Sidecars.Refuse(helperPod),
+        TemporaryPodResult result = await new TemporaryPod(cluster with { OnWaiting = null }).RunAsync(
+            Sidecars.DisableInjection(helperPod),
             cancellationToken
         );
         if (result.ExitCode is { } exitCode)

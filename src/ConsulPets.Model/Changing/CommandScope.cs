@@ -10,7 +10,7 @@ internal sealed record CommandScope(string? Namespace = null, string? Context = 
     /// Returns a command of this module, kubectl, or helm as text, with the options for namespace, context, and
     /// kubeconfig that it lacks.
     /// </summary>
-    public string Locate(ShellCommand command)
+    public string FormatCommand(ShellCommand command)
     {
         CommandScope scope = command.Scope ?? this;
         string? namespaceName = command.Has("-AllNamespaces") ? null : scope.Namespace;

@@ -20,7 +20,7 @@ internal sealed record ConsulPetPlan(string Target, IReadOnlyList<ConsulPetStep>
     /// <summary>
     /// How the servers get a new template, and why. Servers with the same update method share a line.
     /// </summary>
-    public IReadOnlyList<string> Ways { get; init; } = [];
+    public IReadOnlyList<string> UpdateMethods { get; init; } = [];
 }
 
 /// <summary>One step of a plan. Numbers are null if unknown.</summary>
@@ -64,7 +64,7 @@ internal sealed record PlanRefusal(ErrorId ErrorId, string Message, Advice Advic
                 continue;
             }
 
-            Advice sentence = Advice.Run($"To {purpose}", command.For(workload));
+            Advice sentence = Advice.Run($"To {purpose}", command.ToCommand(workload));
             advice = advice is null ? sentence : advice + ". " + sentence;
         }
 

@@ -4,12 +4,13 @@ namespace ConsulPets.Changing;
 internal static class ConsulPreconditions
 {
     /// <summary>Where the steps for a new management token are.</summary>
-    public const string NewToken = "If you have no valid token, see docs/runbooks/acl-token.md in the module folder.";
+    public const string NewTokenAdvice =
+        "If you have no valid token, see docs/runbooks/acl-token.md in the module folder.";
 
     /// <summary>
     /// Refuses if Consul is unreachable, hides something, has no leader, or does not report the servers' health.
     /// </summary>
-    public static PlanRefusal? Refusal(PetSetObservation observation)
+    public static PlanRefusal? Check(PetSetObservation observation)
     {
         if (observation.Consul is not { } consul)
         {
@@ -36,7 +37,7 @@ internal static class ConsulPreconditions
                 $"'{setName}' has no leader{problem}.",
                 Advice.Run(
                     "To check the servers, use Get-ConsulPet. To wait for a leader",
-                    new Suggestion.Wait(WaitCondition.Leader).For(setName)
+                    new Suggestion.Wait(WaitCondition.Leader).ToCommand(setName)
                 )
             );
         }
@@ -53,14 +54,14 @@ internal static class ConsulPreconditions
         return null;
     }
 
-    public static PlanRefusal VersionUnknown(string setName) =>
+    public static PlanRefusal RefuseUnknownVersion(string setName) =>
         new(
             ErrorId.ConsulHealthUnknown,
             $"The servers of '{setName}' do not report their Consul version.",
             Advice.Run("To check them", $"Get-ConsulMember -PetSet {setName}")
         );
 
-    public static PlanRefusal PetSetIsSuspended(ObservedWorkload workload) =>
+    public static PlanRefusal RefuseSuspendedSet(ObservedWorkload workload) =>
         PlanRefusal.Suggest(
             workload,
             ErrorId.PetSetIsSuspended,
@@ -70,7 +71,7 @@ internal static class ConsulPreconditions
 
     /// <summary>Refuses a step that would leave fewer healthy voters than the quorum.</summary>
     /// <param name="step">The step as the subject of a sentence, for example <c>Restarting 'consul-0'</c>.</param>
-    public static PlanRefusal QuorumWouldBeLost(string step, RaftQuorum? quorum) =>
+    public static PlanRefusal RefuseQuorumLoss(string step, RaftQuorum? quorum) =>
         new(
             ErrorId.QuorumWouldBeLost,
             quorum is not null
@@ -83,7 +84,7 @@ internal static class ConsulPreconditions
             )
         );
 
-    public static PlanRefusal PetNotFound(string name, PetSetObservation observation)
+    public static PlanRefusal RefuseUnknownServer(string name, PetSetObservation observation)
     {
         string hint = Spelling.DidYouMean(name, observation.Pods.Select(static pod => pod.Name));
         return new PlanRefusal(
@@ -94,26 +95,26 @@ internal static class ConsulPreconditions
     }
 
     /// <summary>Refuses to remove a server from a set that is being updated, because the server can return.</summary>
-    public static PlanRefusal? UpdateRefusal(PetSetObservation observation)
+    public static PlanRefusal? CheckNotUpdating(PetSetObservation observation)
     {
         string setName = observation.Workload.Name;
         return PetSetHealth.IsUpdating(observation)
             ? new PlanRefusal(
                 ErrorId.PetSetIsUpdating,
                 $"'{setName}' is being updated, so an unavailable server might only be restarting.",
-                Advice.Run("To wait for the update", new Suggestion.Wait(WaitCondition.Updated).For(setName))
+                Advice.Run("To wait for the update", new Suggestion.Wait(WaitCondition.Updated).ToCommand(setName))
             )
             : null;
     }
 
     /// <summary>Refuses to remove a peer from Raft if the others would lose quorum.</summary>
-    public static PlanRefusal? RemovalRefusal(string name, ObservedPeer? peer, PetSetObservation observation)
+    public static PlanRefusal? CheckPeerRemoval(string name, ObservedPeer? peer, PetSetObservation observation)
     {
         RaftQuorum? quorum = observation.Consul?.Quorum;
         int removedVoters = peer is { IsVoter: true } ? 1 : 0;
         int removedHealthyVoters = removedVoters == 1 && observation.Consul!.IsHealthy(peer!.Id) ? 1 : 0;
         bool keepsQuorum = quorum is not null && quorum.CanRemove(removedVoters, removedHealthyVoters);
-        return keepsQuorum ? null : QuorumWouldBeLost($"Removing '{name}'", quorum);
+        return keepsQuorum ? null : RefuseQuorumLoss($"Removing '{name}'", quorum);
     }
 
     private static PlanRefusal CreateUnreachableRefusal(PetSetObservation observation)
@@ -121,7 +122,7 @@ internal static class ConsulPreconditions
         ObservedWorkload workload = observation.Workload;
         if (workload is { Replicas: 0, Kind: PetSetKind.StatefulSet })
         {
-            return PetSetIsSuspended(workload);
+            return RefuseSuspendedSet(workload);
         }
 
         if (LeaderDiagnosis.Of(observation) is { } diagnosis)
@@ -145,7 +146,7 @@ internal static class ConsulPreconditions
             return new PlanRefusal(
                 ErrorId.ConsulResultsFiltered,
                 $"Consul does not show all of '{setName}' without a valid ACL token. {tokenProblem}",
-                $"Specify a token with -Token. {NewToken}"
+                $"Specify a token with -Token. {NewTokenAdvice}"
             );
         }
 

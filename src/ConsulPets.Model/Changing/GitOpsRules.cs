@@ -17,7 +17,7 @@ internal static class GitOpsRules
     /// <summary>Refuses a change that the controller is known to revert, or that a hidden one can revert.</summary>
     /// <param name="name">The name of the object that the command changes.</param>
     /// <param name="writes">What the command changes, for example <see cref="Template"/>.</param>
-    public static PlanRefusal? Refusal(
+    public static PlanRefusal? CheckWrites(
         string name,
         CommandScope scope,
         GitOpsController? controller,
@@ -62,7 +62,7 @@ internal static class GitOpsRules
     /// <summary>
     /// Returns a remark if nothing shows a controller, but the account cannot rule one out. Otherwise null.
     /// </summary>
-    public static string? Unchecked(
+    public static string? FindUncheckedNotice(
         string name,
         Fact<GitOpsController> controllerLookup,
         IReadOnlyList<string> writes
@@ -76,7 +76,7 @@ internal static class GitOpsRules
     /// Returns the warning for a change that is not refused. Null if the controller does not interfere.
     /// </summary>
     /// <param name="values">The values that Git needs afterwards, as far as they are known.</param>
-    public static string? Warning(
+    public static string? FindWarning(
         CommandScope scope,
         GitOpsController controller,
         IReadOnlyList<string> writes,
@@ -109,13 +109,13 @@ internal static class GitOpsRules
     }
 
     /// <summary>Returns what a suggested command changes.</summary>
-    public static IReadOnlyList<string> Writes(Suggestion? suggestion, bool isOnDelete) =>
+    public static IReadOnlyList<string> GetWrites(Suggestion? suggestion, bool isOnDelete) =>
         suggestion switch
         {
             Suggestion.Update { Image: null } => isOnDelete ? [] : [Strategy],
             Suggestion.Update or Suggestion.Change or Suggestion.Undo or Suggestion.Protect => [Template],
             Suggestion.Resize or Suggestion.Resume or Suggestion.Suspend => [Size],
-            Suggestion.Preview preview => Writes(preview.Command, isOnDelete),
+            Suggestion.Preview preview => GetWrites(preview.Command, isOnDelete),
             _ => [],
         };
 
@@ -159,6 +159,6 @@ internal static class GitOpsRules
                     $"{controller.Kind.ToLowerInvariant()} {controller.Name} --field-manager "
                         + $"flux-client-side-apply --type merge -p {FluxPatch}"
                 );
-        return scope.Locate($"kubectl patch {patch}");
+        return scope.FormatCommand($"kubectl patch {patch}");
     }
 }

@@ -8,7 +8,7 @@ internal sealed record PodMutation(string PodName, string Changes)
     public string Reason => $"an admission webhook adds a change to each patch of the running Pod ({Changes})";
 
     /// <summary>Returns the error for a patch that was not sent.</summary>
-    public PlanRefusal Refusal() =>
+    public PlanRefusal ToRefusal() =>
         new(
             ErrorId.AdmissionWouldRestart,
             $"An admission webhook would stop a container of '{PodName}' if the command patched that Pod: {Changes}. "
@@ -17,7 +17,7 @@ internal sealed record PodMutation(string PodName, string Changes)
         );
 
     /// <summary>Returns the error for a patch whose dry run did not show the changes.</summary>
-    public PlanRefusal AfterWrite(string setName)
+    public PlanRefusal ToErrorAfterWrite(string setName)
     {
         string message =
             $"An admission webhook has changed '{PodName}', although a dry run did not show that: {Changes}. "

@@ -17,10 +17,10 @@ internal abstract record Suggestion
     /// Whether the command would interfere with an operation. One that removes dead voters does not, because the
     /// operation waits for it.
     /// </summary>
-    public bool Interferes => IsOperation || this is SetMinQuorum;
+    public bool InterferesWithOperation => IsOperation || this is SetMinQuorum;
 
     /// <summary>Whether the command changes something.</summary>
-    public bool IsCure => this is not (Show or Wait or Preview);
+    public bool MakesChanges => this is not (Show or Wait or Preview);
 
     /// <summary>
     /// Returns the command that patches a Service. With a name as its argument, kubectl would need "get", which the
@@ -35,12 +35,12 @@ internal abstract record Suggestion
     public static Suggestion ShowWarnings(string set) => new Show($"Get-ConsulPetLog {set} -Level Warning -Tail 20");
 
     /// <summary>Returns the command as a user can paste it.</summary>
-    public string Text(ObservedWorkload workload) => For(workload).ToString();
+    public string ToCommandText(ObservedWorkload workload) => ToCommand(workload).ToString();
 
     /// <summary>Returns the command with its location.</summary>
-    public ShellCommand For(ObservedWorkload workload)
+    public ShellCommand ToCommand(ObservedWorkload workload)
     {
-        ShellCommand command = For(workload.Name);
+        ShellCommand command = ToCommand(workload.Name);
         command.Scope = this is Show { IsClusterWide: true }
             ? workload.Scope with
             {
@@ -51,7 +51,7 @@ internal abstract record Suggestion
     }
 
     /// <summary>Returns the command for an error, to which the cmdlet adds its own location.</summary>
-    public ShellCommand For(string set)
+    public ShellCommand ToCommand(string set)
     {
         ShellCommand copy = $"{BuildCommand(set)}";
         copy.Source = this;
@@ -86,9 +86,9 @@ internal abstract record Suggestion
             Undo undo => ShellCommand.Of($"Undo-ConsulPetSet {set}{(int?)undo.Revision:-ToRevision}"),
             Protect protect => protect.Goal.Command(set),
             Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Of(
-                $"{resize.For(set)} -WhatIf"
+                $"{resize.ToCommand(set)} -WhatIf"
             ),
-            Preview preview => ShellCommand.Of($"{preview.Command.For(set)} -Force -WhatIf"),
+            Preview preview => ShellCommand.Of($"{preview.Command.ToCommand(set)} -Force -WhatIf"),
             Repair => ShellCommand.Of($"Repair-ConsulQuorum {set}"),
             RemoveStale => ShellCommand.Of($"Find-StalePet {set} | Remove-StalePet"),
             _ => throw new InvalidOperationException(ToString()),

@@ -18,17 +18,17 @@ internal sealed record TemplateMutation(string SetName, string Changes, string T
 
     /// <summary>Returns the error for a write that was not sent.</summary>
     /// <param name="image">The image that the update must name, because the webhook may ignore updates.</param>
-    public PlanRefusal Refusal(string? image = null)
+    public PlanRefusal ToRefusal(string? image = null)
     {
         const string Effect = "The servers would get that change unchecked, so the command has not sent this write.";
         const string Purpose =
             "Exempt the set from the webhook, or roll its change out first. To do that one server at a time";
-        Advice advice = Advice.Run(Purpose, new Suggestion.Update(image).For(SetName));
+        Advice advice = Advice.Run(Purpose, new Suggestion.Update(image).ToCommand(SetName));
         return new(ErrorId.AdmissionWouldRestart, $"{Description} {Effect}", advice);
     }
 
     /// <summary>Returns the error for a write whose dry run did not show the changes.</summary>
-    public PlanRefusal AfterWrite()
+    public PlanRefusal ToErrorAfterWrite()
     {
         string message =
             $"An admission webhook has changed the Pod template of '{SetName}', "
@@ -38,7 +38,10 @@ internal sealed record TemplateMutation(string SetName, string Changes, string T
             message += " The command has paused the rollout, but Kubernetes may already be replacing one Pod.";
         }
 
-        Advice advice = Advice.Run("To roll the change out one server at a time", new Suggestion.Update().For(SetName));
+        Advice advice = Advice.Run(
+            "To roll the change out one server at a time",
+            new Suggestion.Update().ToCommand(SetName)
+        );
         return new(ErrorId.AdmissionCausedRestart, message, advice);
     }
 }

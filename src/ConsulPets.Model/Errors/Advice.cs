@@ -38,7 +38,7 @@ internal sealed record Advice(string Text, ShellCommand? Command = null, Advice?
 
     public string In(CommandScope scope)
     {
-        string commandText = Command is null ? string.Empty : scope.Locate(Command);
+        string commandText = Command is null ? string.Empty : scope.FormatCommand(Command);
         return Text + commandText + Rest?.In(scope);
     }
 

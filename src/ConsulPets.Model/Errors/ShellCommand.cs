@@ -99,7 +99,7 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
         return input + string.Join(' ', words.Take(end).Concat(optionWords).Concat(words.Skip(end)));
     }
 
-    public override string ToString() => new CommandScope().Locate(this);
+    public override string ToString() => new CommandScope().FormatCommand(this);
 
     public override bool Equals(object? obj) => obj is ShellCommand other && words.SequenceEqual(other.words);
 

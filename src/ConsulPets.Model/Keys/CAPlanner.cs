@@ -125,7 +125,7 @@ internal static class CAPlanner
 
             if (observation is { CatalogNodes: null, IsExpired: false })
             {
-                return new(Waiting: $"'{observation.Set.Workload.Name}' has no leader, so its clients are unknown");
+                return new(WaitReason: $"'{observation.Set.Workload.Name}' has no leader, so its clients are unknown");
             }
         }
 
@@ -146,7 +146,7 @@ internal static class CAPlanner
         ServerTrust? unreachableServer = observation.Servers.FirstOrDefault(static server => server.TrustedCAs is null);
         if (unreachableServer is not null)
         {
-            return new(Waiting: $"{unreachableServer.Pet} does not respond");
+            return new(WaitReason: $"{unreachableServer.Pet} does not respond");
         }
 
         return CAStep.Save;
@@ -253,7 +253,7 @@ internal static class CAPlanner
     {
         string set = observation.Set.Workload.Name;
         if (
-            ConsulPreconditions.Refusal(observation.Set) is
+            ConsulPreconditions.Check(observation.Set) is
             { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.PetSetIsSuspended } refusal
         )
         {

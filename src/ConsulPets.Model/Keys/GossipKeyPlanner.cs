@@ -113,7 +113,7 @@ internal static class GossipKeyPlanner
         // A member that is unavailable now would return with its old keys.
         if (FindWaitReason(observation) is { } waitReason)
         {
-            return new(Waiting: waitReason);
+            return new(WaitReason: waitReason);
         }
 
         if (nextKey is not null)
@@ -157,7 +157,7 @@ internal static class GossipKeyPlanner
             return GossipKeyStep.Use;
         }
 
-        return new(Waiting: "some members do not use the new key yet");
+        return new(WaitReason: "some members do not use the new key yet");
     }
 
     private static GossipKeyStep GetStepForNewKey(string nextKey, IReadOnlyList<GossipPool> pools)
@@ -174,7 +174,7 @@ internal static class GossipKeyPlanner
     {
         string set = observation.Set.Workload.Name;
         if (
-            ConsulPreconditions.Refusal(observation.Set) is
+            ConsulPreconditions.Check(observation.Set) is
             { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied } refusal
         )
         {
@@ -189,7 +189,7 @@ internal static class GossipKeyPlanner
                 ErrorId.KeyringUnavailable,
                 $"The Consul version of '{set}' does not report which gossip key its members use. "
                     + "Consul 1.8 and later do.",
-                Advice.Run("To update Consul first", new Suggestion.Update("consul:1.8").For(set))
+                Advice.Run("To update Consul first", new Suggestion.Update("consul:1.8").ToCommand(set))
             );
         }
 
@@ -246,7 +246,7 @@ internal static class GossipKeyPlanner
 
     private static string? FindWaitReason(GossipKeyObservation observation)
     {
-        if (ConsulPreconditions.Refusal(observation.Set) is { } refusal)
+        if (ConsulPreconditions.Check(observation.Set) is { } refusal)
         {
             return refusal.Message;
         }

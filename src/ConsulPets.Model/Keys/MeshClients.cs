@@ -68,7 +68,7 @@ internal static class MeshClients
             string? leaseNote = faults.IsInjectorBroken ? $" {MeshCure.LeaseNote}" : null;
             lines.Add($"To give the mesh the new CA, run these commands in this order.{leaseNote}");
             lines.AddRange(
-                MeshCure.Restarts(faults, faults.IsInjectorBroken).Select(observation.Set.Workload.Scope.Locate)
+                MeshCure.Restarts(faults, faults.IsInjectorBroken).Select(observation.Set.Workload.Scope.FormatCommand)
             );
         }
 

@@ -43,12 +43,12 @@ internal static class ReloadPlanner
         if (outdatedServers.Length > 0)
         {
             string state = outdatedServers[0].IsCurrent is null ? "does not respond" : $"still uses {outdatedContent}";
-            return new(Waiting: $"{outdatedServers[0].Pet} {state}");
+            return new(WaitReason: $"{outdatedServers[0].Pet} {state}");
         }
 
         if (servers.Count < set.Workload.Replicas)
         {
-            return new(Waiting: Invariant($"{servers.Count} of {set.Workload.Replicas} servers are running"));
+            return new(WaitReason: Invariant($"{servers.Count} of {set.Workload.Replicas} servers are running"));
         }
 
         return new(nextStep);

@@ -109,11 +109,11 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
         }
 
         string purpose = "see more";
-        if (Fix.IsCure)
+        if (Fix.MakesChanges)
         {
             purpose = HasTwoClusters ? "start" : "fix it";
         }
 
-        return Advice.Run($"{Remedy} To {purpose}".TrimStart(), Fix.For(workload));
+        return Advice.Run($"{Remedy} To {purpose}".TrimStart(), Fix.ToCommand(workload));
     }
 }

@@ -69,7 +69,7 @@ internal static class Borrowing
 
         // Kubernetes completes a rollout only when all Pods are ready, and one that has stopped no server does not wait
         // for that.
-        string command = OperationContinuation.Continuation(view.Workload, state).Text(view.Workload);
+        string command = OperationContinuation.Continuation(view.Workload, state).ToCommandText(view.Workload);
         if (state.StopsNoServer && view.Pets.Any(pod => IsUnreadyForLong(view, pod)))
         {
             return OperationDecision.Leave(

@@ -113,7 +113,7 @@ internal static class LastCopy
             $"The volumes of '{workload.Name}' are gone, so its servers would start without data.",
             Advice.Run(
                 "Start empty servers, and then restore a backup with Restore-ConsulSnapshot. To start the servers",
-                $"{new Suggestion.Resume(replicas).For(workload.Name)} -Force"
+                $"{new Suggestion.Resume(replicas).ToCommand(workload.Name)} -Force"
             )
         );
 

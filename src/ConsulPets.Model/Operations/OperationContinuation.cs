@@ -23,7 +23,7 @@ internal static class OperationContinuation
     {
         if (state.Kind == OperationKind.Suspend)
         {
-            return ConsulPreconditions.PetSetIsSuspended(workload);
+            return ConsulPreconditions.RefuseSuspendedSet(workload);
         }
 
         (string, Suggestion)? alternative = state.Kind switch

@@ -105,7 +105,7 @@ internal static class OperationPlanner
                 $"'{setName}' is a DaemonSet. It runs one server on each matching node, so it has no size.",
                 Advice.Run(
                     "To change where it runs, label or taint one node at a time. After each node",
-                    new Suggestion.Wait(WaitCondition.Stable).For(setName)
+                    new Suggestion.Wait(WaitCondition.Stable).ToCommand(setName)
                 )
             );
         }
@@ -216,7 +216,7 @@ internal static class OperationPlanner
         }
 
         string advice = isNewCommit
-            ? $"To roll out what Git has now, run: {new Suggestion.Update().Text(view.Workload)}"
+            ? $"To roll out what Git has now, run: {new Suggestion.Update().ToCommandText(view.Workload)}"
             : $"{causeAdvice} To continue with the current specification, run the command again with -Force.";
         return OperationDecision.Refuse(ErrorId.PetSetChanged, message, advice);
 

@@ -75,7 +75,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
                     .stops.Where(static step => step.Kind == OperationStepKind.RestartInPlace)
                     .Select(static step => step.Target),
             ],
-            Ways =
+            UpdateMethods =
             [
                 .. preview
                     .methodNotes.GroupBy(static note => note.Text, static note => note.Server)

@@ -139,7 +139,7 @@ internal static class OperationStart
             return OperationDecision.Refuse(
                 ErrorId.SizeNotRecorded,
                 $"'{setName}' has no servers, and its previous size is not recorded.",
-                Advice.Run("Specify the size. For example", new Suggestion.Resume(3).For(setName))
+                Advice.Run("Specify the size. For example", new Suggestion.Resume(3).ToCommand(setName))
             );
         }
 
@@ -265,7 +265,7 @@ internal static class OperationStart
         bool exists = view.IsStatefulSet
             ? PetName.Ordinal(canary, view.Workload.Name) is { } ordinal && view.Workload.Wants(ordinal)
             : view.Pets.Any(pod => pod.Name == canary);
-        return exists ? null : OperationDecision.Refuse(ConsulPreconditions.PetNotFound(canary, view.Set));
+        return exists ? null : OperationDecision.Refuse(ConsulPreconditions.RefuseUnknownServer(canary, view.Set));
     }
 
     // Kubernetes replaces Pods as soon as the previous one is ready, without regard to Raft. During a pause, a restart
@@ -311,7 +311,7 @@ internal static class OperationStart
         HealthGates.ControllerIsCurrent(view)?.ToDecision(view);
 
     private static OperationDecision? CheckConsulIsKnown(OperationView view) =>
-        view.Guards(OperationGate.KnownState) ? RefuseIfAny(ConsulPreconditions.Refusal(view.Set)) : null;
+        view.Guards(OperationGate.KnownState) ? RefuseIfAny(ConsulPreconditions.Check(view.Set)) : null;
 
     private static OperationDecision? RefuseIfAny(PlanRefusal? refusal) =>
         refusal is null ? null : OperationDecision.Refuse(refusal);

@@ -60,7 +60,7 @@ public sealed record ConsulQuorumTest : ClusterObject
         bool graceful
     )
     {
-        if (ConsulPreconditions.Refusal(observation) is { } refusal)
+        if (ConsulPreconditions.Check(observation) is { } refusal)
         {
             return CreateResult(QuorumAnswer.Unknown, null, null, refusal.Message);
         }

@@ -32,7 +32,7 @@ internal static class QuorumRepairPlanner
 
         if (observation.HasPeersFile is not { } hasPeersFile)
         {
-            return new(Waiting: $"{observation.Repaired} cannot run commands yet");
+            return new(WaitReason: $"{observation.Repaired} cannot run commands yet");
         }
 
         if (hasPeersFile && diagnosis is not { Loss: LeaderLoss.MajorityLost })
@@ -48,7 +48,7 @@ internal static class QuorumRepairPlanner
         )
         {
             // The other survivors still have the previous configuration. None of them must become another only voter.
-            return new(Waiting: $"{observation.Repaired} is not the leader yet");
+            return new(WaitReason: $"{observation.Repaired} is not the leader yet");
         }
 
         if (set.Consul is { HasLeader: true })
@@ -92,16 +92,16 @@ internal static class QuorumRepairPlanner
         return diagnosis?.Loss switch
         {
             LeaderLoss.ServersCanReturn or null when isSettling && observation.Repaired is null => new(
-                Waiting: "the servers have not elected a leader yet"
+                WaitReason: "the servers have not elected a leader yet"
             ),
-            LeaderLoss.Election => new(Waiting: diagnosis.Detail),
+            LeaderLoss.Election => new(WaitReason: diagnosis.Detail),
             LeaderLoss.NotJoined => JoinSurvivors(set),
             LeaderLoss.MajorityLost => DecideWithoutMajority(observation, new Survivors(set)),
             _ when restartingServer is not null => new(
-                Waiting: diagnosis?.Detail ?? DescribePendingRestart(set, restartingServer)
+                WaitReason: diagnosis?.Detail ?? DescribePendingRestart(set, restartingServer)
             ),
             LeaderLoss.ServersCanReturn => new(Refusal: RefuseWhileServersCanReturn(set, diagnosis)),
-            _ => new(Refusal: ConsulPreconditions.Refusal(set)),
+            _ => new(Refusal: ConsulPreconditions.Check(set)),
         };
     }
 
@@ -135,12 +135,12 @@ internal static class QuorumRepairPlanner
             return firstDecision.Refusal;
         }
 
-        if (firstDecision.Waiting is null || observation.IsStarted)
+        if (firstDecision.WaitReason is null || observation.IsStarted)
         {
             return null;
         }
 
-        return ConsulPreconditions.Refusal(observation.Set);
+        return ConsulPreconditions.Check(observation.Set);
     }
 
     /// <summary>
@@ -173,7 +173,7 @@ internal static class QuorumRepairPlanner
     {
         if (data.Waiting is { } reason)
         {
-            return new(Waiting: $"comparing the data of the servers: {reason}");
+            return new(WaitReason: $"comparing the data of the servers: {reason}");
         }
 
         if (ServerStart.UnguardedIn(set).Contains(guardedSurvivor))
@@ -252,7 +252,7 @@ internal static class QuorumRepairPlanner
         WaitVerdict stability = WaitRules.Judge(WaitCondition.Stable, set);
         if (!stability.IsMet)
         {
-            return new(Waiting: stability.Missing);
+            return new(WaitReason: stability.Missing);
         }
 
         return observation.Repaired is null ? new() : new(QuorumRepairStep.EndRepair, observation.Repaired);
@@ -284,7 +284,7 @@ internal static class QuorumRepairPlanner
         if (set.Servers.Any(static server => server.Leader is not null))
         {
             // Until this server steps down, it appends writes that are never committed.
-            return new(Waiting: "a server still reports the previous leader");
+            return new(WaitReason: "a server still reports the previous leader");
         }
 
         ObservedServer newestSurvivor = survivors.WithData.FirstOrDefault(server =>
@@ -401,7 +401,7 @@ internal static class QuorumRepairPlanner
         IEnumerable<string> commands = set
             .Pods.Where(pod => set.Servers.Any(server => server.HasData && server.Pod == pod.Name))
             .Select(pod =>
-                set.Workload.Scope.Locate(
+                set.Workload.Scope.FormatCommand(
                     $"kubectl exec {pod.Name} -- tar -czf - -C {pod.DataFolder} raft > {pod.Name}.tar.gz"
                 )
             );

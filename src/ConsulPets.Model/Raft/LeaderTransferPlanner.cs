@@ -28,7 +28,7 @@ internal static class LeaderTransferPlanner
     {
         string set = observation.Workload.Name;
         string target = $"{observation.Workload.Namespace}/{set}";
-        if (ConsulPreconditions.Refusal(observation) is { } preconditionRefusal)
+        if (ConsulPreconditions.Check(observation) is { } preconditionRefusal)
         {
             return Refuse(preconditionRefusal);
         }
@@ -41,7 +41,7 @@ internal static class LeaderTransferPlanner
         );
         if (requestedLeader is not null && pod is null)
         {
-            return Refuse(ConsulPreconditions.PetNotFound(requestedLeader, observation));
+            return Refuse(ConsulPreconditions.RefuseUnknownServer(requestedLeader, observation));
         }
 
         if (pod is not null && matcher.Member(pod)?.NodeId == leader.Id)
@@ -64,7 +64,7 @@ internal static class LeaderTransferPlanner
 
         if (consul.Quorum is not { HasQuorum: true } quorum)
         {
-            return Refuse(ConsulPreconditions.QuorumWouldBeLost($"An election in '{set}'", consul.Quorum));
+            return Refuse(ConsulPreconditions.RefuseQuorumLoss($"An election in '{set}'", consul.Quorum));
         }
 
         var dataCheck = new LeaderData(observation, data ?? new());
@@ -79,7 +79,7 @@ internal static class LeaderTransferPlanner
                     $"'{pod.Name}' cannot become the leader: {problem}.",
                     Advice.Run(
                         "Specify another server, or wait until this one is healthy. To wait",
-                        new Suggestion.Wait(WaitCondition.Stable).For(set)
+                        new Suggestion.Wait(WaitCondition.Stable).ToCommand(set)
                     )
                 )
             );

@@ -11,7 +11,7 @@ internal static class RemoveRaftPeerPlanner
     public static ConsulPetPlan Plan(string nodeId, PetSetObservation observation)
     {
         string target = observation.Workload.FullName;
-        if (ConsulPreconditions.Refusal(observation) is { } preconditionRefusal)
+        if (ConsulPreconditions.Check(observation) is { } preconditionRefusal)
         {
             return new ConsulPetPlan(target, [], preconditionRefusal);
         }
@@ -70,8 +70,8 @@ internal static class RemoveRaftPeerPlanner
             );
         }
 
-        return ConsulPreconditions.UpdateRefusal(observation)
-            ?? ConsulPreconditions.RemovalRefusal(peer.Id, peer, observation);
+        return ConsulPreconditions.CheckNotUpdating(observation)
+            ?? ConsulPreconditions.CheckPeerRemoval(peer.Id, peer, observation);
     }
 
     private static string? FindSignOfLife(ObservedPeer peer, ObservedConsul consul)

@@ -124,7 +124,7 @@ internal static class RemoveStalePlanner
             );
         }
 
-        if (ConsulPreconditions.Refusal(observation) is { } refusal)
+        if (ConsulPreconditions.Check(observation) is { } refusal)
         {
             return refusal;
         }
@@ -136,13 +136,13 @@ internal static class RemoveStalePlanner
 
         if (
             !CanRemoveDuringUpdate(staleItem, observation)
-            && ConsulPreconditions.UpdateRefusal(observation) is { } updateRefusal
+            && ConsulPreconditions.CheckNotUpdating(observation) is { } updateRefusal
         )
         {
             return updateRefusal;
         }
 
-        return ConsulPreconditions.RemovalRefusal(staleItem.Name, Peer(staleItem, observation), observation);
+        return ConsulPreconditions.CheckPeerRemoval(staleItem.Name, Peer(staleItem, observation), observation);
     }
 
     private static bool IsTooOldForWanRemoval(ObservedMember member) =>

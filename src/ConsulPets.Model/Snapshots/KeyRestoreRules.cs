@@ -92,7 +92,7 @@ internal static class KeyRestoreRules
 
     public static PlanRefusal? Refusal(RestoreRequest request, KeyScope scope, PetSetObservation set)
     {
-        if (ConsulPreconditions.Refusal(set) is { } refusal)
+        if (ConsulPreconditions.Check(set) is { } refusal)
         {
             return refusal;
         }

@@ -112,7 +112,13 @@ internal static class MeshRestoreRules
         commands.Add($"Test-ConsulPetSet {set.Name} -Deep");
         string? leaseNote = withInjector ? $" {MeshCure.LeaseNote}" : null;
         lines.Add($"To heal the mesh, run these commands in this order.{leaseNote}");
-        return [.. lines, .. commands.Select(set.Scope.Locate), .. MeshCure.Unrestartable(faults), .. faults.Notes()];
+        return
+        [
+            .. lines,
+            .. commands.Select(set.Scope.FormatCommand),
+            .. MeshCure.Unrestartable(faults),
+            .. faults.Notes(),
+        ];
     }
 
     /// <summary>Returns the note for a snapshot without the token of the command.</summary>

@@ -61,7 +61,7 @@ internal static class RestorePlanner
             return fileRefusal;
         }
 
-        if (ConsulPreconditions.Refusal(set) is { } preconditionRefusal)
+        if (ConsulPreconditions.Check(set) is { } preconditionRefusal)
         {
             // A set of this module gets its token back from its configuration when the leader has loaded the data.
             TimeSpan timeout =
@@ -72,7 +72,7 @@ internal static class RestorePlanner
                     "Consul does not accept the token",
                     CreateLostTokenRefusal(set.Workload, state, progress)
                 )
-                : new(Waiting: preconditionRefusal.Message);
+                : new(WaitReason: preconditionRefusal.Message);
         }
 
         return observation.Marker?.Run == state.Run
@@ -86,7 +86,7 @@ internal static class RestorePlanner
         {
             bool hasTimedOut =
                 progress.Waiting is { } waiting && waiting.Reason == reason && set.Taken - waiting.Since >= duration;
-            return hasTimedOut ? onTimeout : new(Waiting: reason);
+            return hasTimedOut ? onTimeout : new(WaitReason: reason);
         }
     }
 
@@ -104,7 +104,7 @@ internal static class RestorePlanner
     {
         if (RestoreRules.Refusal(request.Snapshot, request.File, observation.Set, request.Force) is { } refusal)
         {
-            return observation.State is null ? refusal : new Decision<RestoreStep>(Waiting: refusal.Message);
+            return observation.State is null ? refusal : new Decision<RestoreStep>(WaitReason: refusal.Message);
         }
 
         if (!request.SkipTest && !progress.Written.Contains(RestoreStep.Test))
@@ -145,7 +145,7 @@ internal static class RestorePlanner
         CatalogRules.Decision catalog = CatalogRules.Decide(set.Consul!.Members, observation.Nodes);
         if (catalog.Missing is not null)
         {
-            return new(Waiting: $"{catalog.Missing} is not registered in the catalog yet");
+            return new(WaitReason: $"{catalog.Missing} is not registered in the catalog yet");
         }
 
         if (catalog.Outdated is not null)
@@ -172,7 +172,7 @@ internal static class RestorePlanner
             $"The snapshot was not restored, and '{workload.Name}' has its previous data: {reason}.",
             Advice.Run(
                 "Check the log of the leader. To wait until all servers are healthy",
-                new Suggestion.Wait(WaitCondition.Stable).For(workload)
+                new Suggestion.Wait(WaitCondition.Stable).ToCommand(workload)
             ) + ". Then run the command again."
         );
     }
@@ -196,7 +196,7 @@ internal static class RestorePlanner
             $"{outcome} Consul no longer accepts the token of this command{tokenLocation}.",
             "You need a management token of the installation that saved the snapshot, such as its bootstrap token. "
                 + retryAdvice
-                + ConsulPreconditions.NewToken
+                + ConsulPreconditions.NewTokenAdvice
         );
     }
 }

@@ -10,7 +10,7 @@ internal static class RestoreRules
     /// <param name="file">The name of the file, for messages.</param>
     /// <param name="force">Whether the snapshot can be from another datacenter.</param>
     public static PlanRefusal? Refusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force) =>
-        FileRefusal(snapshot, file, set, force) ?? ConsulPreconditions.Refusal(set) ?? CheckStable(set);
+        FileRefusal(snapshot, file, set, force) ?? ConsulPreconditions.Check(set) ?? CheckStable(set);
 
     /// <summary>Returns the refusal of a file that is damaged, or is not a snapshot.</summary>
     public static PlanRefusal Invalid(string message) =>
@@ -30,7 +30,7 @@ internal static class RestoreRules
             return Invalid($"Cannot restore '{file}': {problem}.");
         }
 
-        if (ConsulPreconditions.Refusal(set) is not null)
+        if (ConsulPreconditions.Check(set) is not null)
         {
             return null;
         }
@@ -93,7 +93,7 @@ internal static class RestoreRules
         Version? version = ConsulBuild.Parse(build)?.Number;
         if (version is null)
         {
-            return ConsulPreconditions.VersionUnknown(name);
+            return ConsulPreconditions.RefuseUnknownVersion(name);
         }
 
         if (snapshot.ConsulVersion is not null && snapshot.ConsulVersion > version)
@@ -106,7 +106,7 @@ internal static class RestoreRules
                 ErrorId.SnapshotNotSupported,
                 $"'{file}' is from Consul {snapshot.ConsulVersion}, and '{name}' runs {version}. "
                     + "Older servers can crash when they restore it.",
-                Advice.Run("Update the servers first. For example", new Suggestion.Update(image).For(name))
+                Advice.Run("Update the servers first. For example", new Suggestion.Update(image).ToCommand(name))
             );
         }
 
@@ -155,7 +155,7 @@ internal static class RestoreRules
         return new PlanRefusal(
             ErrorId.PetSetNotStable,
             $"A restore needs all servers of '{set.Workload.Name}' to be healthy voters: {stability.Missing}.",
-            Advice.Run("To wait for them", new Suggestion.Wait(WaitCondition.Stable).For(set.Workload.Name))
+            Advice.Run("To wait for them", new Suggestion.Wait(WaitCondition.Stable).ToCommand(set.Workload.Name))
         );
     }
 }

@@ -78,7 +78,7 @@ internal static class StoragePlanner
 
         if (observation.IsDeleting)
         {
-            return new(Waiting: "Kubernetes is deleting the StatefulSet");
+            return new(WaitReason: "Kubernetes is deleting the StatefulSet");
         }
 
         if (!template.Meets(desired))
@@ -107,7 +107,7 @@ internal static class StoragePlanner
         }
 
         return new(
-            Waiting: $"{expandingVolume.Name} is still smaller. "
+            WaitReason: $"{expandingVolume.Name} is still smaller. "
                 + "Some storage systems expand a volume only when its server restarts (Restart-ConsulPet)"
         );
     }

@@ -200,7 +200,12 @@ public abstract class OperationCmdlet : ChangeCmdlet
         List<string> warnings = [];
         if (rollout.Checks.Controller is { } controller)
         {
-            string? warning = GitOpsRules.Warning(rollout.Workload.Scope, controller, plan.Writes, differences?.Values);
+            string? warning = GitOpsRules.FindWarning(
+                rollout.Workload.Scope,
+                controller,
+                plan.Writes,
+                differences?.Values
+            );
             if (warning is not null)
             {
                 warnings.Add(warning);
@@ -240,7 +245,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
             CanaryPlanner.Describe(rollout.View, plan),
         };
         notes.AddRange(rollout.Effect.Describe());
-        string[] updateMethods = [.. plan.Ways.Select(static method => $"- {method}")];
+        string[] updateMethods = [.. plan.UpdateMethods.Select(static method => $"- {method}")];
         if (updateMethods.Length > 0)
         {
             notes.Add("How:");
@@ -250,7 +255,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         bool isUpdate = rollout.Operation.Kind == OperationKind.Update;
         if (rollout.Change.Version is { IsPending: true } version && (isUpdate || version.IsUpgrade))
         {
-            string testCommand = rollout.Workload.Scope.Locate(
+            string testCommand = rollout.Workload.Scope.FormatCommand(
                 $"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}"
             );
             notes.Add($"If you have not tried the version with a copy of the data yet, run: {testCommand}");

@@ -284,7 +284,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             writes.Count == 0
                 ? new Fact<GitOpsController>(null, null)
                 : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
-        if (GitOpsRules.Unchecked(set.Name, controller, writes) is { } remark)
+        if (GitOpsRules.FindUncheckedNotice(set.Name, controller, writes) is { } remark)
         {
             Remark(remark);
         }
@@ -329,12 +329,12 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         bool force
     )
     {
-        if (!force && GitOpsRules.Refusal(name, scope, controller, writes) is { } refusal)
+        if (!force && GitOpsRules.CheckWrites(name, scope, controller, writes) is { } refusal)
         {
             throw refusal.ToException(target);
         }
 
-        string? warning = GitOpsRules.Warning(scope, controller, writes);
+        string? warning = GitOpsRules.FindWarning(scope, controller, writes);
         return warning is null ? [] : [warning];
     }
 }

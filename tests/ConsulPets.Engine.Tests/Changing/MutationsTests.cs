@@ -28,7 +28,7 @@ public sealed class MutationsTests
     [InlineData("blue", "red", null)]
     public void Addition_to_a_Pod_counts_only_if_it_stops_a_container(string before, string after, string? expected)
     {
-        PodMutation? mutation = Engine.Changing.Mutations.InPod(Parse(Pod), [], Parse(PodWith(before, after)));
+        PodMutation? mutation = Engine.Changing.Mutations.FindInPod(Parse(Pod), [], Parse(PodWith(before, after)));
 
         Assert.Equal(expected, mutation?.Changes);
     }
@@ -42,7 +42,7 @@ public sealed class MutationsTests
             """{ "spec": { "containers": [{ "name": "consul", "image": "consul:2" }] } }"""
         )!;
 
-        PodMutation? mutation = Engine.Changing.Mutations.InPod(
+        PodMutation? mutation = Engine.Changing.Mutations.FindInPod(
             Parse(Pod),
             patch.AsObject(),
             Parse(PodWith("consul:1", result))
@@ -65,7 +65,7 @@ public sealed class MutationsTests
         bool expected
     )
     {
-        TemplateMutation mutation = Engine.Changing.Mutations.InTemplate(
+        TemplateMutation mutation = Engine.Changing.Mutations.FindInTemplate(
             Workload(Pod),
             Workload(PodWith("blue", "red"))
         )!;

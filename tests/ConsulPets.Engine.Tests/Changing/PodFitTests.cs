@@ -40,7 +40,7 @@ public sealed class PodFitTests
     [InlineData($"[minimum cpu usage per Container is 200m, but request is 100m, {Ratio}]", "200m 320Mi 1 640Mi")]
     public void Pod_gets_resources_that_the_namespace_allows(string reason, string resources)
     {
-        Assert.True(new PodFit(pod).TryChange(new(reason)));
+        Assert.True(new PodAdjuster(pod).TryChange(new(reason)));
 
         Assert.Equal(resources, Resources());
     }
@@ -56,7 +56,7 @@ public sealed class PodFitTests
     [InlineData(Policy)]
     public void Pod_stays_as_it_is_if_no_change_can_help(string reason)
     {
-        Assert.False(new PodFit(pod).TryChange(new(reason)));
+        Assert.False(new PodAdjuster(pod).TryChange(new(reason)));
 
         Assert.Equal("100m 128Mi 1 640Mi", Resources());
     }
@@ -64,7 +64,7 @@ public sealed class PodFitTests
     [Fact]
     public void Ratio_lowers_the_limit_if_a_quota_has_lowered_the_request()
     {
-        var fit = new PodFit(pod);
+        var fit = new PodAdjuster(pod);
 
         fit.TryChange(new(Ratio));
         fit.TryChange(
@@ -83,7 +83,7 @@ public sealed class PodFitTests
     {
         string before = pod.ToJsonString();
 
-        Assert.True(new PodFit(Sidecars.Refuse(pod)).TryChange(new(Policy)));
+        Assert.True(new PodAdjuster(Sidecars.DisableInjection(pod)).TryChange(new(Policy)));
 
         Assert.Equal(before, pod.ToJsonString());
     }

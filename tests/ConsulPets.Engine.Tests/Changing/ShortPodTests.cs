@@ -16,7 +16,7 @@ public sealed class ShortPodTests : FakeClusterTest
     [Fact]
     public async Task Pod_waits_for_the_node_of_an_autoscaler()
     {
-        ShortPodResult result = await RunAsync(waited => waited < TimeSpan.FromSeconds(80) ? Unschedulable : Ended);
+        TemporaryPodResult result = await RunAsync(waited => waited < TimeSpan.FromSeconds(80) ? Unschedulable : Ended);
 
         Assert.Equal(new(0, "result"), result);
     }
@@ -24,7 +24,7 @@ public sealed class ShortPodTests : FakeClusterTest
     [Fact]
     public async Task Pod_that_gets_no_node_says_what_it_has_waited_for()
     {
-        ShortPodResult result = await RunAsync(static _ => Unschedulable);
+        TemporaryPodResult result = await RunAsync(static _ => Unschedulable);
 
         Assert.Equal(new(null, "the Pod helper does not start: waiting for a node: 0/3 nodes are available"), result);
     }
@@ -32,7 +32,7 @@ public sealed class ShortPodTests : FakeClusterTest
     [Fact]
     public async Task Pod_whose_command_hangs_is_not_reported_as_one_that_does_not_start()
     {
-        ShortPodResult result = await RunAsync(static _ =>
+        TemporaryPodResult result = await RunAsync(static _ =>
             """{ "containerStatuses": [{ "name": "task", "state": { "running": {} } }] }"""
         );
 
@@ -40,7 +40,7 @@ public sealed class ShortPodTests : FakeClusterTest
     }
 
     // A webhook has put a sidecar first.
-    private Task<ShortPodResult> RunAsync(Func<TimeSpan, string> status)
+    private Task<TemporaryPodResult> RunAsync(Func<TimeSpan, string> status)
     {
         long started = clock.GetTimestamp();
         Lab.Server.On("GET", "/api/v1/namespaces/default/pods", call =>
@@ -51,7 +51,7 @@ public sealed class ShortPodTests : FakeClusterTest
                     $$"""{ "metadata": {}, "items": [{{Pod(""" { "name": "proxy" }, """, status(clock.GetElapsedTime(started)))}}] }"""
                 )
         );
-        return new ShortPod(Lab.Cluster with { Clock = clock }).RunAsync(
+        return new TemporaryPod(Lab.Cluster with { Clock = clock }).RunAsync(
             JsonNode.Parse(Pod(string.Empty, "{}"))!.AsObject(),
             Token
         );

@@ -224,7 +224,7 @@ public class PetSetTokenTests : FakeClusterTest
 
         PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, CancellationToken.None);
 
-        Assert.Equal(isGivenUp, ConsulPreconditions.Refusal(set)?.ErrorId == ErrorId.ConsulResultsFiltered);
+        Assert.Equal(isGivenUp, ConsulPreconditions.Check(set)?.ErrorId == ErrorId.ConsulResultsFiltered);
     }
 
     /// <summary>

@@ -37,7 +37,7 @@ public class MeshTests : RecordedMeshTest
         Assert.Equal([$"{namespaceName}/{name}"], verdict.Target);
         Assert.Equal(
             $"kubectl rollout restart deployment {name} --namespace {namespaceName}",
-            $"{verdict.Fix!.For("consul")}"
+            $"{verdict.Fix!.ToCommand("consul")}"
         );
     }
 
@@ -107,7 +107,7 @@ public class MeshTests : RecordedMeshTest
         Entry(kind, name)[field] = JsonNode.Parse(value);
         Assert.Matches(
             "restart deployment consul-connect-injector",
-            $"{(await AssertAsync("Failed", $"'Synced': \\w+ chart-app/{name}\\.")).Fix!.For("consul")}"
+            $"{(await AssertAsync("Failed", $"'Synced': \\w+ chart-app/{name}\\.")).Fix!.ToCommand("consul")}"
         );
         Assert.Null((await CheckAsync(minutes: 1)).Fix);
     }

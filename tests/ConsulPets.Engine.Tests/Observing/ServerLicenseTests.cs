@@ -27,7 +27,7 @@ public sealed class ServerLicenseTests : FakeClusterTest
         JsonElement server = JsonSerializer.Deserialize<JsonElement>(
             $$"""{"args":[{{JsonSerializer.Serialize(argument)}}],"volumeMounts":[{"name":"license","mountPath":"/license/"}]}"""
         );
-        JsonObject spec = HelperPod.Spec(
+        JsonObject spec = HelperPod.BuildSpec(
             template,
             server,
             new JsonObject { ["env"] = new JsonArray(), ["volumeMounts"] = new JsonArray() }

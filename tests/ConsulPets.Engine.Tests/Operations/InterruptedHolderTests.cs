@@ -41,7 +41,7 @@ public sealed class InterruptedHolderTests : FakeClusterTest
         ClusterConnection cluster = Lab.Cluster with { Clock = clock };
 
         await new StepRunner(cluster, workload, "The test of").RunAsync(
-            running => new ShortPod(cluster).UseAsync(Helper("helper", workload), Freeze, running),
+            running => new TemporaryPod(cluster).UseAsync(Helper("helper", workload), Freeze, running),
             Token
         );
 
@@ -68,15 +68,21 @@ public sealed class InterruptedHolderTests : FakeClusterTest
         Lab.Set.Cluster.Put("pods", Helper("other-image-check", workload with { Uid = "other" }));
         Lab.Set.Cluster.Put(
             "pods",
-            Helper("data-consul-2-start", HelperPod.Owner(KubernetesResource.Claims, "data-consul-2", "claim"))
+            Helper(
+                "data-consul-2-start",
+                HelperPod.CreateOwnerReference(KubernetesResource.Claims, "data-consul-2", "claim")
+            )
         );
         Lab.Set.Cluster.Put(
             "pods",
-            Helper("data-other-2-start", HelperPod.Owner(KubernetesResource.Claims, "data-other-2", "other claim"))
+            Helper(
+                "data-other-2-start",
+                HelperPod.CreateOwnerReference(KubernetesResource.Claims, "data-other-2", "other claim")
+            )
         );
         Lab.Set.Cluster.Put(
             "pods",
-            Helper("consul-1-repair", HelperPod.Owner(KubernetesResource.Pods, "consul-1", "pod"))
+            Helper("consul-1-repair", HelperPod.CreateOwnerReference(KubernetesResource.Pods, "consul-1", "pod"))
         );
         Lab.Set.Cluster.Change("default", "pods", "consul-0", static pod =>
             pod["metadata"]!["labels"]![PetSetLabels.ManagedBy] = PetSetLabels.Manager
@@ -98,7 +104,7 @@ public sealed class InterruptedHolderTests : FakeClusterTest
         Lab.Set.RemakesPods = false;
         Lab.Server.FailNext(1, "DELETE", "/api/v1/namespaces/default/pods/helper", 500, "{}");
 
-        await new ShortPod(Lab.Cluster).UseAsync(
+        await new TemporaryPod(Lab.Cluster).UseAsync(
             Helper("helper", await Lab.WorkloadAsync()),
             static _ => Task.FromResult(true),
             Token
@@ -133,7 +139,8 @@ public sealed class InterruptedHolderTests : FakeClusterTest
 
     private static JsonObject Json(string text) => JsonNode.Parse(text)!.AsObject();
 
-    private static JsonObject Helper(string name, ObservedWorkload owner) => Helper(name, HelperPod.Owner(owner));
+    private static JsonObject Helper(string name, ObservedWorkload owner) =>
+        Helper(name, HelperPod.CreateOwnerReference(owner));
 
     private static JsonObject Helper(string name, JsonObject owner) =>
         HelperPod.Build(

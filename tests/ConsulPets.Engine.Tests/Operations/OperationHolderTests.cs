@@ -42,7 +42,9 @@ public class OperationHolderTests : FakeClusterTest
         };
         ClusterConnection cluster = Lab.Cluster with { Api = api, Clock = TestClock.Skipping() };
         OperationLease lease = await OperationLease.TakeAsync(cluster, await Lab.WorkloadAsync(), waits: false, Token);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(TimeSpan.FromSeconds(20), lease.Lost));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            Task.Delay(TimeSpan.FromSeconds(20), lease.LossToken)
+        );
         await Assert.ThrowsAsync<ObjectDisposedException>(() => lease.DisposeAsync().AsTask());
     }
 }

@@ -84,7 +84,7 @@ public class OperationObserverTests : FakeClusterTest
         OperationObservation observation = await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Resume));
         ConsulPetSet set = observation.Set.ToPetSet();
         Assert.Equal((PetSetStatus.Healthy, "consul-0"), (set.Status, set.Leader));
-        Assert.Null(ConsulPreconditions.Refusal(observation.Set));
+        Assert.Null(ConsulPreconditions.Check(observation.Set));
         Assert.NotNull(observation.Autopilot);
     }
 

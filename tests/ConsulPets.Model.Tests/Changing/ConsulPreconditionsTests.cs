@@ -9,7 +9,7 @@ public sealed class ConsulPreconditionsTests
     public void Refusal_ends_with_the_connection_error() =>
         Assert.EndsWith(
             "'consul': No response.",
-            ConsulPreconditions.Refusal(Given.Healthy().NoConsul("No response."))!.Message,
+            ConsulPreconditions.Check(Given.Healthy().NoConsul("No response."))!.Message,
             StringComparison.Ordinal
         );
 }

@@ -311,7 +311,7 @@ public sealed class CauseTests
         );
         Assert.Equal(
             waits,
-            ConsulPreconditions.Refusal(set)!.RecommendedAction.Contains("Wait-", StringComparison.Ordinal)
+            ConsulPreconditions.Check(set)!.RecommendedAction.Contains("Wait-", StringComparison.Ordinal)
         );
     }
 
@@ -336,7 +336,7 @@ public sealed class CauseTests
     public void Refusal_names_the_cause_and_never_suggests_the_command_that_failed(string command, bool suggestsReset)
     {
         PetSetObservation set = Crashed with { Cause = Crashed.CauseOf(Log("consul-1", Damaged)) };
-        PlanRefusal refusal = ConsulPreconditions.QuorumWouldBeLost("Restarting 'consul-0'", set.Consul!.Quorum);
+        PlanRefusal refusal = ConsulPreconditions.RefuseQuorumLoss("Restarting 'consul-0'", set.Consul!.Quorum);
 
         ConsulPetsException error = CauseErrors.Explain(
             new(refusal.ErrorId, refusal.Message, refusal.Advice, "consul"),

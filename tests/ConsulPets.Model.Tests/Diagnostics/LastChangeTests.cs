@@ -137,7 +137,7 @@ public sealed class LastChangeTests
             Changes(new ObservedChange(null, "consul", Ago(301), "kubectl") { Earlier = earlier })
         )!;
 
-        Assert.StartsWith(fix, cause.Fix!.Text(set.Workload), StringComparison.Ordinal);
+        Assert.StartsWith(fix, cause.Fix!.ToCommandText(set.Workload), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class ShellCommandTests
         {
             (string name, string other, string context) = (Text(random), Text(random), "c" + Text(random));
 
-            string command = new CommandScope(Context: context).Locate(
+            string command = new CommandScope(Context: context).FormatCommand(
                 $"Reset-ConsulPet {new[] { name, other }} -PetSet {name}{other:-Image} -Path {name}.snap"
             );
 
@@ -60,7 +60,7 @@ public sealed class ShellCommandTests
             Assert.Equal(text, Assert.IsType<Hashtable>(update[2])[text]);
             Assert.Equal(
                 ["kubectl", $"--selector={text}"],
-                Parse(new CommandScope().Locate($"kubectl --selector={text}"))
+                Parse(new CommandScope().FormatCommand($"kubectl --selector={text}"))
             );
         }
     }
@@ -72,17 +72,17 @@ public sealed class ShellCommandTests
 
         Assert.Equal(
             "Find-StalePet '|' -Namespace east | Remove-StalePet",
-            scope.Locate($"Find-StalePet {"|"} | Remove-StalePet")
+            scope.FormatCommand($"Find-StalePet {"|"} | Remove-StalePet")
         );
         Assert.Equal(
             "kubectl exec a --namespace east -- ls > a.txt",
-            scope.Locate($"kubectl exec {"a"} -- ls > {"a"}.txt")
+            scope.FormatCommand($"kubectl exec {"a"} -- ls > {"a"}.txt")
         );
         Assert.Equal(
             "Get-ConsulPet '-AllNamespaces' -Namespace east",
-            scope.Locate($"Get-ConsulPet {"-AllNamespaces"}")
+            scope.FormatCommand($"Get-ConsulPet {"-AllNamespaces"}")
         );
-        Assert.Equal("Get-ConsulPet -AllNamespaces", scope.Locate($"Get-ConsulPet -AllNamespaces"));
+        Assert.Equal("Get-ConsulPet -AllNamespaces", scope.FormatCommand($"Get-ConsulPet -AllNamespaces"));
     }
 
     [Fact]

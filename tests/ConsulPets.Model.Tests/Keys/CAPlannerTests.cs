@@ -94,7 +94,7 @@ public class CAPlannerTests
                     Load(int.Parse(decision.Target![^1..], null));
                     break;
                 default:
-                    Assert.NotNull(decision.Waiting);
+                    Assert.NotNull(decision.WaitReason);
                     break;
             }
 
@@ -127,7 +127,7 @@ public class CAPlannerTests
         Assert.Equal(CAStep.Promote, CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Step);
         Assert.Contains(
             "2 of 3",
-            CAPlanner.Decide(Observe(Trusting, ["old", "new"], ["old", "new"]), true, false).Waiting,
+            CAPlanner.Decide(Observe(Trusting, ["old", "new"], ["old", "new"]), true, false).WaitReason,
             StringComparison.Ordinal
         );
     }
@@ -140,7 +140,7 @@ public class CAPlannerTests
         Assert.NotNull(
             CAPlanner
                 .Decide(Observe(same, ["old"], ["old", "old"], ["old", "old"]), isStarted: true, trustOnly: false)
-                .Waiting
+                .WaitReason
         );
         Assert.Equal(
             CAStep.Promote,
@@ -216,7 +216,7 @@ public class CAPlannerTests
         observation = observation with { CatalogNodes = null };
         Assert.Contains(
             "no leader",
-            CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Waiting,
+            CAPlanner.Decide(observation, isStarted: false, trustOnly: false).WaitReason,
             StringComparison.Ordinal
         );
         Assert.Equal(
@@ -256,7 +256,7 @@ public class CAPlannerTests
         CAObservation observation = Observe(Trusting, ["old", "new"], ["old"], ["old", "new"]);
         Assert.Contains(
             "consul-1",
-            CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Waiting,
+            CAPlanner.Decide(observation, isStarted: false, trustOnly: false).WaitReason,
             StringComparison.Ordinal
         );
         ServerTrust updated = observation.Servers[0] with { Pet = "consul-1", IsLoaded = false };

@@ -38,14 +38,14 @@ public class CertificatePlannerTests
             isStarted: true
         );
         Assert.Equal(told, decision.Target);
-        Assert.Equal(told is null, decision.Waiting?.Contains("consul-1", StringComparison.Ordinal) ?? false);
+        Assert.Equal(told is null, decision.WaitReason?.Contains("consul-1", StringComparison.Ordinal) ?? false);
     }
 
     [Fact]
     public void A_rotation_waits_for_missing_servers() =>
         Assert.Equal(
             "2 of 3 servers are running",
-            CertificatePlanner.Decide(Observe(true, Pet(0, "new"), Pet(1, "new")), isStarted: true).Waiting
+            CertificatePlanner.Decide(Observe(true, Pet(0, "new"), Pet(1, "new")), isStarted: true).WaitReason
         );
 
     [Theory]

@@ -70,7 +70,7 @@ public class GossipKeyPlannerTests
         };
         Decision<GossipKeyStep> decision = GossipKeyPlanner.Decide(observation, isStarted: false);
         Assert.Equal(step, decision.Step);
-        Assert.Equal(step is null, decision.Waiting is not null);
+        Assert.Equal(step is null, decision.WaitReason is not null);
         Assert.False(decision.IsDone);
     }
 
@@ -122,7 +122,7 @@ public class GossipKeyPlannerTests
         };
         Decision<GossipKeyStep> decision = GossipKeyPlanner.Decide(observation, isStarted: true);
         Assert.Null(decision.Step);
-        Assert.NotNull(decision.Waiting);
+        Assert.NotNull(decision.WaitReason);
     }
 
     /// <summary>
@@ -189,14 +189,14 @@ public class GossipKeyPlannerTests
         Assert.Equal(GossipKeyStep.Save, With(small with { Partition = "web" }).Step);
         Assert.Equal(
             "0 of 1 members in the segment 'alpha' reported their keys",
-            With(small with { Segment = "alpha", Nodes = 0 }).Waiting
+            With(small with { Segment = "alpha", Nodes = 0 }).WaitReason
         );
         GossipPool failed = small with
         {
             Partition = "web",
             Members = [Given.Member("web-2", ConsulMemberStatus.Failed)],
         };
-        Assert.Contains("-partition web web-2", With(failed).Waiting, StringComparison.Ordinal);
+        Assert.Contains("-partition web web-2", With(failed).WaitReason, StringComparison.Ordinal);
 
         Decision<GossipKeyStep> With(GossipPool pool) =>
             GossipKeyPlanner.Decide(observation with { Pools = [.. observation.Pools, pool] }, false);

@@ -175,7 +175,7 @@ public class LeaderDiagnosisTests
         LeaderDiagnosis? diagnosis = LeaderDiagnosis.Of(set);
         Assert.Equal(loss, diagnosis?.Loss);
         Assert.Contains(detail, diagnosis?.Detail ?? string.Empty, StringComparison.Ordinal);
-        Assert.Equal(fix, diagnosis?.Fix.Text(set.Workload) ?? string.Empty);
+        Assert.Equal(fix, diagnosis?.Fix.ToCommandText(set.Workload) ?? string.Empty);
         if (diagnosis is not null)
         {
             ConsulPetSetCheck check = CheckInput
@@ -184,7 +184,7 @@ public class LeaderDiagnosisTests
                 .Run()
                 .Single(static check => check.Name == "Leader");
             Assert.Equal((CheckResult.Failed, fix), (check.Result, check.Fix));
-            Assert.Contains(fix, ConsulPreconditions.Refusal(set)!.RecommendedAction, StringComparison.Ordinal);
+            Assert.Contains(fix, ConsulPreconditions.Check(set)!.RecommendedAction, StringComparison.Ordinal);
         }
     }
 

@@ -75,7 +75,7 @@ public class CheapestWayTests
         );
         Assert.StartsWith(
             "consul-2, consul-1, consul-0: without a restart, because it can",
-            Assert.Single(plan.Ways),
+            Assert.Single(plan.UpdateMethods),
             StringComparison.Ordinal
         );
         Assert.DoesNotContain(plan.Steps, static step =>
@@ -282,8 +282,8 @@ public class CheapestWayTests
 
         ConsulPetPlan plan = OperationPreview.Of(Update, observation with { LeavesOnTerminate = true });
 
-        Assert.NotEmpty(plan.Ways);
-        Assert.All(plan.Ways, static way => Assert.Contains("with a new Pod", way, StringComparison.Ordinal));
+        Assert.NotEmpty(plan.UpdateMethods);
+        Assert.All(plan.UpdateMethods, static way => Assert.Contains("with a new Pod", way, StringComparison.Ordinal));
     }
 
     private static PetSetObservation Hanging(string run)

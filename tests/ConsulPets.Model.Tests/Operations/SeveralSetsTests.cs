@@ -96,7 +96,7 @@ public class SeveralSetsTests
         CheckVerdict verdict = BudgetChecks.Budget(
             new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own]) })
         );
-        string fix = verdict.Fix!.Text(Zones().Workload);
+        string fix = verdict.Fix!.ToCommandText(Zones().Workload);
         Assert.Contains("--selector='app=consul,zone in (a,b)'", fix, StringComparison.Ordinal);
 
         var shared = new ObservedBudget(
@@ -110,7 +110,7 @@ public class SeveralSetsTests
         );
         Assert.Contains(
             "kubectl delete poddisruptionbudget consul ",
-            verdict.Fix!.Text(Zones().Workload) + " ",
+            verdict.Fix!.ToCommandText(Zones().Workload) + " ",
             StringComparison.Ordinal
         );
     }

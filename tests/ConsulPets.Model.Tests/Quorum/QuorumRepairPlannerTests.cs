@@ -102,7 +102,7 @@ public class QuorumRepairPlannerTests
                 Containers = [new("consul", false, null, 1, null, end)],
             }
         );
-        Assert.Equal(isSuggested, Decide(set, "consul-1").Waiting!.Contains("delete pod", StringComparison.Ordinal));
+        Assert.Equal(isSuggested, Decide(set, "consul-1").WaitReason!.Contains("delete pod", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public class QuorumRepairPlannerTests
                 {
                     Servers = [.. set.Servers.Select(static server => server with { Leader = "10.0.0.1:8300" })],
                 }
-            ).Waiting
+            ).WaitReason
         );
     }
 
@@ -149,7 +149,7 @@ public class QuorumRepairPlannerTests
                 .. TwoOfFive.Servers.Skip(2),
             ],
         };
-        Assert.Contains("consul-1 is not the leader yet", Decide(set, "consul-1").Waiting, StringComparison.Ordinal);
+        Assert.Contains("consul-1 is not the leader yet", Decide(set, "consul-1").WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public class QuorumRepairPlannerTests
         // Running servers have read the previous value. A server that has met a survivor does not start a cluster.
         Decision<QuorumRepairStep> join = Decide(Expecting(3));
         Assert.Equal((QuorumRepairStep.JoinServers, "consul-1"), (join.Step, join.Target));
-        Assert.Equal(["consul-2", "consul-3", "consul-4"], join.Others);
+        Assert.Equal(["consul-2", "consul-3", "consul-4"], join.OtherServers);
         Assert.Equal(QuorumRepairStep.StartRepair, Decide(Expecting(5)).Step);
 
         static PetSetObservation Expecting(int servers) =>
@@ -221,7 +221,7 @@ public class QuorumRepairPlannerTests
         );
 
         // A repair that has started waits instead.
-        Assert.NotNull(Decide(set, "consul-0").Waiting);
+        Assert.NotNull(Decide(set, "consul-0").WaitReason);
     }
 
     /// <summary>Only a server that responds shows whether it has its data.</summary>
@@ -286,14 +286,14 @@ public class QuorumRepairPlannerTests
     {
         Decision<QuorumRepairStep> decision = Decide(WithLeaving(), repaired);
         Assert.Equal((QuorumRepairStep.JoinServers, "consul-2"), (decision.Step, decision.Target));
-        Assert.Equal(["consul-0"], decision.Others);
+        Assert.Equal(["consul-0"], decision.OtherServers);
     }
 
     [Fact]
     public void Leaving_server_joins_the_contacted_one_if_the_leader_is_not_in_the_set()
     {
         PetSetObservation set = WithLeaving().Consul(static consul => consul with { AnsweredBy = "consul-1" });
-        Assert.Equal(["consul-1"], Decide(set with { Servers = [.. set.Servers.Skip(1)] }).Others);
+        Assert.Equal(["consul-1"], Decide(set with { Servers = [.. set.Servers.Skip(1)] }).OtherServers);
     }
 
     [Fact]
@@ -359,7 +359,7 @@ public class QuorumRepairPlannerTests
     {
         Decision<QuorumRepairStep> decision = Decide(ConsulChecksTests.Alone(Given.Healthy(), "consul-2"));
         Assert.Equal((QuorumRepairStep.JoinServers, "consul-0"), (decision.Step, decision.Target));
-        Assert.Equal(["consul-2"], decision.Others);
+        Assert.Equal(["consul-2"], decision.OtherServers);
         Assert.True(Decide(Given.Healthy()).IsDone);
     }
 
@@ -408,6 +408,6 @@ public class QuorumRepairPlannerTests
         Assert.Equal((QuorumRepairStep.StartRepair, "consul-0"), (Decide(lost).Step, Decide(lost).Target));
 
         // The file of the repaired server is right. Its container also waits before it restarts.
-        Assert.NotNull(Decide(set, "consul-1").Waiting);
+        Assert.NotNull(Decide(set, "consul-1").WaitReason);
     }
 }

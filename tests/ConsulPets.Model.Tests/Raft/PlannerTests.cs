@@ -52,7 +52,7 @@ public class PlannerTests
             "no health" => Given.Healthy().Consul(static consul => consul with { Health = null }),
             _ => Given.Healthy(),
         };
-        Assert.Equal(refusal, ConsulPreconditions.Refusal(observation)?.ErrorId);
+        Assert.Equal(refusal, ConsulPreconditions.Check(observation)?.ErrorId);
     }
 
     [Theory]

@@ -29,6 +29,6 @@ public class LoginLinkTests
             Logins = new() { Tokens = [] },
         };
 
-        Assert.Equal(fix, $"{LoginLink.Run(view).Fix?.For("consul")}");
+        Assert.Equal(fix, $"{LoginLink.Run(view).Fix?.ToCommand("consul")}");
     }
 }

@@ -25,7 +25,7 @@ internal sealed partial class SuggestionHistory
             .Servers.GroupBy(static server => server.Name)
             .Any(static serversWithName => serversWithName.Last().IsDamaged);
 
-    private static string Describe(Suggestion suggestion) => suggestion.Text(Given.StatefulSet());
+    private static string Describe(Suggestion suggestion) => suggestion.ToCommandText(Given.StatefulSet());
 
     private void CheckSuggestions(Suggestion[] suggestions)
     {

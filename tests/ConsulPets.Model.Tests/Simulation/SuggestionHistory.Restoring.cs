@@ -97,7 +97,7 @@ internal sealed partial class SuggestionHistory
         {
             RestoreObservation observation = ObserveRestore();
             Decision<RestoreStep> decision = Planner(request, progress, observation);
-            string? message = decision.Waiting ?? decision.Step?.ToString();
+            string? message = decision.WaitReason ?? decision.Step?.ToString();
             if (message is not null && message != lastMessage)
             {
                 lastMessage = message;
@@ -260,7 +260,7 @@ internal sealed partial class SuggestionHistory
         RestoreState? state = store.State;
         PetSetObservation set = Observe(null).Set;
         var observation = new RestoreObservation { Set = set, State = state };
-        if (state is null || ConsulPreconditions.Refusal(set) is not null)
+        if (state is null || ConsulPreconditions.Check(set) is not null)
         {
             return observation;
         }

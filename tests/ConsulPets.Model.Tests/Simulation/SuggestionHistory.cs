@@ -221,7 +221,7 @@ internal sealed partial class SuggestionHistory(
     private void Follow(Suggestion suggestion)
     {
         followedTypes.Add(suggestion.GetType().Name);
-        cluster.Say($"the user follows {suggestion.Text(Given.StatefulSet())}");
+        cluster.Say($"the user follows {suggestion.ToCommandText(Given.StatefulSet())}");
         int seconds = random.Percent(15) ? random.Between(1, 60) : 300;
         switch (suggestion)
         {

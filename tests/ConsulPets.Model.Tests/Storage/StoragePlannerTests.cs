@@ -48,7 +48,11 @@ public class StoragePlannerTests
             StatefulSetCopyState.Missing,
             [Volume(0, 2), Volume(1, 2, capacity: 1)]
         );
-        Assert.Contains("data-consul-1", StoragePlanner.Decide(wanted, observation).Waiting, StringComparison.Ordinal);
+        Assert.Contains(
+            "data-consul-1",
+            StoragePlanner.Decide(wanted, observation).WaitReason,
+            StringComparison.Ordinal
+        );
         Assert.True(StoragePlanner.Decide(wanted, observation with { Volumes = [Volume(0, 2), Volume(1, 2)] }).IsDone);
     }
 

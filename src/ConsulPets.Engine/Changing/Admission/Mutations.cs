@@ -10,10 +10,10 @@ internal static class Mutations
 
     /// <summary>Returns the additions to a patch that stop a container. Null if there are none.</summary>
     /// <remarks>Of the fields that a patch can change, only an image and the deadline have that effect.</remarks>
-    public static PodMutation? InPod(JsonElement before, JsonObject patch, JsonElement result)
+    public static PodMutation? FindInPod(JsonElement before, JsonObject patch, JsonElement result)
     {
-        Dictionary<string, string> intendedImages = Images(before);
-        foreach ((string container, string image) in Images(JsonSerializer.SerializeToElement(patch)))
+        Dictionary<string, string> intendedImages = GetImages(before);
+        foreach ((string container, string image) in GetImages(JsonSerializer.SerializeToElement(patch)))
         {
             intendedImages[container] = image;
         }
@@ -27,7 +27,7 @@ internal static class Mutations
             }
         }
 
-        List<string> changes = DescribeImageChanges(intendedImages, Images(result));
+        List<string> changes = DescribeImageChanges(intendedImages, GetImages(result));
         if (before.Number("spec", DeadlineField) != result.Number("spec", DeadlineField))
         {
             changes.Add($"spec.{DeadlineField}");
@@ -37,7 +37,7 @@ internal static class Mutations
     }
 
     /// <summary>Compares the Pod templates of two workloads. Returns null if they are the same.</summary>
-    public static TemplateMutation? InTemplate(JsonElement intendedWorkload, JsonElement result)
+    public static TemplateMutation? FindInTemplate(JsonElement intendedWorkload, JsonElement result)
     {
         JsonElement before = intendedWorkload.Template();
         JsonElement after = result.Template();
@@ -48,19 +48,19 @@ internal static class Mutations
         }
 
         // Only images are shown with their values, because other fields can contain secrets.
-        List<string> changes = DescribeImageChanges(Images(before), Images(after));
+        List<string> changes = DescribeImageChanges(GetImages(before), GetImages(after));
         JsonObject otherChanges = MergePatch.Between(WithoutImages(before), WithoutImages(after));
         changes.AddRange(ListPaths(otherChanges));
         return new TemplateMutation(intendedWorkload.Name(), Phrases.List(changes), hash, RollsOutChanges(result));
     }
 
     /// <summary>Returns the containers and the init containers of a Pod or a template.</summary>
-    public static IEnumerable<JsonElement> Containers(JsonElement pod) =>
+    public static IEnumerable<JsonElement> ListContainers(JsonElement pod) =>
         pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers"));
 
     /// <summary>Returns the images of a Pod or a template, by container.</summary>
-    public static Dictionary<string, string> Images(JsonElement pod) =>
-        Containers(pod)
+    public static Dictionary<string, string> GetImages(JsonElement pod) =>
+        ListContainers(pod)
             .ToDictionary(static container => container.Text("name"), static container => container.Text("image"));
 
     private static bool RollsOutChanges(JsonElement workload)

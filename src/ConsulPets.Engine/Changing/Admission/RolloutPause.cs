@@ -39,7 +39,7 @@ internal static class RolloutPause
     }
 
     /// <summary>Returns the partition before a pause that still lasts. Null if there is no such pause.</summary>
-    public static int? PreviousPartition(JsonElement workload)
+    public static int? FindPreviousPartition(JsonElement workload)
     {
         string? text = workload.Annotations().GetValueOrDefault(PausedRollout.AnnotationName);
         if (OperationAnnotation.TryRead<PausedRollout>(text) is not { } record)

@@ -31,7 +31,7 @@ internal sealed class ServerPodWriter(KubernetesApi api, ObservedWorkload worklo
             api.FindInListAsync(KubernetesResource.Pods, workload.Namespace, podName, cancellationToken),
             api.PatchPodAsync(workload.Namespace, podName, patch, dryRun: true, cancellationToken)
         );
-        return responses is [{ } pod, { } result] ? new PodPreview(pod, Mutations.InPod(pod, patch, result)) : null;
+        return responses is [{ } pod, { } result] ? new PodPreview(pod, Mutations.FindInPod(pod, patch, result)) : null;
     }
 
     /// <summary>
@@ -40,7 +40,7 @@ internal sealed class ServerPodWriter(KubernetesApi api, ObservedWorkload worklo
     public async Task<PodPreview?> CheckAsync(JsonObject patch, CancellationToken cancellationToken)
     {
         PodPreview? preview = await PreviewAsync(patch, cancellationToken);
-        preview?.Mutation?.Refusal().Throw(Target);
+        preview?.Mutation?.ToRefusal().Throw(Target);
         return preview;
     }
 
@@ -59,7 +59,7 @@ internal sealed class ServerPodWriter(KubernetesApi api, ObservedWorkload worklo
             return false;
         }
 
-        Mutations.InPod(preview.Pod, patch, result)?.AfterWrite(workload.Name).Throw(Target);
+        Mutations.FindInPod(preview.Pod, patch, result)?.ToErrorAfterWrite(workload.Name).Throw(Target);
         return true;
     }
 }

@@ -44,7 +44,10 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
             return null;
         }
 
-        TemplateMutation? mutation = Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), result.Value);
+        TemplateMutation? mutation = Mutations.FindInTemplate(
+            JsonSerializer.SerializeToElement(manifest),
+            result.Value
+        );
         if (mutation is null)
         {
             return null;
@@ -60,7 +63,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         DryRun? dryRun = await DryRunAsync(patch, cancellationToken);
         if (dryRun?.Mutation is { StartsRollout: true } mutation)
         {
-            throw mutation.Refusal().ToException(Target);
+            throw mutation.ToRefusal().ToException(Target);
         }
 
         return dryRun is not null && await SendAsync(patch, dryRun.Result, cancellationToken) is not null;
@@ -75,7 +78,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         DryRun? dryRun = await DryRunAsync(patch, cancellationToken);
         if (dryRun?.Mutation is { } mutation && mutation.TemplateHash != plannedHash)
         {
-            throw mutation.Refusal().ToException(Target);
+            throw mutation.ToRefusal().ToException(Target);
         }
 
         if (dryRun is null || await SendAsync(patch, dryRun.Result, cancellationToken) is not { } result)
@@ -84,7 +87,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         }
 
         // Even if the rollout is paused, the operation itself would give this template to the servers.
-        Mutations.InTemplate(dryRun.Result, result)?.AfterWrite().Throw(Target);
+        Mutations.FindInTemplate(dryRun.Result, result)?.ToErrorAfterWrite().Throw(Target);
         return true;
     }
 
@@ -115,7 +118,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
             return;
         }
 
-        if (Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), expectedWorkload) is { } mutation)
+        if (Mutations.FindInTemplate(JsonSerializer.SerializeToElement(manifest), expectedWorkload) is { } mutation)
         {
             cluster.OnDetail?.Invoke(mutation.Note);
             manifest = RolloutPause.AddTo(manifest, expectedWorkload, mutation);
@@ -134,7 +137,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
     /// <exception cref="ConsulPetsException">AdmissionCausedRestart, and others.</exception>
     public async Task VerifyAsync(JsonElement expectedWorkload, JsonElement result)
     {
-        if (Mutations.InTemplate(expectedWorkload, result) is not { StartsRollout: true } mutation)
+        if (Mutations.FindInTemplate(expectedWorkload, result) is not { StartsRollout: true } mutation)
         {
             return;
         }
@@ -147,7 +150,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
             RolloutPause.AddTo([], result, mutation),
             CancellationToken.None
         );
-        throw mutation.AfterWrite().ToException(Target);
+        throw mutation.ToErrorAfterWrite().ToException(Target);
     }
 
     private async Task<JsonElement?> SendAsync(
@@ -184,7 +187,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         }
 
         // Another client can have changed the template between the two requests.
-        TemplateMutation? mutation = Mutations.InTemplate(currentWorkload, result);
+        TemplateMutation? mutation = Mutations.FindInTemplate(currentWorkload, result);
         bool isAmbiguous = mutation is not null && currentWorkload.ResourceVersion() != result.ResourceVersion();
         return isAmbiguous ? null : new DryRun(result, mutation);
     }

@@ -29,22 +29,22 @@ internal static class ApplicationPod
                     $"{index} {ToScriptArguments(port.Kind)} {port.Service.Name}.{workload.Namespace}.svc {port.Number}"
                 )
         );
-        JsonObject pod = HelperPod.ForCommand(
+        JsonObject pod = HelperPod.BuildForCommand(
             name,
             workload.Namespace,
-            HelperPod.Owner(workload),
+            HelperPod.CreateOwnerReference(workload),
             template,
             server,
             ["sh", "-c", ShellScript.Command("applications.sh"), "sh", .. arguments],
-            (HelperPod.EmptyVolume("applications"), HelperPod.Mount("applications", Folder))
+            (HelperPod.CreateEmptyVolume("applications"), HelperPod.CreateMount("applications", Folder))
         );
         CredentialReference? ca = workload.Credentials.CACertificate;
         JsonNode container = pod["spec"]!["containers"]![0]!;
         container["env"] = new JsonArray(
-            HelperPod.Variable("QUESTION", Entrances.Question(set)),
-            HelperPod.Variable("ACLS", $"{Entrances.HasAcls(set)}"),
-            HelperPod.Variable("TRUST", ca is null ? "-k" : $"--cacert {Folder}/ca.crt"),
-            ca is null ? HelperPod.Variable("CA", string.Empty) : CreateVariableFromKey("CA", ca)
+            HelperPod.CreateVariable("QUESTION", Entrances.Question(set)),
+            HelperPod.CreateVariable("ACLS", $"{Entrances.HasAcls(set)}"),
+            HelperPod.CreateVariable("TRUST", ca is null ? "-k" : $"--cacert {Folder}/ca.crt"),
+            ca is null ? HelperPod.CreateVariable("CA", string.Empty) : CreateVariableFromKey("CA", ca)
         );
 
         // The Pod meets the Pod Security Standard "restricted", also if the servers do not.

@@ -43,7 +43,7 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
         string name = $"{workload.Name}-app-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
         bool hasAssignedUser = await UserRange.IsAssignedAsync(cluster, workload.Namespace, cancellationToken);
         JsonObject pod = ApplicationPod.Build(set, name, template, ports, hasAssignedUser);
-        ShortPodResult result = await new ShortPod(cluster).RunAsync(pod, cancellationToken);
+        TemporaryPodResult result = await new TemporaryPod(cluster).RunAsync(pod, cancellationToken);
         IReadOnlyList<EntranceResult>? results = result.ExitCode is 0
             ? ApplicationPod.Results(result.Output, ports)
             : null;

@@ -89,10 +89,10 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
 
         JsonElement spec = template.GetProperty("spec");
         string[] command = ["sh", "-c", LookupScript.ReplaceLineEndings("\n"), "sh", .. names];
-        JsonObject pod = HelperPod.ForCommand(
+        JsonObject pod = HelperPod.BuildForCommand(
             $"{podName}-dns",
             workload.Namespace,
-            HelperPod.Owner(workload),
+            HelperPod.CreateOwnerReference(workload),
             template,
             ConsulContainer.Find(spec),
             command
@@ -110,11 +110,11 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
 
         bool usesClusterDns = (string?)pod["spec"]!["dnsPolicy"] is not ("Default" or "None");
         pod["spec"]!["containers"]![0]!["env"] = new JsonArray(
-            HelperPod.Variable("CONTROL", usesClusterDns ? "kubernetes.default.svc" : string.Empty)
+            HelperPod.CreateVariable("CONTROL", usesClusterDns ? "kubernetes.default.svc" : string.Empty)
         );
-        ShortPodResult? result = await cluster.TryAsync(
+        TemporaryPodResult? result = await cluster.TryAsync(
             $"{workload.FullName}: cannot look up the names in retry_join",
-            () => new ShortPod(cluster).RunAsync(Sidecars.Refuse(pod), cancellationToken),
+            () => new TemporaryPod(cluster).RunAsync(Sidecars.DisableInjection(pod), cancellationToken),
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );

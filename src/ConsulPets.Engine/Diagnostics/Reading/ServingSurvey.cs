@@ -97,7 +97,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
 
     private Task<bool> IsAbandonedAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
         cluster.TryAsync("cannot check the selector", () =>
-            new AbandonedSelector(cluster, workload).IsInAsync(selector.Service, cancellationToken)
+            new AbandonedSelector(cluster, workload).ExistsInServiceAsync(selector.Service, cancellationToken)
         );
 
     private Task<LogEnd> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>

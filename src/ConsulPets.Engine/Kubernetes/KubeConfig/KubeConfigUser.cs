@@ -125,7 +125,9 @@ internal static class KubeConfigUser
             );
         }
 
-        string renewCommand = new CommandScope(null, provider.Context, provider.File).Locate($"kubectl cluster-info");
+        string renewCommand = new CommandScope(null, provider.Context, provider.File).FormatCommand(
+            $"kubectl cluster-info"
+        );
         string? token = provider.Section("config")?.Text("id-token")?.Trim();
         if (token is null || IsExpired(token))
         {

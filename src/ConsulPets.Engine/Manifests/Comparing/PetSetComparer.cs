@@ -145,7 +145,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
         var differences = new List<ConsulPetSetDifference>();
         foreach (LiveObject service in set.Narrowed)
         {
-            if (await new AbandonedSelector(cluster, workload).IsInAsync(service.Name, cancellationToken))
+            if (await new AbandonedSelector(cluster, workload).ExistsInServiceAsync(service.Name, cancellationToken))
             {
                 JsonObject restoredService = JsonObject.Create(ServiceSelectors.Restored(service.Json))!;
                 differences.AddRange(

@@ -101,7 +101,7 @@ internal static class StartGuard
             $"The Pod template mounts the start guard, but lacks the annotation '{ServerStart.Annotation}'. "
                 + "New Pods run an empty file instead of Consul.",
             Advice
-                .Run("To restore the annotation", new Suggestion.Update(UnhealthyFirst: true).For(workload.Name))
+                .Run("To restore the annotation", new Suggestion.Update(UnhealthyFirst: true).ToCommand(workload.Name))
                 .In(workload.Scope)
         );
     }

@@ -79,7 +79,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
                 ErrorId.TokenSecretNotFound,
                 $"Cannot read the ACL token of '{workload.Name}', "
                     + $"because the Secret '{workload.Namespace}/{reference.Name}' is missing or empty.",
-                $"Specify a token with -Token. {ConsulPreconditions.NewToken}",
+                $"Specify a token with -Token. {ConsulPreconditions.NewTokenAdvice}",
                 $"{workload.Namespace}/{reference.Name}"
             );
         }

@@ -209,7 +209,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     {
         long? targetIndex = null;
         var laggingAgents = new List<ConsulClient>(Agents);
-        var waiter = new ClusterWaiter(cluster.Clock, LongestCatchUp) { Pause = static () => Interval };
+        var waiter = new ClusterWaiter(cluster.Clock, LongestCatchUp) { PollInterval = static () => Interval };
         return waiter.WaitAsync(FindLaggingServerAsync, CreateTimeoutError, cancellationToken);
 
         async Task<string?> FindLaggingServerAsync()

@@ -131,7 +131,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         // A repeated command would send a remembered request before it has measured anything.
         ReadAhead.End();
         bool hasLimit = pods.Any(static pod => pod.MemoryLimit is not null);
-        var waiter = new ClusterWaiter(cluster.Clock, MetricsTimeout) { Pause = static () => Interval };
+        var waiter = new ClusterWaiter(cluster.Clock, MetricsTimeout) { PollInterval = static () => Interval };
         await waiter.TryWaitAsync(CheckMetricsAsync, cancellationToken);
         return watch.Sizes;
 

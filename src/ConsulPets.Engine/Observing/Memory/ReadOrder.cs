@@ -51,5 +51,5 @@ internal static class ReadOrder
     /// <summary>Returns the server that responded for an observation.</summary>
     public static ObservedPod Responding(PetSetObservation set) =>
         set.Pods.FirstOrDefault(pod => pod.Name == set.Consul?.AnsweredBy)
-        ?? throw ConsulPreconditions.Refusal(set)!.ToException(set.Workload.Name);
+        ?? throw ConsulPreconditions.Check(set)!.ToException(set.Workload.Name);
 }

@@ -87,7 +87,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         string selector = $"kubernetes.io/service-name in ({string.Join(',', serviceNames)})";
         var waiter = new ClusterWaiter(cluster.Clock, RemovalTimeout)
         {
-            Pause = static () => TimeSpan.FromMilliseconds(50),
+            PollInterval = static () => TimeSpan.FromMilliseconds(50),
         };
         await waiter.TryWaitAsync(CheckEndpointsAsync, cancellationToken);
         return true;

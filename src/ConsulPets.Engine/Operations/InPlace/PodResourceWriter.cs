@@ -40,7 +40,7 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
         string? problem = null;
         var waiter = new ClusterWaiter(cluster.Clock, ResizeTimeout)
         {
-            Pause = static () => TimeSpan.FromMilliseconds(50),
+            PollInterval = static () => TimeSpan.FromMilliseconds(50),
         };
         await waiter.TryWaitAsync(CheckAsync, cancellationToken);
         if (problem is null)

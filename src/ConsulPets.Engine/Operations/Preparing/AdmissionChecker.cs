@@ -89,7 +89,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
     {
         var images = new List<AdmittedImage>();
         IReadOnlyList<JsonElement>? pods = null;
-        foreach ((string container, string image) in Mutations.Images(newPod).Except(Mutations.Images(template)))
+        foreach ((string container, string image) in Mutations.GetImages(newPod).Except(Mutations.GetImages(template)))
         {
             pods ??= await cluster.Api.ListAsync(
                 KubernetesResource.Pods,
@@ -101,7 +101,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
             string[] nodes =
             [
                 .. from pod in pods
-                where replacedUids.Contains(pod.Uid()) && !Mutations.Images(pod).ContainsValue(image)
+                where replacedUids.Contains(pod.Uid()) && !Mutations.GetImages(pod).ContainsValue(image)
                 select pod.Text("spec", "nodeName"),
             ];
             if (nodes.Length > 0)
@@ -147,9 +147,9 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
     )
     {
         JsonElement container = Mutations
-            .Containers(newPod)
+            .ListContainers(newPod)
             .First(container => container.Text("name") == image.Container);
-        string templateImage = Mutations.Images(template).GetValueOrDefault(image.Container, image.Image);
+        string templateImage = Mutations.GetImages(template).GetValueOrDefault(image.Container, image.Image);
         foreach (string imageName in (string[])[image.Image, templateImage])
         {
             JsonObject pod = ImageCheckPod.Build(
@@ -163,7 +163,10 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
             pod["spec"]!["imagePullSecrets"] = JsonSerializer.SerializeToNode(newPod.Items("spec", "imagePullSecrets"));
             pod["spec"]!["containers"]![0]!["imagePullPolicy"] = container.TextOrNull("imagePullPolicy");
             JsonElement? dryRunPod = await DryRunCreateAsync(pod, cancellationToken);
-            if (dryRunPod is null || Mutations.Images(dryRunPod.Value)[ShortPod.ContainerOf(pod)] == image.Image)
+            if (
+                dryRunPod is null
+                || Mutations.GetImages(dryRunPod.Value)[TemporaryPod.GetContainerName(pod)] == image.Image
+            )
             {
                 return pod;
             }

@@ -29,10 +29,10 @@ internal static class ImageCheckPod
     )
     {
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
-        JsonObject pod = HelperPod.ForCommand(
+        JsonObject pod = HelperPod.BuildForCommand(
             name,
             workload.Namespace,
-            HelperPod.Owner(workload),
+            HelperPod.CreateOwnerReference(workload),
             template,
             server,
             [
@@ -43,18 +43,18 @@ internal static class ImageCheckPod
                 ConsulSigns.ProgramOf(server),
                 .. ConsulContainer.ConfigurationPaths(server),
             ],
-            (HelperPod.EmptyVolume("image-check"), HelperPod.Mount("image-check", Folder))
+            (HelperPod.CreateEmptyVolume("image-check"), HelperPod.CreateMount("image-check", Folder))
         );
         JsonNode container = pod["spec"]!["containers"]![0]!;
         container["image"] = image;
-        container["resources"] = HelperResources.OfProgram(server);
+        container["resources"] = HelperResources.CreateForProgram(server);
 
         // Everyone who can list Pods reads their variables.
         string settings = SecretPatterns.Substitute(
             (string?)configMap?["data"]![ServerConfigMaps.File] ?? string.Empty
         );
         container["env"] = new JsonArray([
-            HelperPod.Variable("NEW_CONFIG", settings),
+            HelperPod.CreateVariable("NEW_CONFIG", settings),
             .. server
                 .Items("env")
                 .Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG")
@@ -85,6 +85,6 @@ internal static class ImageCheckPod
             }
         }
 
-        return Sidecars.Refuse(pod);
+        return Sidecars.DisableInjection(pod);
     }
 }

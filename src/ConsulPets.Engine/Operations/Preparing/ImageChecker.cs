@@ -139,9 +139,9 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     {
         string? image = (string?)pod["spec"]!["containers"]![0]!["image"];
         pod["spec"]!["containers"]![0]!["command"] = new JsonArray("true");
-        ShortPodResult? result = await cluster.TryAsync(
+        TemporaryPodResult? result = await cluster.TryAsync(
             $"cannot check the image {image}",
-            () => new ShortPod(cluster).RunAsync(pod, cancellationToken),
+            () => new TemporaryPod(cluster).RunAsync(pod, cancellationToken),
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );
@@ -200,7 +200,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         string? node = (string?)pod["spec"]!["nodeName"];
         try
         {
-            ShortPodResult result = await new ShortPod(cluster).RunAsync(pod, cancellationToken);
+            TemporaryPodResult result = await new TemporaryPod(cluster).RunAsync(pod, cancellationToken);
             if (result.Output.Contains("\"sh\": executable file not found", StringComparison.Ordinal))
             {
                 // Without a shell, only the exit code is available.
@@ -209,7 +209,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
                     container["command"]![ImageCheckPod.ProgramIndex]!.DeepClone(),
                     "version"
                 );
-                result = await new ShortPod(cluster).RunAsync(pod, cancellationToken);
+                result = await new TemporaryPod(cluster).RunAsync(pod, cancellationToken);
                 if (result.ExitCode == 0)
                 {
                     return new ImageCheck("unknown");
@@ -242,7 +242,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         return [.. readyPods.Concat(unreadyPods).Select(static pod => pod.Image).Distinct()];
     }
 
-    private static ImageCheck ParseResult(ShortPodResult result, string? node)
+    private static ImageCheck ParseResult(TemporaryPodResult result, string? node)
     {
         Match version = Version().Match(result.Output);
         if (result.ExitCode is 0 && version.Success)

@@ -358,20 +358,19 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             cancellationToken
         );
         Controller = controller.Value;
-        if (GitOpsRules.Unchecked(view.Workload.Name, controller, plan.Writes) is { } remark)
+        if (GitOpsRules.FindUncheckedNotice(view.Workload.Name, controller, plan.Writes) is { } remark)
         {
             cluster.OnRemark?.Invoke(remark);
         }
 
-        bool restoresVoters =
-            view.Operation.Replicas is { } size && ResizeGoal.SizeWithVoters(view, size) is not null;
+        bool restoresVoters = view.Operation.Replicas is { } size && ResizeGoal.SizeWithVoters(view, size) is not null;
         if (subject.Waivers.Controller || restoresVoters)
         {
             return RolloutFinding.None;
         }
 
         return RolloutFinding.Refuse(
-            GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes)
+            GitOpsRules.CheckWrites(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes)
         );
     }
 

@@ -39,7 +39,7 @@ internal static class CauseErrors
         }
 
         // No advice leads back to the command that has failed.
-        ShellCommand? fix = cause.Fix?.For(set.Workload.Name);
+        ShellCommand? fix = cause.Fix?.ToCommand(set.Workload.Name);
         bool isSameCommand = fix?.Name == command && fix.Parameters.Except(["PetSet"]).All(parameters.Contains);
         if (isSameCommand)
         {

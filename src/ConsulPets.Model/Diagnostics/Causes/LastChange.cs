@@ -22,7 +22,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
     // A rollback is safer than a reset. Other fixes are more exact than a return to the previous state.
     private bool HasBetterFixThanRollback =>
         cause.Fix
-            is { IsCure: true }
+            is { MakesChanges: true }
                 and not (Suggestion.Reset or Suggestion.Undo or Suggestion.Update { Image: not null });
 
     public Cause Apply()
@@ -158,7 +158,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
     // Returns whether the affected servers lack a newer template that can fix them.
     private bool WaitsForTemplate()
     {
-        if (cause.Fix is { IsCure: true } || !affectedPods.All(outdatedPods.Contains))
+        if (cause.Fix is { MakesChanges: true } || !affectedPods.All(outdatedPods.Contains))
         {
             return false;
         }
@@ -271,7 +271,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
             null => null,
             _ when IsFromGit(templateChange) => "revert the commit",
             { IsByHelm: true } => "see docs/runbooks/helm.md",
-            _ => rollback is Suggestion.Undo ? $"run {rollback.Text(clues.Workload)}" : null,
+            _ => rollback is Suggestion.Undo ? $"run {rollback.ToCommandText(clues.Workload)}" : null,
         };
         return revertAdvice is null
             ? explainedCause
@@ -286,7 +286,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
     // is enough.
     private (string Remedy, Suggestion? Step)? FindRemedyAtSource(ObservedChange[] suspects, bool isInFiles)
     {
-        string updateCommand = new Suggestion.Update(UnhealthyFirst: true).Text(clues.Workload);
+        string updateCommand = new Suggestion.Update(UnhealthyFirst: true).ToCommandText(clues.Workload);
         if (IsFromGit(suspects))
         {
             return ($"Revert the commit, and roll out the result with {updateCommand}.", null);

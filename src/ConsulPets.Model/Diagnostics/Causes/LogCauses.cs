@@ -29,7 +29,7 @@ internal static class LogCauses
             + "which is 7 days by default.";
         string? laterStep = canRestartNow
             ? null
-            : $" When Consul has exited, which takes a minute, run: {restart.Text(clues.Workload)}";
+            : $" When Consul has exited, which takes a minute, run: {restart.ToCommandText(clues.Workload)}";
         return new Cause(CauseKind.DataTooOld, "Pods", detail, Clues.Names(pods))
         {
             Remedy =

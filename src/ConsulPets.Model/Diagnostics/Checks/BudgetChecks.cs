@@ -132,7 +132,7 @@ internal static class BudgetChecks
             }
 
             var change = new Suggestion.Change($" -ReadyWhenVoting");
-            return $"{Warning} To change that, run: {change.Text(set)}";
+            return $"{Warning} To change that, run: {change.ToCommandText(set)}";
         }
 
         if (UpdateChecks.Outdated(subject.Observation).Count > 0)

@@ -34,7 +34,7 @@ internal static class ConsulChecks
         if (isRestrictedByAcls && observation.TokenProblem is { } tokenProblem)
         {
             return CheckVerdict.Unknown(
-                $"{tokenProblem} Specify a token with -Token. {ConsulPreconditions.NewToken}",
+                $"{tokenProblem} Specify a token with -Token. {ConsulPreconditions.NewTokenAdvice}",
                 subject.RetryWithToken
             );
         }

@@ -46,7 +46,7 @@ internal sealed class FixFilter(CheckSubject subject)
         verdict with
         {
             Fix = null,
-            Withheld = $"{verdict.Fix!.Text(set.Workload)} is not suggested, because {reason}",
+            Withheld = $"{verdict.Fix!.ToCommandText(set.Workload)} is not suggested, because {reason}",
         };
 
     // The symptoms of a cause keep their results, and suggest nothing. An unknown cause explains nothing.
@@ -62,7 +62,7 @@ internal sealed class FixFilter(CheckSubject subject)
         bool isExplained = cause switch
         {
             { HasTwoClusters: true } => true,
-            { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { IsCure: true } } => false,
+            { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { MakesChanges: true } } => false,
             _ when checkName == "Operation" => cause.NeedsOwner || cause.Fix is not (null or Suggestion.Show),
             _ => isSymptom && concernsSameServers,
         };
@@ -94,7 +94,7 @@ internal sealed class FixFilter(CheckSubject subject)
 
     private CheckVerdict? WithholdWaitWithoutProgress(CheckVerdict verdict)
     {
-        if (verdict.Fix is not Suggestion.Wait || suggestedCommands.Contains(verdict.Fix.Text(set.Workload)))
+        if (verdict.Fix is not Suggestion.Wait || suggestedCommands.Contains(verdict.Fix.ToCommandText(set.Workload)))
         {
             return null;
         }
@@ -146,13 +146,13 @@ internal sealed class FixFilter(CheckSubject subject)
     private CheckVerdict? WithholdIfGitOpsReverts(CheckVerdict verdict)
     {
         ObservedWorkload workload = set.Workload;
-        IReadOnlyList<string> writes = GitOpsRules.Writes(verdict.Fix, subject.Surroundings.Update.IsOnDelete);
+        IReadOnlyList<string> writes = GitOpsRules.GetWrites(verdict.Fix, subject.Surroundings.Update.IsOnDelete);
         if (subject.Surroundings.Controller.Value is not { } controller)
         {
             return null;
         }
 
-        if (GitOpsRules.Refusal(workload.Name, workload.Scope, controller, writes) is not { } refusal)
+        if (GitOpsRules.CheckWrites(workload.Name, workload.Scope, controller, writes) is not { } refusal)
         {
             return null;
         }
@@ -160,19 +160,19 @@ internal sealed class FixFilter(CheckSubject subject)
         return Withhold(verdict, $"{controller.Title} would revert it") with
         {
             Detail =
-                $"{verdict.Detail} {controller.Title} would revert the fix ({verdict.Fix!.Text(workload)}). "
+                $"{verdict.Detail} {controller.Title} would revert the fix ({verdict.Fix!.ToCommandText(workload)}). "
                 + $"{refusal.RecommendedAction}",
         };
     }
 
     private CheckVerdict? WithholdConflictOrDuplicate(CheckVerdict verdict)
     {
-        if (hasOperation && verdict.Fix!.Interferes)
+        if (hasOperation && verdict.Fix!.InterferesWithOperation)
         {
             return Withhold(verdict, "another operation comes first");
         }
 
-        bool isNewCommand = suggestedCommands.Add(verdict.Fix!.Text(set.Workload));
+        bool isNewCommand = suggestedCommands.Add(verdict.Fix!.ToCommandText(set.Workload));
         return isNewCommand ? null : Withhold(verdict, "an earlier check suggests it");
     }
 }

@@ -128,7 +128,7 @@ internal static class MemberChecks
         }
 
         return $" Failed: {Phrases.Count(count, "client agent")}. To list the failed agents that have no Pod, run: "
-            + subject.Workload.Scope.Locate($"Find-StalePet {subject.Name} -Kind Client");
+            + subject.Workload.Scope.FormatCommand($"Find-StalePet {subject.Name} -Kind Client");
     }
 
     /// <summary>

@@ -39,7 +39,7 @@ internal static class OperationChecks
             ? $"{operation} is paused after {canary}, as its command requested. "
                 + $"Continue it only if that server works as expected.{undoAdvice}"
             : $"{operation} is in progress, or was interrupted.";
-        if (!subject.HasLeader && ConsulChecks.Leader(subject).Fix is { IsCure: true } leaderFix)
+        if (!subject.HasLeader && ConsulChecks.Leader(subject).Fix is { MakesChanges: true } leaderFix)
         {
             return CheckVerdict.Warning($"{detail} The operation cannot continue without a leader.", leaderFix);
         }

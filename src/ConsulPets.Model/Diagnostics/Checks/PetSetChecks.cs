@@ -139,7 +139,7 @@ internal static class PetSetChecks
             Result = verdict.Result,
             Detail = PlainText.Of(verdict.Detail),
             Cause = observation.Cause?.Check == name ? $"{observation.Cause.Kind}" : null,
-            Fix = verdict.Fix?.Text(observation.Workload),
+            Fix = verdict.Fix?.ToCommandText(observation.Workload),
             Target = [.. verdict.Target],
         };
 
@@ -159,8 +159,8 @@ internal static class PetSetChecks
             _ => false,
         };
         bool checkHasBetterFix =
-            cause is { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { IsCure: true } }
-            && checkVerdict.Fix is { IsCure: true };
+            cause is { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { MakesChanges: true } }
+            && checkVerdict.Fix is { MakesChanges: true };
         return CheckVerdict.Of(cause) with
         {
             Result = isSetWorking ? CheckResult.Warning : CheckResult.Failed,

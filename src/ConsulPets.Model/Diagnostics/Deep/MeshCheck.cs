@@ -78,7 +78,7 @@ internal static class MeshCheck
         if (view.BrokenLogins.Count > 0)
         {
             (string advice, ShellCommand? repair) = MeshCure.RepairLogins(set);
-            return (repair is null ? advice : $"{advice} Then run: {set.Scope.Locate(repair)}.", null);
+            return (repair is null ? advice : $"{advice} Then run: {set.Scope.FormatCommand(repair)}.", null);
         }
 
         if (view.WithOldDomain.Count > 0)

@@ -72,7 +72,7 @@ internal static partial class StartCauses
     /// <summary>Adds the file or the probe that keeps the servers of a cause from starting.</summary>
     public static Cause Explain(Clues clues, Cause cause)
     {
-        if (clues.Evidence.Start is not { } start || !cause.CanFollowChange || cause.Fix is { IsCure: true })
+        if (clues.Evidence.Start is not { } start || !cause.CanFollowChange || cause.Fix is { MakesChanges: true })
         {
             return cause;
         }

@@ -37,7 +37,7 @@ internal static partial class StartRules
                 + "which needs the other servers.",
             "Set 'podManagementPolicy: Parallel' in the manifest. Kubernetes cannot change this field, "
                 + "so delete the StatefulSet without its Pods and volumes ("
-                + workload.Scope.Locate($"kubectl delete statefulset {workload.Name} --cascade=orphan")
+                + workload.Scope.FormatCommand($"kubectl delete statefulset {workload.Name} --cascade=orphan")
                 + "), and apply the manifest again."
         );
 

@@ -150,7 +150,7 @@ internal sealed class PodBoundData
         (string remedy, Suggestion? fix) = Cure(workload);
         Advice advice = fix is null
             ? new Advice(remedy)
-            : Advice.Run($"{remedy} When the snapshot is saved", fix.For(workload));
+            : Advice.Run($"{remedy} When the snapshot is saved", fix.ToCommand(workload));
         return new PlanRefusal(ErrorId.DataWouldBeLost, $"{action} would delete data. {Detail}", advice);
     }
 

@@ -100,7 +100,7 @@ internal static class WaitRules
         }
 
         bool isTokenRejected = set.TokenProblem is null || consul.IsTokenUnknown;
-        return isTokenRejected ? ConsulPreconditions.Refusal(set) : null;
+        return isTokenRejected ? ConsulPreconditions.Check(set) : null;
     }
 
     /// <summary>
@@ -131,7 +131,7 @@ internal static class WaitRules
 
         Advice remedy = Advice.Run(
             "To correct this status without a restart",
-            new Suggestion.Repair().For(set.Workload.Name)
+            new Suggestion.Repair().ToCommand(set.Workload.Name)
         );
         return ($"{leavingPod.Name} runs, but gossip reports it as leaving", remedy);
     }
@@ -299,7 +299,8 @@ internal static class WaitRules
 
         if (observation.Workload is { Replicas: 0, Kind: PetSetKind.StatefulSet })
         {
-            return $"the set is suspended (to start it, run {new Suggestion.Resume().Text(observation.Workload)})";
+            return "the set is suspended (to start it, "
+                + $"run {new Suggestion.Resume().ToCommandText(observation.Workload)})";
         }
 
         LeaderDiagnosis? diagnosis = LeaderDiagnosis.Of(observation);

@@ -28,7 +28,7 @@ internal static class DeadServerGate
         if (view.Guards(OperationGate.Quorum))
         {
             var peer = RemoveStalePlanner.Peer(deadServer, view.Set);
-            PlanRefusal? refusal = ConsulPreconditions.RemovalRefusal(deadServer.Name, peer, view.Set);
+            PlanRefusal? refusal = ConsulPreconditions.CheckPeerRemoval(deadServer.Name, peer, view.Set);
             if (refusal is not null)
             {
                 return Blocker.Wait(OperationGate.Quorum, refusal.Message);

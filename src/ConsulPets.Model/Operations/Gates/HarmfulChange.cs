@@ -68,7 +68,7 @@ internal static class HarmfulChange
             return Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}");
         }
 
-        ShellCommand update = new Suggestion.Update(UnhealthyFirst: true).For(workload.Name);
+        ShellCommand update = new Suggestion.Update(UnhealthyFirst: true).ToCommand(workload.Name);
         if (workload.Controller is not null)
         {
             return Advice.Run("To roll back, revert the commit. After the sync", update);
@@ -83,7 +83,7 @@ internal static class HarmfulChange
             );
         }
 
-        return Advice.Run("To return to the previous revision", new Suggestion.Undo().For(workload.Name));
+        return Advice.Run("To return to the previous revision", new Suggestion.Undo().ToCommand(workload.Name));
     }
 
     /// <summary>

@@ -12,7 +12,7 @@ internal static class HealthGates
     /// </summary>
     public static Blocker? ConsulIsKnown(OperationView view)
     {
-        if (!view.Guards(OperationGate.KnownState) || ConsulPreconditions.Refusal(view.Set) is not { } refusal)
+        if (!view.Guards(OperationGate.KnownState) || ConsulPreconditions.Check(view.Set) is not { } refusal)
         {
             return null;
         }

@@ -29,7 +29,7 @@ internal static class QuorumGates
             && view.Quorum is { Voters: 2, HealthyVoters: 2 };
         return canLeave && view.HealthyVotersWithout(server) == 1
             ? null
-            : ConsulPreconditions.QuorumWouldBeLost($"{action} '{server.Name}'", view.Quorum);
+            : ConsulPreconditions.RefuseQuorumLoss($"{action} '{server.Name}'", view.Quorum);
     }
 
     public static Blocker? QuorumRemainsDuringRestart(PlannedServerChange change)
@@ -60,7 +60,7 @@ internal static class QuorumGates
         return remainingQuorum is { HasQuorum: true }
             ? null
             : Blocker.Refuse(
-                ConsulPreconditions.QuorumWouldBeLost($"Removing a server from '{view.Workload.Name}'", view.Quorum)
+                ConsulPreconditions.RefuseQuorumLoss($"Removing a server from '{view.Workload.Name}'", view.Quorum)
             );
     }
 

@@ -106,7 +106,7 @@ internal static class ProtectionPlanner
                 + "because its servers could lose contact with each other.",
             isInterrupted
                 ? "To complete the interrupted command, run: "
-                    + $"{new Suggestion.Protect(ProtectionGoal.Of(workload)).Text(workload)}"
+                    + $"{new Suggestion.Protect(ProtectionGoal.Of(workload)).ToCommandText(workload)}"
                 : "To change an image or a setting, use Update-ConsulPetSet."
         );
     }
@@ -191,7 +191,7 @@ internal static class ProtectionPlanner
                 workload,
                 $"-Enforce would also require {ProtectionStages.Describe(addedFeatures)}, which clients cannot use yet",
                 $"To add features, omit -Enforce. To preview enforcing only the features that are already on, run: "
-                    + workload.Scope.Locate($"{stages.Command(workload.Name)} -Enforce -WhatIf")
+                    + workload.Scope.FormatCommand($"{stages.Command(workload.Name)} -Enforce -WhatIf")
             );
         }
 
@@ -246,7 +246,7 @@ internal static class ProtectionPlanner
 
     private static PlanRefusal? CheckServers(PetSetObservation set)
     {
-        if (ConsulPreconditions.Refusal(set) is { } refusal)
+        if (ConsulPreconditions.Check(set) is { } refusal)
         {
             return refusal;
         }
@@ -277,7 +277,7 @@ internal static class ProtectionPlanner
             "a restart can cause an outage with fewer than three servers",
             set.Workload.Kind == PetSetKind.DaemonSet
                 ? "Run the DaemonSet on more nodes first."
-                : $"To add servers, run: {new Suggestion.Resize(FewestServers).Text(set.Workload)}"
+                : $"To add servers, run: {new Suggestion.Resize(FewestServers).ToCommandText(set.Workload)}"
         );
     }
 

@@ -30,7 +30,8 @@ internal static class Dependents
     {
         string settings = $"{{\"retry_join\":[\"{otherSet.ServiceName ?? otherSet.Name}\"]}}";
         string action = otherSet is { IsOurs: true, Tool: null }
-            ? $"To change that first, run: {new Suggestion.Change($" -ServerConfig {settings}").Text(otherSet)}"
+            ? "To change that first, run: "
+                + $"{new Suggestion.Change($" -ServerConfig {settings}").ToCommandText(otherSet)}"
             : "Change the setting 'retry_join' of these servers first.";
         return $"The servers of '{otherSet.Name}' join only through '{set.Name}', so they cannot rejoin the cluster if "
             + $"they restart afterwards. {action}";

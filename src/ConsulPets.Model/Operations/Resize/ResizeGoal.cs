@@ -66,7 +66,7 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
             ? $"'{set.FullName}' has {Phrases.Count(set.Replicas, "server")}, "
                 + "because the update replaced an interrupted command that was starting more servers. "
                 + "To start the remaining servers, run: "
-                + $"{new Suggestion.Resize(replacedState.TargetReplicas).Text(set)}"
+                + $"{new Suggestion.Resize(replacedState.TargetReplicas).ToCommandText(set)}"
             : null;
     }
 

@@ -253,7 +253,7 @@ internal static class ResizePlanner
             return OperationDecision.Done(
                 $"'{setName}' is suspended. "
                     + $"To start its {Phrases.Count(view.State.FromReplicas, "server")} again, run: "
-                    + new Suggestion.Resume().Text(view.Workload)
+                    + new Suggestion.Resume().ToCommandText(view.Workload)
             );
         }
 

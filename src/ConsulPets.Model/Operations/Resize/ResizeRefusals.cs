@@ -57,7 +57,7 @@ internal static class ResizeRefusals
                 ErrorId.LeaveOnTerminateUnknown,
                 $"The ConfigMap '{configMap}' has changed since the servers started, "
                     + $"so they can report settings that are not in effect. {problem}",
-                Advice.Run("To restart the servers first", new Suggestion.Restart().For(set))
+                Advice.Run("To restart the servers first", new Suggestion.Restart().ToCommand(set))
             )
             : new PlanRefusal(
                 ErrorId.LeaveOnTerminateUnknown,
@@ -69,7 +69,7 @@ internal static class ResizeRefusals
 
     public static PlanRefusal? OfZero(OperationView view) =>
         view is { IsStatefulSet: true, Workload.Replicas: 0 }
-            ? ConsulPreconditions.PetSetIsSuspended(view.Workload)
+            ? ConsulPreconditions.RefuseSuspendedSet(view.Workload)
             : null;
 
     private static PlanRefusal? CheckReplicas(OperationView view, ResizeGoal goal)
@@ -193,7 +193,7 @@ internal static class ResizeRefusals
                 CultureInfo.InvariantCulture,
                 $"Save a snapshot, and set the update strategy to OnDelete. "
                     + $"Then set bootstrap_expect to {servers} in the manifest, and apply it. "
-            ) + Advice.Run("To complete the change", new Suggestion.Update().For(set))
+            ) + Advice.Run("To complete the change", new Suggestion.Update().ToCommand(set))
         );
     }
 

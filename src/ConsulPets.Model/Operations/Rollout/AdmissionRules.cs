@@ -21,7 +21,7 @@ internal static class AdmissionRules
     {
         if (MustUpdateFirst(view))
         {
-            return RolloutFinding.Refuse(mutation.Refusal());
+            return RolloutFinding.Refuse(mutation.ToRefusal());
         }
 
         var step = new ConsulPetStep("store the webhook's change in", view.Workload.Name, "no server stops for it");

@@ -98,7 +98,7 @@ internal sealed record LostLabels(
             $"Change the selector first{source}. "
                 + Advice.Run(
                     "To select the servers of any revision",
-                    Suggestion.PatchService(service, patch).For(workload)
+                    Suggestion.PatchService(service, patch).ToCommand(workload)
                 )
         );
     }

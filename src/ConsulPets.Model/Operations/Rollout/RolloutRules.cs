@@ -73,7 +73,7 @@ internal static class RolloutRules
             return RolloutFinding.None;
         }
 
-        string command = new Suggestion.Protect(goal).Text(view.Workload);
+        string command = new Suggestion.Protect(goal).ToCommandText(view.Workload);
         return RolloutFinding.Warn(
             $"Protect-ConsulPetSet is not complete for '{view.Workload.Name}'. To complete it, run: {command}"
         );

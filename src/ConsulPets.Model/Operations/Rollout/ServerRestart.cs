@@ -238,7 +238,7 @@ internal static class ServerRestart
     {
         if (FindPods(view, [server]) is not [var pod, ..])
         {
-            return ConsulPreconditions.PetNotFound(server, view.Set);
+            return ConsulPreconditions.RefuseUnknownServer(server, view.Set);
         }
 
         if (view.Operation.Kind == OperationKind.Reset && view.DataClaim(pod) is null)
@@ -289,7 +289,7 @@ internal static class ServerRestart
 
     private static PlanRefusal? CheckRaft(OperationView view, ObservedPod pod, string server)
     {
-        PlanRefusal? refusal = view.Guards(OperationGate.KnownState) ? ConsulPreconditions.Refusal(view.Set) : null;
+        PlanRefusal? refusal = view.Guards(OperationGate.KnownState) ? ConsulPreconditions.Check(view.Set) : null;
         refusal ??= QuorumGates.QuorumRefusal(view, pod);
         if (refusal is not null)
         {
@@ -306,7 +306,7 @@ internal static class ServerRestart
                 $"'{server}' has just started and is not a voter yet.",
                 Advice.Run(
                     "Use -Force to restart it anyway. To wait until it is a voter",
-                    new Suggestion.Wait(WaitCondition.Stable).For(view.Workload.Name)
+                    new Suggestion.Wait(WaitCondition.Stable).ToCommand(view.Workload.Name)
                 )
             )
             : null;

@@ -150,7 +150,10 @@ internal static class ServiceExit
 
         string problem =
             $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {failure.Message}";
-        Advice advice = Advice.Run("With an account that can change the Service", selector.Fix.For(view.Workload));
+        Advice advice = Advice.Run(
+            "With an account that can change the Service",
+            selector.Fix.ToCommand(view.Workload)
+        );
         ObservedPod? selectedPod = view.Pets.FirstOrDefault(pod => pod.Name == selector.OnlyServer && pod.Ready);
         if (decision.Step is not null && selectedPod is not null && StopsServer(view, decision.Step, selectedPod))
         {
@@ -169,7 +172,7 @@ internal static class ServiceExit
     public static IEnumerable<string> Warnings(OperationObservation observation) =>
         from pod in observation.Set.Pods
         where pod is { IsOutsideService: true, Deleting: false } && !CanReturn(observation, pod)
-        let restartCommand = new Suggestion.Restart([pod.Name]).Text(observation.Set.Workload)
+        let restartCommand = new Suggestion.Restart([pod.Name]).ToCommandText(observation.Set.Workload)
         select $"Services that select the label '{ServiceLabel.Name}' leave {pod.Name} out, because an admission "
             + $"webhook would restart that server if its label changed. To give it a new Pod, run: {restartCommand}";
 

@@ -69,7 +69,7 @@ internal static class DowngradeRule
 
         Advice rollbackAdvice = Advice.Run(
             $" To return to revision {target.Revision}, which ran this image",
-            new Suggestion.Undo(target.Revision).For(workload)
+            new Suggestion.Undo(target.Revision).ToCommand(workload)
         );
         return refusal with { Advice = refusal.Advice + rollbackAdvice };
     }

@@ -48,7 +48,9 @@ internal static class UpgradeRules
                 supportedBuild is not null && currentImage.IsConsul
                     ? Advice.Run(
                         "To update to a supported version",
-                        new Suggestion.Update(currentImage.WithVersion(supportedBuild.Number)).For(change.Workload)
+                        new Suggestion.Update(currentImage.WithVersion(supportedBuild.Number)).ToCommand(
+                            change.Workload
+                        )
                     )
                     : $"Specify an image with {editionAndVersion}.";
             return new PlanRefusal(ErrorId.UpgradeNotSupported, message, "To update anyway, use -Force. " + action);

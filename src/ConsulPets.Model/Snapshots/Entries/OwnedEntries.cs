@@ -69,7 +69,7 @@ internal static class OwnedEntries
         bool isEnterprise = entry.Json.Text("Namespace").Length > 0;
         if (!entry.Kind.HasSameFields || isEnterprise || HasSensitiveField(spec))
         {
-            string showCommand = set.Scope.Locate(
+            string showCommand = set.Scope.FormatCommand(
                 $"Invoke-ConsulApi config/{entry.Id} {set.Name} | ConvertTo-Json -Depth 20"
             );
             return
@@ -89,12 +89,12 @@ internal static class OwnedEntries
             ?
             [
                 $"{problem} To create the resource, add it to your manifests, or run:",
-                SuggestCreate(entry, spec).Text(set),
+                SuggestCreate(entry, spec).ToCommandText(set),
             ]
             :
             [
                 $"{problem} To keep the restored values, put them into the manifest of the resource, and run:",
-                set.Scope.Locate(SuggestPatch(resource, spec)),
+                set.Scope.FormatCommand(SuggestPatch(resource, spec)),
             ];
     }
 

@@ -107,7 +107,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
 
         ConsulBackup? backup = null;
         var runner = new BackupRunner(Show(cluster, $"Saving a backup of {target}"), workload);
-        string listCommand = workload.Scope.Locate($"Get-ConsulBackup {workload.Name}");
+        string listCommand = workload.Scope.FormatCommand($"Get-ConsulBackup {workload.Name}");
         DescribeStop = () =>
             runner.IsStarted
                 ? $"Saving a backup of {target}: Kubernetes continues the backup. To see the result, run: {listCommand}"

@@ -108,7 +108,7 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             }
             else if (backups is { Report: null, LastRun: null })
             {
-                string runCommand = Location.Locate($"Enable-ConsulBackup {backups.PetSet} -RunNow");
+                string runCommand = Location.FormatCommand($"Enable-ConsulBackup {backups.PetSet} -RunNow");
                 await WarnAsync(
                     $"No backup of '{backups.PetSet}' has reported a result. "
                         + $"To look for older ones, use -FromVolume. To start one now, run: {runCommand}"
@@ -116,7 +116,7 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             }
             else if (backups.LacksResult(DateTimeOffset.UtcNow))
             {
-                string readCommand = Location.Locate($"Get-ConsulBackup {backups.PetSet} -FromVolume");
+                string readCommand = Location.FormatCommand($"Get-ConsulBackup {backups.PetSet} -FromVolume");
                 await WarnAsync(
                     $"The last backup of '{backups.PetSet}' has not reported its result, "
                         + $"so newer ones might exist. To read the volume, run: {readCommand}"

@@ -335,7 +335,8 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         if (isSuspended)
         {
             await WarnAsync(
-                $"'{set.FullName}' is suspended. To start its servers, run: {new Suggestion.Resume().Text(set)}"
+                $"'{set.FullName}' is suspended. To start its servers, run: "
+                    + $"{new Suggestion.Resume().ToCommandText(set)}"
             );
         }
 

@@ -26,7 +26,10 @@ public sealed class ResizeConsulPetSetCommand : OperationCmdlet
         {
             throw ErrorRecords.InvalidArgument(
                 "A pet set has at least one server.",
-                Advice.Run("To stop all servers until you resume them", new Suggestion.Suspend().For(workload.Name)),
+                Advice.Run(
+                    "To stop all servers until you resume them",
+                    new Suggestion.Suspend().ToCommand(workload.Name)
+                ),
                 Replicas
             );
         }

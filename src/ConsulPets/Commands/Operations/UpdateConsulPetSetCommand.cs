@@ -243,7 +243,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             return false;
         }
 
-        string applyCommand = workload.Scope.Locate(
+        string applyCommand = workload.Scope.FormatCommand(
             $"kubectl patch {KubernetesResource.Of(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml"
         );
         string nextStep = workload.Controller is null

@@ -49,7 +49,7 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             PetSetObservation observation = await testConnection.Observer.ObserveAsync(set, default, StopToken);
             if (observation.Consul is null)
             {
-                throw ConsulPreconditions.Refusal(observation)!.ToException(set.Name);
+                throw ConsulPreconditions.Check(observation)!.ToException(set.Name);
             }
 
             session.Datacenter = observation.ToPetSet().Datacenter;

@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Changing;
 /// <param name="pod">
 /// A Pod or a Pod template. All its containers have the same resources, and run one after another.
 /// </param>
-internal sealed class PodFit(JsonObject pod)
+internal sealed class PodAdjuster(JsonObject pod)
 {
     private const int MaxChanges = 8;
     private const decimal Mi = 1024 * 1024;
@@ -41,7 +41,7 @@ internal sealed class PodFit(JsonObject pod)
 
         if (rejection.IsByPolicy)
         {
-            return Sidecars.Allow(pod);
+            return Sidecars.AllowInjection(pod);
         }
 
         JsonNode previousResources = Resources ?? new JsonObject();
@@ -62,12 +62,12 @@ internal sealed class PodFit(JsonObject pod)
             }
         }
 
-        Use(resources);
+        SetResources(resources);
         return !JsonNode.DeepEquals(previousResources, resources);
     }
 
     /// <summary>Sets the resources of all containers.</summary>
-    public void Use(JsonNode resources)
+    public void SetResources(JsonNode resources)
     {
         foreach (
             JsonObject container in pod.ObjectsAt("spec.initContainers[]").Concat(pod.ObjectsAt("spec.containers[]"))
@@ -104,13 +104,13 @@ internal sealed class PodFit(JsonObject pod)
 
     private bool TryFitQuota(JsonNode resources, QuotaExcess excess)
     {
-        (string field, string resource) = QuotaExcess.PlaceOf(excess.Name);
+        (string field, string resource) = QuotaExcess.ParseName(excess.Name);
 
         // Without a value, a LimitRange has added its default. A value that this rejection has lowered already can be
         // low enough.
         decimal requestedAmount = FindAmount(Resources, field, resource) ?? excess.Requested;
         decimal availableAmount =
-            Math.Floor((requestedAmount - excess.Missing) / GetUnit(resource)) * GetUnit(resource);
+            Math.Floor((requestedAmount - excess.Shortfall) / GetUnit(resource)) * GetUnit(resource);
         if (
             !Minimums.TryGetValue($"{field}.{resource}", out decimal minimum)
             || availableAmount < Math.Min(minimum, requestedAmount)

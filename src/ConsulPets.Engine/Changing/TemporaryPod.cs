@@ -9,13 +9,18 @@ namespace ConsulPets.Engine.Changing;
 /// </param>
 /// <param name="LacksImage">Whether the node could not get the image.</param>
 /// <param name="HasStarted">Whether the command has started, although it did not run to its end.</param>
-internal sealed record ShortPodResult(int? ExitCode, string Output, bool LacksImage = false, bool HasStarted = false);
+internal sealed record TemporaryPodResult(
+    int? ExitCode,
+    string Output,
+    bool LacksImage = false,
+    bool HasStarted = false
+);
 
 /// <summary>
 /// Creates a Pod for a task, and deletes it afterwards. A Pod with the same name is from an interrupted command, so the
 /// caller needs the set's Lease or a unique name.
 /// </summary>
-internal sealed class ShortPod(ClusterConnection cluster)
+internal sealed class TemporaryPod(ClusterConnection cluster)
 {
     /// <summary>Long enough for an autoscaler to add a node, and for that node to get the image.</summary>
     public static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
@@ -27,17 +32,17 @@ internal sealed class ShortPod(ClusterConnection cluster)
     private static readonly TimeSpan StuckTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Runs a Pod of <see cref="HelperPod.ForCommand"/> to its end. The command must succeed again if it has run
+    /// Runs a Pod of <see cref="HelperPod.BuildForCommand"/> to its end. The command must succeed again if it has run
     /// before.
     /// </summary>
     /// <exception cref="ConsulPetsException">
     /// KubernetesForbidden, KubernetesInvalid, and others, if the Pod cannot be created.
     /// </exception>
-    public async Task<ShortPodResult> RunAsync(JsonObject pod, CancellationToken cancellationToken)
+    public async Task<TemporaryPodResult> RunAsync(JsonObject pod, CancellationToken cancellationToken)
     {
         // Ends the Pod if this command is killed.
         pod["spec"]!["activeDeadlineSeconds"] = (int)StartTimeout.TotalSeconds;
-        ShortPodResult result = await UseAsync(
+        TemporaryPodResult result = await UseAsync(
             pod,
             events => WaitAsync(pod, events, cancellationToken),
             cancellationToken
@@ -181,7 +186,7 @@ internal sealed class ShortPod(ClusterConnection cluster)
         }
     }
 
-    private async Task<ShortPodResult> WaitAsync(
+    private async Task<TemporaryPodResult> WaitAsync(
         JsonObject manifest,
         ClusterEvents events,
         CancellationToken cancellationToken
@@ -191,7 +196,7 @@ internal sealed class ShortPod(ClusterConnection cluster)
         long? stuckSince = null;
         bool isRunning = false;
         string pullProblem = string.Empty;
-        ShortPodResult? result = null;
+        TemporaryPodResult? result = null;
         var waiter = new ClusterWaiter(cluster.Clock, StartTimeout)
         {
             Events = events,
@@ -204,10 +209,10 @@ internal sealed class ShortPod(ClusterConnection cluster)
         }
 
         return isRunning
-            ? new ShortPodResult(null, $"the Pod {name} does not finish", HasStarted: true)
+            ? new TemporaryPodResult(null, $"the Pod {name} does not finish", HasStarted: true)
             : CreateNotStartedResult(lastState);
 
-        ShortPodResult CreateNotStartedResult(string? state) =>
+        TemporaryPodResult CreateNotStartedResult(string? state) =>
             new(null, $"the Pod {name} does not start: {state}", pullProblem.Length > 0);
 
         async Task<string?> CheckAsync()
@@ -219,15 +224,15 @@ internal sealed class ShortPod(ClusterConnection cluster)
                 cancellationToken
             );
             result = json is null
-                ? new ShortPodResult(null, $"the Pod {name} was deleted")
-                : FindResult(json.Value, ContainerOf(manifest));
+                ? new TemporaryPodResult(null, $"the Pod {name} was deleted")
+                : FindResult(json.Value, GetContainerName(manifest));
             if (result is not null)
             {
                 return null;
             }
 
-            ObservedPod pod = WorkloadReader.Pod(json!.Value, ContainerOf(manifest));
-            string state = StateOf(pod);
+            ObservedPod pod = WorkloadReader.Pod(json!.Value, GetContainerName(manifest));
+            string state = DescribeState(pod);
             isRunning = pod.Running;
             if (
                 pod.Waiting.FirstOrDefault(container =>
@@ -245,7 +250,7 @@ internal sealed class ShortPod(ClusterConnection cluster)
 
                 if (!willRetry)
                 {
-                    result = new ShortPodResult(null, pullProblem, LacksImage: true);
+                    result = new TemporaryPodResult(null, pullProblem, LacksImage: true);
                     return null;
                 }
             }
@@ -269,10 +274,10 @@ internal sealed class ShortPod(ClusterConnection cluster)
     }
 
     /// <summary>Returns the name of the container that does the work. A webhook can put others before it.</summary>
-    public static string ContainerOf(JsonObject pod) => (string)pod["spec"]!["containers"]![0]!["name"]!;
+    public static string GetContainerName(JsonObject pod) => (string)pod["spec"]!["containers"]![0]!["name"]!;
 
     /// <summary>Returns what a Pod does, or what it waits for.</summary>
-    public static string StateOf(ObservedPod pod) =>
+    public static string DescribeState(ObservedPod pod) =>
         pod switch
         {
             { Node: null, PhaseDetail: { } detail } => $"waiting for a node: {detail}",
@@ -286,19 +291,19 @@ internal sealed class ShortPod(ClusterConnection cluster)
     private Task<bool> DeleteAsync(string namespaceName, string name, CancellationToken cancellationToken) =>
         cluster.Api.DeleteAsync(KubernetesResource.Pods, namespaceName, name, uid: null, cancellationToken);
 
-    private static ShortPodResult? FindResult(JsonElement pod, string container)
+    private static TemporaryPodResult? FindResult(JsonElement pod, string container)
     {
         // With a reason, Kubernetes ended the Pod, for example because the node is full.
         if (pod.Text("status", "phase") == "Failed" && pod.TextOrNull("status", "reason") is { } reason)
         {
-            return new ShortPodResult(null, $"{reason}: {pod.Text("status", "message")}".TrimEnd(' ', ':'));
+            return new TemporaryPodResult(null, $"{reason}: {pod.Text("status", "message")}".TrimEnd(' ', ':'));
         }
 
         return pod.Items("status", "containerStatuses")
             .Where(status => status.Text("name") == container)
             .Select(static status => status.Find("state", "terminated"))
             .OfType<JsonElement>()
-            .Select(static termination => new ShortPodResult(
+            .Select(static termination => new TemporaryPodResult(
                 termination.Count("exitCode"),
                 termination.Text("message").Trim()
             ))
