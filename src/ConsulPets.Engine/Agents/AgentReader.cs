@@ -146,7 +146,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         if (file is null)
         {
             IReadOnlyList<GossipPool>? pools = await cluster.ReadOptionalAsync(
-                timeoutToken => cluster.Agent(set.Workload, pod).GossipPoolsAsync(timeoutToken, isLocal: true),
+                timeoutToken => cluster.Agent(set.Workload, pod).ReadGossipPoolsAsync(timeoutToken, isLocal: true),
                 cancellationToken
             );
             encodedKeys = pools?.SelectMany(static pool => pool.Keys.Keys) ?? [];

@@ -252,7 +252,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             return "a server must respond";
         }
 
-        IReadOnlyList<CatalogNode> nodes = await cluster.Agent(set).CatalogNodesAsync(cancellationToken);
+        IReadOnlyList<CatalogNode> nodes = await cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken);
         HashSet<string> registeredNames =
         [
             .. nodes.Where(static node => node.IsComplete).Select(static node => node.Name),

@@ -64,7 +64,7 @@ internal sealed partial class BackupScheduler
         }
 
         var vaultSettings = await cluster.ReadOptionalAsync(
-            timeoutToken => cluster.Agent(set).VaultAsync(timeoutToken),
+            timeoutToken => cluster.Agent(set).FindVaultAsync(timeoutToken),
             cancellationToken
         );
         return vaultSettings is { } vault && VaultRisk.CanLogIn(vault);

@@ -49,7 +49,7 @@ internal sealed partial class AgentConnection
             return false;
         }
 
-        using HttpRequestMessage request = Request(HttpMethod.Get, "v1/acl/token/self?consistent", null);
+        using HttpRequestMessage request = CreateRequest(HttpMethod.Get, "v1/acl/token/self?consistent", null);
         using HttpResponseMessage response = await SendAsync(
             request,
             HttpCompletionOption.ResponseContentRead,

@@ -25,7 +25,7 @@ internal sealed partial class AgentConnection(
     public string Name => name;
 
     /// <summary>The longest time without data in the body of a response.</summary>
-    public TimeSpan LongestSilence { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     public Action? OnResponse { get; set; }
 
@@ -35,7 +35,7 @@ internal sealed partial class AgentConnection(
     /// Whether a later command can use the connection before it has seen the Pod again. An IP address can belong to
     /// another Pod by then.
     /// </summary>
-    public bool CanBeRemembered => route != ConsulRoute.Direct;
+    public bool CanBeReused => route != ConsulRoute.Direct;
 
     private Action<HttpRequestMessage>? OnRequest { get; init; }
 
@@ -49,7 +49,7 @@ internal sealed partial class AgentConnection(
         PetSetCredentials? credentials = null
     )
     {
-        var route = PodRoute.To(api.Connection, namespaceName, pod);
+        var route = PodRoute.GetOrCreate(api.Connection, namespaceName, pod);
         return new AgentConnection(
             pod.Name,
             ConsulRoute.ApiProxy,
@@ -63,7 +63,7 @@ internal sealed partial class AgentConnection(
 
         string Describe(HttpRequestMessage request)
         {
-            if (route.ForwardsRequest(request.Method))
+            if (route.UsesPortForwardFor(request.Method))
             {
                 return $"{request.Method} {request.RequestUri} by port-forward to {pod.Name}";
             }
@@ -73,16 +73,16 @@ internal sealed partial class AgentConnection(
         }
     }
 
-    public static AgentConnection To(ConsulAddress address, string? token) =>
+    public static AgentConnection ForAddress(ConsulAddress address, string? token) =>
         new(
             address.UnixSocket ?? address.Server.GetLeftPart(UriPartial.Authority),
             null,
-            _ => Task.FromResult(AgentHttpClient.To(address)),
+            _ => Task.FromResult(AgentHttpClient.GetOrCreate(address)),
             token
         );
 
     /// <param name="tokenOverride">The ACL token; null for that of the connection.</param>
-    public static HttpRequestMessage Request(HttpMethod method, string path, string? tokenOverride)
+    public static HttpRequestMessage CreateRequest(HttpMethod method, string path, string? tokenOverride)
     {
         var request = new HttpRequestMessage(method, path);
         if (tokenOverride is not null)
@@ -113,7 +113,7 @@ internal sealed partial class AgentConnection(
     /// Returns the token for a request about the agent itself, if the response shows that it does not know the set's
     /// token.
     /// </summary>
-    public async Task<string?> RecoveryTokenAsync(string path, string response, CancellationToken cancellationToken)
+    public async Task<string?> FindRecoveryTokenAsync(string path, string response, CancellationToken cancellationToken)
     {
         if (token is not null || credentials is null)
         {
@@ -148,7 +148,7 @@ internal sealed partial class AgentConnection(
         CancellationToken cancellationToken
     )
     {
-        using HttpRequestMessage request = Request(method, path, tokenOverride);
+        using HttpRequestMessage request = CreateRequest(method, path, tokenOverride);
         request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
         using HttpResponseMessage response = await SendAsync(
             request,
@@ -178,7 +178,7 @@ internal sealed partial class AgentConnection(
                     }
                 }
 
-                if (await RecoveryTokenAsync(path, text, cancellationToken) is { } recoveryToken)
+                if (await FindRecoveryTokenAsync(path, text, cancellationToken) is { } recoveryToken)
                 {
                     return await SendAsync(method, path, body, recoveryToken, timeout, cancellationToken);
                 }
@@ -186,7 +186,7 @@ internal sealed partial class AgentConnection(
 
             if (tokenOverride != AnonymousToken)
             {
-                CheckToken(text);
+                ThrowIfTokenIsAtFault(text);
             }
         }
 
@@ -206,7 +206,7 @@ internal sealed partial class AgentConnection(
         return new ConsulResponse((int)response.StatusCode, content, isFiltered)
         {
             ClockOffset = offset.Duration() > TimeSpan.FromSeconds(2) ? offset : TimeSpan.Zero,
-            Index = ConsulResponse.IndexOf(response),
+            Index = ConsulResponse.FindIndex(response),
         };
     }
 
@@ -231,7 +231,7 @@ internal sealed partial class AgentConnection(
 
         if (route != ConsulRoute.ApiProxy && !OmitsPassword)
         {
-            request.Headers.Authorization = ConsulEnvironment.Authorization();
+            request.Headers.Authorization = ConsulEnvironment.GetAuthorization();
         }
 
         // If a connection closes without a response, .NET repeats a request that has no content.
@@ -249,16 +249,19 @@ internal sealed partial class AgentConnection(
             OnRequest?.Invoke(request);
             bool canReadAhead =
                 request.Method == HttpMethod.Get
-                && CanBeRemembered
+                && CanBeReused
                 && completion == HttpCompletionOption.ResponseContentRead;
             HttpResponseMessage response = canReadAhead
                 ? await ReadAhead.SendAsync(client, request, CreateSender(client, timeout), deadline.Token)
                 : await client.SendAsync(request, completion, deadline.Token);
             OnResponse?.Invoke();
-            if (request.Method != HttpMethod.Get && await RestrictedWriteException.IsInAsync(response, deadline.Token))
+            if (
+                request.Method != HttpMethod.Get
+                && await RestrictedWriteException.IsRestrictedAsync(response, deadline.Token)
+            )
             {
                 response.Dispose();
-                throw RestrictedWriteException.ErrorOfFixedRoute(name, route);
+                throw RestrictedWriteException.CreateFixedRouteError(name, route);
             }
 
             return response;
@@ -307,7 +310,7 @@ internal sealed partial class AgentConnection(
         async Task<int> ReadAsync()
         {
             using var idleTimeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            idleTimeoutSource.CancelAfter(LongestSilence);
+            idleTimeoutSource.CancelAfter(IdleTimeout);
             try
             {
                 return await body.ReadAsync(chunk, idleTimeoutSource.Token);
@@ -319,7 +322,7 @@ internal sealed partial class AgentConnection(
             {
                 string problem =
                     exception is OperationCanceledException
-                        ? FormattableString.Invariant($"no more data within {LongestSilence.TotalSeconds:0} seconds")
+                        ? FormattableString.Invariant($"no more data within {IdleTimeout.TotalSeconds:0} seconds")
                         : exception.GetBaseException().Message.TrimEnd('.');
                 Uri address = response.RequestMessage!.RequestUri!;
                 throw CreateUnreachableError(
@@ -340,7 +343,7 @@ internal sealed partial class AgentConnection(
 
     /// <summary>Explains why Consul denied a request, if the set's own token is the reason.</summary>
     /// <param name="response">The body of the response with status 403.</param>
-    public void CheckToken(string response)
+    public void ThrowIfTokenIsAtFault(string response)
     {
         if (token is not null || credentials is null || IsEndpointBlocked(response))
         {
@@ -414,7 +417,7 @@ internal sealed partial class AgentConnection(
                 case ConsulPetsException moduleError:
                     return moduleError;
                 case CertificateNotTrustedException certificateError:
-                    return ConsulTls.NotTrusted(name, certificateError);
+                    return ConsulTls.CreateNotTrustedError(name, certificateError);
             }
         }
 

@@ -9,14 +9,14 @@ internal static class AgentHttpClient
     /// <summary>
     /// The most port-forwards to one Pod at a time. Each is a socket of the API server and of the kubelet too.
     /// </summary>
-    public const int MostPortForwards = 8;
+    public const int MaxPortForwards = 8;
 
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly ConcurrentDictionary<ConsulAddress, HttpClient> ClientsByAddress = new();
 
     /// <summary>Returns a client whose connections stay open for the life of the process.</summary>
-    public static HttpClient To(ConsulAddress address) => ClientsByAddress.GetOrAdd(address, static address =>
+    public static HttpClient GetOrCreate(ConsulAddress address) => ClientsByAddress.GetOrAdd(address, static address =>
         {
             var handler = new SocketsHttpHandler { ConnectTimeout = ConnectTimeout };
             if (address.UnixSocket is { } path)
@@ -38,7 +38,7 @@ internal static class AgentHttpClient
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
-            MaxConnectionsPerServer = MostPortForwards,
+            MaxConnectionsPerServer = MaxPortForwards,
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
             ConnectCallback = async (_, cancellationToken) => await pod.ConnectAsync(cancellationToken),
         };
@@ -72,7 +72,7 @@ internal static class AgentHttpClient
         var client = new HttpClient(handler) { BaseAddress = root, Timeout = Timeout.InfiniteTimeSpan };
         if (root.Scheme == Uri.UriSchemeHttps)
         {
-            handler.SslOptions = tls.Options();
+            handler.SslOptions = tls.CreateOptions();
 
             // .NET sends and verifies the name in the Host header, whatever the TLS options say.
             client.DefaultRequestHeaders.Host = tls.ServerName;

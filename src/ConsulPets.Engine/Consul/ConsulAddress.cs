@@ -14,13 +14,14 @@ internal sealed record ConsulAddress
     public ConsulTls Tls { get; init; } = ConsulTls.None;
 
     public static bool HasTokenInEnvironment =>
-        (ConsulEnvironment.Text("CONSUL_HTTP_TOKEN") ?? ConsulEnvironment.Text("CONSUL_HTTP_TOKEN_FILE")) is not null;
+        (ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN") ?? ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN_FILE"))
+            is not null;
 
-    public static string? FromEnvironment() => ConsulEnvironment.Text("CONSUL_HTTP_ADDR");
+    public static string? FromEnvironment() => ConsulEnvironment.GetString("CONSUL_HTTP_ADDR");
 
     public static string? TokenFromEnvironment()
     {
-        if (ConsulEnvironment.Text("CONSUL_HTTP_TOKEN") is { } token)
+        if (ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN") is { } token)
         {
             return token;
         }
@@ -61,7 +62,7 @@ internal sealed record ConsulAddress
         }
         else if (!address.Contains("://", StringComparison.Ordinal))
         {
-            string scheme = ConsulEnvironment.Flag("CONSUL_HTTP_SSL") is true ? "https" : "http";
+            string scheme = ConsulEnvironment.GetBoolean("CONSUL_HTTP_SSL") is true ? "https" : "http";
             url = $"{scheme}://{address}";
         }
 
@@ -89,7 +90,7 @@ internal sealed record ConsulAddress
     }
 
     /// <summary>Returns the address of a Pod's agent in the cluster's network.</summary>
-    public static ConsulAddress Of(ObservedPod pod, ConsulTls tls)
+    public static ConsulAddress FromPod(ObservedPod pod, ConsulTls tls)
     {
         string ip = pod.PodIP ?? string.Empty;
         string host = ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip;

@@ -43,7 +43,7 @@ internal sealed partial class ConsulClient
     public Task<AgentConnection> PinAsync(CancellationToken cancellationToken) => agent.PinAsync(cancellationToken);
 
     /// <summary>Returns which keys a request would delete now. A token can lack the permission to list them.</summary>
-    public async Task<string> DescribeDeletedAsync(
+    public async Task<string> DescribeDeletedKeysAsync(
         ApiRequest request,
         IReadOnlyList<string> prefixes,
         CancellationToken cancellationToken
@@ -57,7 +57,7 @@ internal sealed partial class ConsulClient
             {
                 ConsulResponse response = await agent.SendAsync(
                     HttpMethod.Get,
-                    request.ListKeys(prefix).Address,
+                    request.CreateKeyListRequest(prefix).Address,
                     null,
                     cancellationToken
                 );
@@ -84,7 +84,7 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        using HttpRequestMessage request = AgentConnection.Request(
+        using HttpRequestMessage request = AgentConnection.CreateRequest(
             new HttpMethod(call.Request.Method),
             call.Request.Address,
             tokenOverride
@@ -107,7 +107,8 @@ internal sealed partial class ConsulClient
             bool canRepeat = status == 403 && !call.Request.IsWrite && tokenOverride is null;
             if (
                 canRepeat
-                && await agent.RecoveryTokenAsync(call.Request.Address, text, cancellationToken) is { } recoveryToken
+                && await agent.FindRecoveryTokenAsync(call.Request.Address, text, cancellationToken)
+                    is { } recoveryToken
             )
             {
                 return await InvokeAsync(call, target, recoveryToken, cancellationToken);
@@ -121,7 +122,7 @@ internal sealed partial class ConsulClient
 
             body.WriteTo(target);
         }
-        else if (call.Request.IsEndless)
+        else if (call.Request.IsStreaming)
         {
             using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
             while (await reader.ReadLineAsync(cancellationToken) is { } line)
@@ -156,7 +157,7 @@ internal sealed partial class ConsulClient
             && text.Contains("not found", StringComparison.Ordinal);
         if (status == 403 && !isAboutToken)
         {
-            agent.CheckToken(text);
+            agent.ThrowIfTokenIsAtFault(text);
         }
 
         if (status is 403 or 429 or >= 500)

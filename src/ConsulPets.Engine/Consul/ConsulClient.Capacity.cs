@@ -12,7 +12,7 @@ internal sealed partial class ConsulClient
     private const long DefaultTrailingLogs = 10240;
 
     /// <summary>Returns the metrics of the last ten seconds; null if the agent has none yet.</summary>
-    public async Task<ObservedLoad?> LoadAsync(ObservedPod pod, bool isLeader, CancellationToken cancellationToken)
+    public async Task<ObservedLoad?> ReadLoadAsync(ObservedPod pod, bool isLeader, CancellationToken cancellationToken)
     {
         string[] paths = isLeader || pod.HasGuard ? ["v1/agent/metrics", "v1/agent/self"] : ["v1/agent/metrics"];
         JsonElement[] responses = await Task.WhenAll(
@@ -114,7 +114,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the active CA of the service mesh; null if the mesh is off.</summary>
-    public async Task<ObservedMeshCA?> MeshCAAsync(CancellationToken cancellationToken)
+    public async Task<ObservedMeshCA?> FindMeshCAAsync(CancellationToken cancellationToken)
     {
         if (await IsMeshOffAsync(cancellationToken))
         {
@@ -161,7 +161,7 @@ internal sealed partial class ConsulClient
     /// Returns the Vault that is the CA of the service mesh. Null if the mesh has another CA, or if the token cannot
     /// read the settings.
     /// </summary>
-    public async Task<ObservedVault?> VaultAsync(CancellationToken cancellationToken)
+    public async Task<ObservedVault?> FindVaultAsync(CancellationToken cancellationToken)
     {
         if (await IsMeshOffAsync(cancellationToken))
         {

@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Consul;
 
 internal sealed partial class ConsulClient
 {
-    public async Task<IReadOnlyList<CatalogNode>> CatalogNodesAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<CatalogNode>> ReadCatalogNodesAsync(CancellationToken cancellationToken)
     {
         JsonElement nodes = await GetAsync("v1/catalog/nodes", "node:read", cancellationToken);
         return [.. nodes.EnumerateArray().Select(ParseNode)];
@@ -14,7 +14,7 @@ internal sealed partial class ConsulClient
             new(node.Text("Node"), node.Text("ID"), node.Text("Datacenter"), node.Find("TaggedAddresses") is not null);
     }
 
-    public async Task<IReadOnlyList<ObservedSession>> SessionsAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedSession>> ReadSessionsAsync(CancellationToken cancellationToken)
     {
         JsonElement sessions = await GetAsync("v1/session/list?stale", "session:read", cancellationToken);
         return [.. sessions.Items().Select(ParseSession)];
@@ -38,7 +38,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the health checks of services that are critical.</summary>
-    public async Task<IReadOnlyList<JsonElement>> CriticalChecksAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<JsonElement>> ReadCriticalChecksAsync(CancellationToken cancellationToken)
     {
         JsonElement checks = await GetAsync("v1/health/state/critical?stale", "service:read", cancellationToken);
         return [.. checks.Items().Where(static check => check.Text("ServiceName").Length > 0)];
@@ -57,14 +57,14 @@ internal sealed partial class ConsulClient
     /// Returns the output of a check that this agent runs. The catalog gets it minutes later, unless the status
     /// changes.
     /// </summary>
-    public async Task<string> CheckOutputAsync(string check, CancellationToken cancellationToken)
+    public async Task<string> ReadCheckOutputAsync(string check, CancellationToken cancellationToken)
     {
         JsonElement checks = await GetAsync("v1/agent/checks", "service:read", cancellationToken);
         return checks.Text(check, "Output");
     }
 
     /// <summary>Returns the names of the services that applications have registered on a node.</summary>
-    public async Task<IReadOnlyList<string>> ServicesOfNodeAsync(string node, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> ReadServiceNamesAsync(string node, CancellationToken cancellationToken)
     {
         string path = $"v1/catalog/node-services/{Uri.EscapeDataString(node)}?stale";
         JsonElement response = await GetAsync(path, "service:read", cancellationToken);
@@ -72,7 +72,10 @@ internal sealed partial class ConsulClient
     }
 
     /// <param name="stale">True to read this server's own copy.</param>
-    public async Task<IReadOnlyList<Registration>> RegistrationsAsync(bool stale, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<Registration>> ReadRegistrationsAsync(
+        bool stale,
+        CancellationToken cancellationToken
+    )
     {
         JsonElement entries = await GetAsync(
             WithStale("v1/catalog/service/consul", stale),

@@ -8,8 +8,8 @@ namespace ConsulPets.Engine.Consul;
 /// <summary>The last snapshot of a server, and which optional kinds of data it has.</summary>
 /// <param name="SnapshotIndex">The index of the Raft snapshot that the server loads when it starts.</param>
 /// <param name="HasTokens">False in a secondary datacenter that does not replicate tokens.</param>
-/// <param name="LargestValue">The most bytes that the server accepts for the value of a key.</param>
-internal sealed record ServerStore(long SnapshotIndex, bool HasAcls, bool HasTokens, bool HasMesh, long LargestValue);
+/// <param name="MaxValueBytes">The most bytes that the server accepts for the value of a key.</param>
+internal sealed record ServerStore(long SnapshotIndex, bool HasAcls, bool HasTokens, bool HasMesh, long MaxValueBytes);
 
 /// <content>A server's own copy of the data. A snapshot would show it too, but makes a gap in that copy
 /// permanent.</content>
@@ -19,7 +19,7 @@ internal sealed partial class ConsulClient
     /// Returns the index of the last entry that Raft has handed over to the data store, and whether entries are still
     /// waiting there.
     /// </summary>
-    public async Task<(long Index, bool IsBusy)> AppliedAsync(CancellationToken cancellationToken)
+    public async Task<(long Index, bool IsBusy)> ReadAppliedIndexAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
         JsonElement raft = self.Find("Stats", "raft") ?? default;
@@ -31,7 +31,7 @@ internal sealed partial class ConsulClient
     /// Returns the index of the last change to any service, check, or config entry. Even an empty list has the index of
     /// its whole table.
     /// </summary>
-    public async Task<long?> LastMeshChangeAsync(CancellationToken cancellationToken)
+    public async Task<long?> ReadLastMeshChangeAsync(CancellationToken cancellationToken)
     {
         string[] paths =
         [
@@ -45,7 +45,7 @@ internal sealed partial class ConsulClient
         return responses.Max(static response => response.Index);
     }
 
-    public async Task<ServerStore> StoreAsync(CancellationToken cancellationToken)
+    public async Task<ServerStore> ReadStoreAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
         _ = long.TryParse(
@@ -60,7 +60,7 @@ internal sealed partial class ConsulClient
         bool hasTokens = hasAcls && (isPrimary || settings.Is("ACLTokenReplication"));
         long maxValueBytes = Math.Clamp(
             settings.Number("KVMaxValueSize") ?? 0,
-            KeyEntry.TransactionBytes,
+            KeyEntry.MaxTransactionBytes,
             int.MaxValue
         );
         return new ServerStore(index, hasAcls, hasTokens, settings.Is("ConnectEnabled"), maxValueBytes);
@@ -71,7 +71,7 @@ internal sealed partial class ConsulClient
     /// The index of the last change of the list, and whether Consul rejects the name of a key in its path.
     /// </returns>
     /// <exception cref="ConsulPetsException">ConsulResultsFiltered, ConsulPermissionDenied, and others.</exception>
-    public async Task<(long? Index, bool IsRejected)> OwnListAsync(
+    public async Task<(long? Index, bool IsRejected)> ReadLocalListAsync(
         DataList list,
         bool inAllNamespaces,
         Action<ReadOnlyMemory<byte>> onItem,
@@ -109,7 +109,7 @@ internal sealed partial class ConsulClient
             {
                 throw new ConsulPetsException(
                     ErrorId.ConsulResultsFiltered,
-                    $"The token cannot read all {list.Content}.",
+                    $"The token cannot read all {list.Description}.",
                     $"Use -Token to specify an ACL token with the permission {list.Permission}.",
                     Name
                 );
@@ -120,17 +120,17 @@ internal sealed partial class ConsulClient
                 using Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
                 long byteCount = await JsonList.ReadAsync(body, onItem, deadline.Token);
                 Interlocked.Add(ref receivedBytes, byteCount);
-                return (ConsulResponse.IndexOf(response), false);
+                return (ConsulResponse.FindIndex(response), false);
             }
 
             ConsulResponse failure = await ReadResponseAsync(response, deadline.Token);
-            if (list.NamesKey && RejectsName(failure))
+            if (list.HasKeyInPath && RejectsName(failure))
             {
                 return (null, true);
             }
 
             ThrowUnlessEmptyList(response, failure, list.Permission);
-            return (ConsulResponse.IndexOf(response), false);
+            return (ConsulResponse.FindIndex(response), false);
         }
         catch (Exception exception)
             when (exception is not ConsulPetsException && !cancellationToken.IsCancellationRequested)
@@ -138,7 +138,7 @@ internal sealed partial class ConsulClient
             // The text of a JSON error can quote a value.
             throw new ConsulPetsException(
                 ErrorId.ConsulRequestFailed,
-                $"Consul on '{Name}' did not return all {list.Content}.",
+                $"Consul on '{Name}' did not return all {list.Description}.",
                 "Retry.",
                 Name
             );
@@ -149,11 +149,11 @@ internal sealed partial class ConsulClient
     {
         if (response.StatusCode == HttpStatusCode.Forbidden)
         {
-            agent.CheckToken(GetText(failure));
+            agent.ThrowIfTokenIsAtFault(GetText(failure));
         }
 
         // An empty list of keys has the status 404, and an index like any other list.
-        if (response.StatusCode != HttpStatusCode.NotFound || ConsulResponse.IndexOf(response) is null)
+        if (response.StatusCode != HttpStatusCode.NotFound || ConsulResponse.FindIndex(response) is null)
         {
             EnsureSuccess(failure, permission);
         }

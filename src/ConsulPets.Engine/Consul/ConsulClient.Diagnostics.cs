@@ -19,11 +19,11 @@ internal sealed partial class ConsulClient
             ),
         ];
 
-    public async Task<JsonElement> HealthReportAsync(CancellationToken cancellationToken) =>
+    public async Task<JsonElement> ReadHealthReportAsync(CancellationToken cancellationToken) =>
         ParseJson(await RequestAutopilotHealthAsync(cancellationToken));
 
     /// <summary>Returns the dates of the license of Consul Enterprise. Null if the agent has none.</summary>
-    public async Task<(DateTimeOffset Expires, DateTimeOffset? Terminates)?> LicenseAsync(
+    public async Task<(DateTimeOffset Expires, DateTimeOffset? Terminates)?> FindLicenseAsync(
         CancellationToken cancellationToken
     )
     {
@@ -37,7 +37,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the setting <c>log_level</c>.</summary>
-    public async Task<string> LogLevelAsync(CancellationToken cancellationToken)
+    public async Task<string> ReadLogLevelAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
         return self.TextOrNull("DebugConfig", "Logging", "LogLevel") ?? self.Text("DebugConfig", "LogLevel");
@@ -56,7 +56,7 @@ internal sealed partial class ConsulClient
         using HttpResponseMessage response = await agent.SendAsync(
             request,
             HttpCompletionOption.ResponseHeadersRead,
-            agent.LongestSilence,
+            agent.IdleTimeout,
             cancellationToken
         );
         if (!response.IsSuccessStatusCode)

@@ -27,7 +27,7 @@ internal sealed partial class ConsulClient
     /// <summary>
     /// Returns the agent's datacenter, and the primary one. Both are null if the token cannot read them.
     /// </summary>
-    public async Task<(string? Own, string? Primary)> DatacentersAsync(CancellationToken cancellationToken)
+    public async Task<(string? Own, string? Primary)> ReadDatacentersAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await TryGetAsync("v1/agent/self", "agent:read", cancellationToken) ?? default;
         return (
@@ -57,7 +57,7 @@ internal sealed partial class ConsulClient
     /// <summary>
     /// Returns the entries of a kind that the token can read. Null if this version of Consul does not have the kind.
     /// </summary>
-    public async Task<(JsonObject[]? Entries, bool IsFiltered)> ConfigEntriesAsync(
+    public async Task<(JsonObject[]? Entries, bool IsFiltered)> ReadConfigEntriesAsync(
         string kind,
         KeyScope? scope,
         bool stale,
@@ -73,11 +73,11 @@ internal sealed partial class ConsulClient
         return (isUnknownKind ? null : ParseObjects(EnsureSuccess(response, EntryPermission)), response.IsFiltered);
     }
 
-    public async Task<JsonObject[]> IntentionsAsync(CancellationToken cancellationToken) =>
+    public async Task<JsonObject[]> ReadIntentionsAsync(CancellationToken cancellationToken) =>
         ParseObjects(await ListAsync("v1/connect/intentions?consistent", EntryPermission, cancellationToken));
 
     /// <returns>Null if no intention has the ID.</returns>
-    public async Task<JsonObject?> IntentionAsync(string id, CancellationToken cancellationToken)
+    public async Task<JsonObject?> FindIntentionAsync(string id, CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.GetAsync(
             $"v1/connect/intentions/{Uri.EscapeDataString(id)}?consistent",
@@ -88,7 +88,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <param name="index">The index that the entry must have, or 0 if it must not exist.</param>
-    public Task<EntryAnswer> WriteConfigEntryAsync(
+    public Task<EntryWriteResult> WriteConfigEntryAsync(
         JsonObject entry,
         long index,
         KeyScope? scope,
@@ -104,7 +104,7 @@ internal sealed partial class ConsulClient
     /// <param name="id">
     /// The intention to overwrite. With null, Consul rejects the write if the intention exists.
     /// </param>
-    public Task<EntryAnswer> WriteIntentionAsync(
+    public Task<EntryWriteResult> WriteIntentionAsync(
         JsonObject intention,
         string? id,
         CancellationToken cancellationToken
@@ -118,7 +118,7 @@ internal sealed partial class ConsulClient
                 cancellationToken
             );
 
-    private async Task<EntryAnswer> WriteEntryAsync(
+    private async Task<EntryWriteResult> WriteEntryAsync(
         HttpMethod method,
         string path,
         JsonObject body,
@@ -135,11 +135,11 @@ internal sealed partial class ConsulClient
         );
         if (response.Status is 400 or 413 || (response.Status == 500 && !isTransient))
         {
-            return new EntryAnswer(IsWritten: false, text, IsUndecodable: response.Status == 400);
+            return new EntryWriteResult(IsWritten: false, text, IsUndecodable: response.Status == 400);
         }
 
         JsonElement result = ParseJson(EnsureSuccess(response, EntryPermission));
-        return new EntryAnswer(IsWritten: result.ValueKind != JsonValueKind.False);
+        return new EntryWriteResult(IsWritten: result.ValueKind != JsonValueKind.False);
     }
 
     private JsonObject[] ParseObjects(ConsulResponse response) =>
@@ -157,4 +157,4 @@ internal sealed partial class ConsulClient
 /// <param name="IsUndecodable">
 /// Whether Consul cannot read the entry, for example because it does not know a field.
 /// </param>
-internal readonly record struct EntryAnswer(bool IsWritten, string? Rejection = null, bool IsUndecodable = false);
+internal readonly record struct EntryWriteResult(bool IsWritten, string? Rejection = null, bool IsUndecodable = false);

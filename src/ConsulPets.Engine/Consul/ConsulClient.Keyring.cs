@@ -10,7 +10,7 @@ internal sealed partial class ConsulClient
 
     /// <summary>Returns the pools of this datacenter and of those that it is joined with.</summary>
     /// <param name="isLocal">True for the LAN pool only, which does not depend on other datacenters.</param>
-    public async Task<IReadOnlyList<GossipPool>> GossipPoolsAsync(
+    public async Task<IReadOnlyList<GossipPool>> ReadGossipPoolsAsync(
         CancellationToken cancellationToken,
         bool isLocal = false
     )
@@ -39,7 +39,7 @@ internal sealed partial class ConsulClient
                     ? $"segment={Uri.EscapeDataString(pool.Segment)}"
                     : $"partition={Uri.EscapeDataString(pool.Partition)}";
             JsonElement members = await GetAsync($"v1/agent/members?{query}", "node:read", cancellationToken);
-            return pool with { Members = [.. ConsulJson.Members(members)] };
+            return pool with { Members = [.. ConsulJson.ParseMembers(members)] };
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed partial class ConsulClient
 
     private static readonly TimeSpan ListTimeout = TimeSpan.FromMinutes(2);
 
-    public async Task<(JsonElement Nodes, bool IsFiltered)> VirtualNodesAsync(
+    public async Task<(JsonElement Nodes, bool IsFiltered)> ReadVirtualNodesAsync(
         bool stale,
         CancellationToken cancellationToken
     )
@@ -25,7 +25,7 @@ internal sealed partial class ConsulClient
         return (ParseJson(response), response.IsFiltered);
     }
 
-    public async Task<(JsonElement List, bool IsFiltered)> NodeServicesAsync(
+    public async Task<(JsonElement List, bool IsFiltered)> ReadNodeServicesAsync(
         string node,
         bool inAllNamespaces,
         bool stale,
@@ -46,7 +46,10 @@ internal sealed partial class ConsulClient
     /// Returns whether a list that is not marked as filtered is complete. Consul marks lists from 1.11 on, but not for
     /// anonymous requests.
     /// </summary>
-    public async Task<bool> ReportsHidingAsync(IEnumerable<ObservedMember> members, CancellationToken cancellationToken)
+    public async Task<bool> CanDetectFilteringAsync(
+        IEnumerable<ObservedMember> members,
+        CancellationToken cancellationToken
+    )
     {
         ConsulResponse response = await agent.SendAsync(
             HttpMethod.Get,
@@ -79,14 +82,14 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the token of this connection. Null if it has none.</summary>
-    public async Task<string?> OwnSecretAsync(CancellationToken cancellationToken)
+    public async Task<string?> FindTokenSecretAsync(CancellationToken cancellationToken)
     {
         JsonElement token = await GetAsync("v1/acl/token/self", "none", cancellationToken);
         return token.Text("AccessorID") == AnonymousAccessor ? null : token.TextOrNull("SecretID");
     }
 
     /// <summary>Returns the auth methods of the type kubernetes. Without ACLs, there are none.</summary>
-    public async Task<IReadOnlyList<JsonElement>> KubernetesAuthMethodsAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<JsonElement>> ReadKubernetesAuthMethodsAsync(CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/acl/auth-methods", null, cancellationToken);
         if (AclsAreOff(response))
@@ -106,7 +109,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <returns>The tokens of an auth method, and the time on the server.</returns>
-    public async Task<(IReadOnlyList<TokenEntry> Tokens, DateTimeOffset Now)> TokensAsync(
+    public async Task<(IReadOnlyList<TokenEntry> Tokens, DateTimeOffset Now)> ReadTokensAsync(
         string method,
         bool stale,
         CancellationToken cancellationToken

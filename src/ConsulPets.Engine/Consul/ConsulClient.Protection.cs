@@ -9,16 +9,16 @@ internal sealed partial class ConsulClient
     private const string ManagementPolicy = "00000000-0000-0000-0000-000000000001";
 
     /// <summary>Returns the accessor ID of the token in use, which is not secret.</summary>
-    public async Task<string> OwnAccessorAsync(CancellationToken cancellationToken) =>
+    public async Task<string> ReadCurrentAccessorAsync(CancellationToken cancellationToken) =>
         (await GetAsync("v1/acl/token/self", "none", cancellationToken)).Text("AccessorID");
 
     /// <summary>
     /// Returns the accessor ID of another token. Empty if Consul does not know it, and null if the response does not
     /// say.
     /// </summary>
-    public async Task<string?> AccessorOfAsync(string token, CancellationToken cancellationToken)
+    public async Task<string?> FindAccessorAsync(string token, CancellationToken cancellationToken)
     {
-        using HttpRequestMessage request = AgentConnection.Request(HttpMethod.Get, "v1/acl/token/self", token);
+        using HttpRequestMessage request = AgentConnection.CreateRequest(HttpMethod.Get, "v1/acl/token/self", token);
         using HttpResponseMessage response = await agent.SendAsync(
             request,
             HttpCompletionOption.ResponseContentRead,
@@ -35,7 +35,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the accessor IDs of the tokens that have the policy with all permissions.</summary>
-    public async Task<IEnumerable<string>> ManagementAccessorsAsync(CancellationToken cancellationToken)
+    public async Task<IEnumerable<string>> ReadManagementAccessorsAsync(CancellationToken cancellationToken)
     {
         JsonElement tokens = await GetAsync($"v1/acl/tokens?policy={ManagementPolicy}", "acl:read", cancellationToken);
         return tokens.Items().Select(static token => token.Text("AccessorID"));
@@ -69,7 +69,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the running members that have no gossip key. Consul names them only in an error.</summary>
-    public async Task<IEnumerable<string>> MembersWithoutKeyAsync(CancellationToken cancellationToken)
+    public async Task<IEnumerable<string>> FindMembersWithoutKeyAsync(CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.SendAsync(
             HttpMethod.Get,

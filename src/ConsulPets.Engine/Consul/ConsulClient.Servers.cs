@@ -8,15 +8,15 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class ConsulClient
 {
     /// <summary>Returns what the server reports about itself. Parts that the token cannot read are null.</summary>
-    public async Task<ObservedServer> ServerAsync(CancellationToken cancellationToken)
+    public async Task<ObservedServer> ReadServerAsync(CancellationToken cancellationToken)
     {
-        Task<string?> leaderTask = LeaderAddressAsync(cancellationToken);
-        Task<IReadOnlyList<string>> peersTask = RaftAddressesAsync(cancellationToken);
+        Task<string?> leaderTask = FindLeaderAddressAsync(cancellationToken);
+        Task<IReadOnlyList<string>> peersTask = ReadRaftAddressesAsync(cancellationToken);
         Task<JsonElement?> selfTask = TryGetAsync("v1/agent/self", "agent:read", cancellationToken);
         Task<JsonElement?> membersTask = TryGetAsync("v1/agent/members", "node:read", cancellationToken);
         await Task.WhenAll(leaderTask, peersTask, selfTask, membersTask);
         JsonElement agent = await selfTask ?? default;
-        ObservedMember[] gossipMembers = [.. ConsulJson.Members(await membersTask ?? default)];
+        ObservedMember[] gossipMembers = [.. ConsulJson.ParseMembers(await membersTask ?? default)];
         string[] aliveNodeIds =
         [
             .. gossipMembers
@@ -30,7 +30,7 @@ internal sealed partial class ConsulClient
             Pod = Name,
             Leader = await leaderTask,
             Peers = (await peersTask).Count,
-            Member = agent.Find("Member") is { } member ? ConsulJson.Member(member) : null,
+            Member = agent.Find("Member") is { } member ? ConsulJson.ParseMember(member) : null,
 
             // A server that has read a peers.json has no log until it is elected, but a snapshot of all its data.
             Log = new[] { FindLogPosition("last_log"), FindLogPosition("last_snapshot") }.Max(),
@@ -80,7 +80,7 @@ internal sealed partial class ConsulClient
     public Task LeaveAsync(CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Put, "v1/agent/leave", "agent:write", cancellationToken);
 
-    public async Task<ServerStart> StartAsync(CancellationToken cancellationToken) =>
+    public async Task<ServerStart> ReadServerStartAsync(CancellationToken cancellationToken) =>
         ParseServerStart(await GetAsync("v1/agent/self", "agent:read", cancellationToken));
 
     private static ServerStart ParseServerStart(JsonElement self) =>

@@ -35,7 +35,7 @@ internal sealed partial class ConsulClient
     /// </summary>
     public async Task<JsonElement> FindTokenAsync(string accessor, CancellationToken cancellationToken)
     {
-        using HttpRequestMessage request = AgentConnection.Request(
+        using HttpRequestMessage request = AgentConnection.CreateRequest(
             HttpMethod.Get,
             $"v1/acl/token/{Uri.EscapeDataString(accessor)}?stale",
             null
@@ -45,7 +45,7 @@ internal sealed partial class ConsulClient
 
     /// <param name="ofMesh">True for the proxies of the service.</param>
     /// <param name="options">More parameters, each after an ampersand.</param>
-    public async Task<(JsonElement List, bool IsFiltered)> InstancesAsync(
+    public async Task<(JsonElement List, bool IsFiltered)> ReadInstancesAsync(
         string service,
         bool ofMesh,
         string options,
@@ -59,7 +59,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the instances on one node that a request without a token finds.</summary>
-    public async Task<JsonElement[]> PublicInstancesAsync(
+    public async Task<JsonElement[]> ReadInstancesAnonymouslyAsync(
         string service,
         string node,
         CancellationToken cancellationToken
@@ -67,7 +67,7 @@ internal sealed partial class ConsulClient
     {
         string filter = Uri.EscapeDataString($"Node == `{node}`");
         string path = $"v1/catalog/service/{Uri.EscapeDataString(service)}?stale&filter={filter}";
-        using HttpRequestMessage request = AgentConnection.Request(HttpMethod.Get, path, string.Empty);
+        using HttpRequestMessage request = AgentConnection.CreateRequest(HttpMethod.Get, path, string.Empty);
         JsonElement instances = await ReadIfAllowedAsync(request, cancellationToken);
         return [.. instances.Items()];
     }
@@ -88,7 +88,7 @@ internal sealed partial class ConsulClient
     /// True for the copy with which this server requests certificates. Each token has another copy, so the request has
     /// none.
     /// </param>
-    public async Task<string?> TrustDomainAsync(bool cached, CancellationToken cancellationToken)
+    public async Task<string?> FindTrustDomainAsync(bool cached, CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.GetWithoutTokenAsync(
             cached ? "v1/agent/connect/ca/roots" : "v1/connect/ca/roots",

@@ -14,7 +14,7 @@ internal sealed partial class ConsulClient
     /// Sends reads of the kind that applications send. Returns the best result of those that the server does not block.
     /// </summary>
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
-    public async Task<ObservedReads> OrdinaryReadsAsync(bool stale, CancellationToken cancellationToken)
+    public async Task<ObservedReads> ProbeReadsAsync(bool stale, CancellationToken cancellationToken)
     {
         IEnumerable<string> paths = ReadProbes.Select(read => stale ? $"{read.Path}stale" : read.Path[..^1]);
         ObservedReads?[] results = await Task.WhenAll(paths.Select(path => ProbeReadAsync(path, cancellationToken)));

@@ -12,14 +12,14 @@ internal sealed partial class ConsulClient
     private static readonly TimeSpan SnapshotTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the setting <c>raft_logstore.backend</c>. Empty before Consul 1.15.</summary>
-    public async Task<string> ConfiguredLogStoreAsync(CancellationToken cancellationToken)
+    public async Task<string> ReadLogStoreSettingAsync(CancellationToken cancellationToken)
     {
         JsonElement settings = await ReadDebugConfigAsync(cancellationToken);
         return settings.Text("RaftLogStoreConfig", "Backend");
     }
 
     /// <summary>Returns whether this server leads, and the index of the newest change in its data.</summary>
-    public async Task<(bool IsLeader, long Index)> RaftStateAsync(CancellationToken cancellationToken)
+    public async Task<(bool IsLeader, long Index)> ReadRaftStateAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
         _ = long.TryParse(self.Text("Stats", "raft", "applied_index"), CultureInfo.InvariantCulture, out long index);
@@ -30,7 +30,7 @@ internal sealed partial class ConsulClient
     /// Returns whether the token may save a snapshot, without the cost of one. Consul requires acl:write for that, and
     /// to show the secret of a token. The anonymous token always exists, and its secret is public.
     /// </summary>
-    public async Task<bool> MaySaveSnapshotAsync(bool stale, CancellationToken cancellationToken)
+    public async Task<bool> CanSaveSnapshotAsync(bool stale, CancellationToken cancellationToken)
     {
         try
         {
@@ -73,7 +73,7 @@ internal sealed partial class ConsulClient
             when (exception.Message.Contains("cannot take snapshot now", StringComparison.Ordinal))
         {
             // After the servers have restarted, Raft refuses snapshots until the next write, which needs a leader.
-            if (stale && await LeaderAddressAsync(cancellationToken) is null)
+            if (stale && await FindLeaderAddressAsync(cancellationToken) is null)
             {
                 throw;
             }
@@ -130,7 +130,7 @@ internal sealed partial class ConsulClient
             await agent.ReceiveAsync(response, target, onReceived, cancellationToken);
         }
 
-        return ConsulResponse.IndexOf(response);
+        return ConsulResponse.FindIndex(response);
     }
 
     private async Task EnsureSnapshotSuccessAsync(HttpResponseMessage response, CancellationToken cancellationToken)
@@ -144,7 +144,7 @@ internal sealed partial class ConsulClient
         string text = Encoding.UTF8.GetString(body).Trim().TrimEnd('.');
         if (response.StatusCode == System.Net.HttpStatusCode.Forbidden)
         {
-            agent.CheckToken(text);
+            agent.ThrowIfTokenIsAtFault(text);
         }
 
         if (text.Contains("nothing new to snapshot", StringComparison.Ordinal))

@@ -76,7 +76,7 @@ internal sealed partial class ConsulClient
     )
     {
         ConsulResponse response;
-        if (keys is not [{ EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: true } key])
+        if (keys is not [{ EncodedSize: > KeyEntry.MaxTransactionBytes, FitsUrl: true } key])
         {
             response = await TransactAsync("cas", keys, scope, cancellationToken);
             return RejectsName(response)
@@ -152,7 +152,7 @@ internal sealed partial class ConsulClient
         ConsulResponse response = await ReadResponseAsync(httpResponse, cancellationToken);
         if (response.Status == 403)
         {
-            agent.CheckToken(GetText(response));
+            agent.ThrowIfTokenIsAtFault(GetText(response));
         }
 
         // The same request would fail again.

@@ -6,11 +6,11 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class ConsulClient
 {
     /// <param name="datacenter">The agent's own datacenter.</param>
-    public async Task<ObservedWan> WanAsync(string datacenter, CancellationToken cancellationToken)
+    public async Task<ObservedWan> ReadWanAsync(string datacenter, CancellationToken cancellationToken)
     {
         JsonElement self = await TryGetAsync("v1/agent/self", "agent:read", cancellationToken) ?? default;
         string? primaryDatacenter = self.TextOrNull("DebugConfig", "PrimaryDatacenter");
-        (IReadOnlyList<ObservedMember> members, _) = await MembersAsync(wan: true, cancellationToken);
+        (IReadOnlyList<ObservedMember> members, _) = await ReadMembersAsync(wan: true, cancellationToken);
         return new ObservedWan(
             datacenter,
             primaryDatacenter is "" ? datacenter : primaryDatacenter,
@@ -20,7 +20,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns null if the datacenter does not replicate ACLs. Needs no permission.</summary>
-    public async Task<ObservedReplication?> ReplicationAsync(CancellationToken cancellationToken)
+    public async Task<ObservedReplication?> FindReplicationAsync(CancellationToken cancellationToken)
     {
         JsonElement status = await GetAsync("v1/acl/replication", "none", cancellationToken);
         if (!status.Is("Enabled"))
@@ -37,7 +37,7 @@ internal sealed partial class ConsulClient
     /// <summary>
     /// Sends a request to each datacenter that is alive in gossip, because gossip uses another port and no certificate.
     /// </summary>
-    public async Task<ObservedWan> TryDatacentersAsync(ObservedWan wan, CancellationToken cancellationToken)
+    public async Task<ObservedWan> ProbeDatacentersAsync(ObservedWan wan, CancellationToken cancellationToken)
     {
         string[] aliveDatacenters =
         [
@@ -56,7 +56,7 @@ internal sealed partial class ConsulClient
         {
             try
             {
-                await LeaderAddressAsync(cancellationToken, $"?dc={Uri.EscapeDataString(name)}");
+                await FindLeaderAddressAsync(cancellationToken, $"?dc={Uri.EscapeDataString(name)}");
                 return null;
             }
             catch (ConsulPetsException exception) when (!exception.EndsCommand)
@@ -69,7 +69,11 @@ internal sealed partial class ConsulClient
     /// <summary>
     /// Returns the Raft configuration and the health of another datacenter, to which the agent forwards the requests.
     /// </summary>
-    public async Task<ObservedConsul> DatacenterAsync(string name, ObservedWan wan, CancellationToken cancellationToken)
+    public async Task<ObservedConsul> ReadDatacenterAsync(
+        string name,
+        ObservedWan wan,
+        CancellationToken cancellationToken
+    )
     {
         string query = $"?dc={Uri.EscapeDataString(name)}";
         ObservedMember[] members =
@@ -78,7 +82,7 @@ internal sealed partial class ConsulClient
                 .Members.Where(member => member.Datacenter == name)
                 .Select(member => member with { Name = member.Name[..^(name.Length + 1)] }),
         ];
-        string? leader = await LeaderAddressAsync(cancellationToken, query);
+        string? leader = await FindLeaderAddressAsync(cancellationToken, query);
         JsonElement raft = await GetAsync(
             $"v1/operator/raft/configuration{query}&stale",
             "operator:read",
@@ -88,14 +92,14 @@ internal sealed partial class ConsulClient
         if (leader is not null)
         {
             ConsulResponse report = await RequestAutopilotHealthAsync(cancellationToken, query);
-            health = [.. ConsulJson.Health(ParseJson(report))];
+            health = [.. ConsulJson.ParseHealth(ParseJson(report))];
         }
 
         return new ObservedConsul
         {
             AnsweredBy = Name,
             Members = members,
-            Peers = RaftConfiguration.Complete([.. ConsulJson.Peers(raft)], members, leader),
+            Peers = RaftConfiguration.Complete([.. ConsulJson.ParsePeers(raft)], members, leader),
             Health = health,
         };
     }

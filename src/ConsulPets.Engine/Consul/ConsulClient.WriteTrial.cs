@@ -24,7 +24,7 @@ internal sealed partial class ConsulClient
     /// Sends a check-and-set with an impossible index, alone and in a transaction. Both pass all limits and Raft,
     /// but change no key and wake no blocking query.
     /// </summary>
-    public async Task<WriteTrial> TryWritesAsync(CancellationToken cancellationToken)
+    public async Task<WriteTrial> ProbeWritesAsync(CancellationToken cancellationToken)
     {
         byte[] value = Encoding.ASCII.GetBytes(new string('x', ProbeValueBytes));
         var operation = new

@@ -15,9 +15,9 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     public string Name => agent.Name;
 
     /// <summary>The bytes of JSON that this client has read.</summary>
-    public long Received => receivedBytes;
+    public long ReceivedBytes => receivedBytes;
 
-    public async Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> MembersAsync(
+    public async Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> ReadMembersAsync(
         bool wan,
         CancellationToken cancellationToken
     )
@@ -28,7 +28,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             "node:read",
             cancellationToken
         );
-        ObservedMember[] members = [.. ConsulJson.Members(ParseJson(response))];
+        ObservedMember[] members = [.. ConsulJson.ParseMembers(ParseJson(response))];
 
         // Consul does not always report that ACLs hide members. But an agent is always a member of its own LAN pool.
         return (members, response.IsFiltered || (!wan && members.Length == 0));
@@ -38,7 +38,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// Returns the leader's Raft address; null if there is no leader. Needs no permission and never waits for an
     /// election.
     /// </summary>
-    public async Task<string?> LeaderAddressAsync(CancellationToken cancellationToken, string query = "")
+    public async Task<string?> FindLeaderAddressAsync(CancellationToken cancellationToken, string query = "")
     {
         JsonElement leader = await GetAsync($"v1/status/leader{query}", "none", cancellationToken);
         return leader.ValueKind == JsonValueKind.String && leader.GetString() is { Length: > 0 } address
@@ -50,26 +50,26 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// Returns the Raft addresses; none if the server was never bootstrapped. Needs no permission and never waits for
     /// an election.
     /// </summary>
-    public async Task<IReadOnlyList<string>> RaftAddressesAsync(CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<string>> ReadRaftAddressesAsync(CancellationToken cancellationToken) =>
         [.. (await GetAsync("v1/status/peers", "none", cancellationToken)).Texts()];
 
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
-    public async Task<IReadOnlyList<ObservedPeer>> RaftConfigurationAsync(
+    public async Task<IReadOnlyList<ObservedPeer>> ReadRaftConfigurationAsync(
         bool stale,
         CancellationToken cancellationToken
     )
     {
         string path = WithStale("v1/operator/raft/configuration", stale);
         JsonElement configuration = await GetAsync(path, "operator:read", cancellationToken);
-        return [.. ConsulJson.Peers(configuration)];
+        return [.. ConsulJson.ParsePeers(configuration)];
     }
 
     /// <summary>Returns the servers' health, with times of this machine's clock.</summary>
-    public async Task<IReadOnlyList<ObservedServerHealth>> HealthAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedServerHealth>> ReadHealthAsync(CancellationToken cancellationToken)
     {
         ConsulResponse response = await RequestAutopilotHealthAsync(cancellationToken);
 
-        return [.. ConsulJson.Health(ParseJson(response)).Select(ToLocalClock)];
+        return [.. ConsulJson.ParseHealth(ParseJson(response)).Select(ToLocalClock)];
 
         ObservedServerHealth ToLocalClock(ObservedServerHealth server)
         {
@@ -87,7 +87,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     }
 
     /// <summary>Returns the IDs of the servers in each redundancy zone (Consul Enterprise 1.9 and later).</summary>
-    public async Task<IReadOnlyList<IReadOnlyList<string>>> ZonesAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<IReadOnlyList<string>>> ReadZonesAsync(CancellationToken cancellationToken)
     {
         JsonElement state = await GetAsync("v1/operator/autopilot/state", "operator:read", cancellationToken);
         if (state.Find("RedundancyZones") is not { ValueKind: JsonValueKind.Object } zones)
@@ -98,18 +98,18 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         return [.. zones.EnumerateObject().Select(static zone => zone.Value.Texts("Servers").ToArray())];
     }
 
-    public async Task<AutopilotVerdict> AutopilotVerdictAsync(CancellationToken cancellationToken) =>
-        ConsulJson.Verdict(ParseJson(await RequestAutopilotHealthAsync(cancellationToken)));
+    public async Task<AutopilotHealthReport> ReadAutopilotVerdictAsync(CancellationToken cancellationToken) =>
+        ConsulJson.ParseVerdict(ParseJson(await RequestAutopilotHealthAsync(cancellationToken)));
 
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
-    public async Task<AutopilotConfiguration> AutopilotConfigurationAsync(
+    public async Task<AutopilotConfiguration> ReadAutopilotConfigurationAsync(
         bool stale,
         CancellationToken cancellationToken
     )
     {
         string path = WithStale("v1/operator/autopilot/configuration", stale);
         JsonElement configuration = await GetAsync(path, "operator:read", cancellationToken);
-        return ConsulJson.Settings(configuration);
+        return ConsulJson.ParseAutopilotSettings(configuration);
     }
 
     /// <param name="settings">The new settings, with the index and the document that were read.</param>
@@ -125,7 +125,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             path,
             "operator:write",
             cancellationToken,
-            ConsulJson.Body(settings)
+            ConsulJson.ToJson(settings)
         );
         return ParseJson(response).ValueKind == JsonValueKind.True;
     }
@@ -161,7 +161,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     }
 
     /// <summary>Returns what the agent reports for <c>leave_on_terminate</c> and <c>auto_reload_config</c>.</summary>
-    public async Task<(bool? Leaves, bool Reloads)> LeavingAndReloadingAsync(CancellationToken cancellationToken)
+    public async Task<(bool? Leaves, bool Reloads)> ReadLeaveAndReloadSettingsAsync(CancellationToken cancellationToken)
     {
         JsonElement settings = await ReadDebugConfigAsync(cancellationToken);
         return (
@@ -174,7 +174,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// Returns the agent's version, and whether it stays in the cluster when SIGINT stops it
     /// (<c>skip_leave_on_interrupt</c>).
     /// </summary>
-    public async Task<(Version? Version, bool? Stays)> VersionAndStayingAsync(CancellationToken cancellationToken)
+    public async Task<(Version? Version, bool? Stays)> ReadVersionAndSkipLeaveAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
         return (
@@ -193,7 +193,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             != "allow";
 
     /// <summary>Returns the agent's node ID and the address that it advertises.</summary>
-    public async Task<(string? NodeId, string? Address)> SelfAsync(CancellationToken cancellationToken)
+    public async Task<(string? NodeId, string? Address)> ReadIdentityAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
         return (self.TextOrNull("Config", "NodeID"), self.TextOrNull("Member", "Addr"));

@@ -10,14 +10,14 @@ namespace ConsulPets.Engine.Consul;
 internal static class ConsulEnvironment
 {
     /// <summary>Returns the value of a variable; null if it is not set, or empty.</summary>
-    public static string? Text(string name) =>
+    public static string? GetString(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
     /// <summary>
     /// Returns the value of a variable by the rules of Go's strconv.ParseBool; null if it is not set, or not a Boolean.
     /// </summary>
-    public static bool? Flag(string name) =>
-        Text(name) switch
+    public static bool? GetBoolean(string name) =>
+        GetString(name) switch
         {
             "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
             "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
@@ -27,9 +27,9 @@ internal static class ConsulEnvironment
     /// <summary>
     /// Returns the user name and password of CONSUL_HTTP_AUTH, for a Consul behind a proxy that requires them.
     /// </summary>
-    public static AuthenticationHeaderValue? Authorization()
+    public static AuthenticationHeaderValue? GetAuthorization()
     {
-        if (Text("CONSUL_HTTP_AUTH") is not { } text)
+        if (GetString("CONSUL_HTTP_AUTH") is not { } text)
         {
             return null;
         }

@@ -6,9 +6,10 @@ namespace ConsulPets.Engine.Consul;
 /// <summary>Parses the responses of Consul's HTTP API.</summary>
 internal static class ConsulJson
 {
-    public static IEnumerable<ObservedMember> Members(JsonElement response) => response.Items().Select(Member);
+    public static IEnumerable<ObservedMember> ParseMembers(JsonElement response) =>
+        response.Items().Select(ParseMember);
 
-    public static ObservedMember Member(JsonElement member) =>
+    public static ObservedMember ParseMember(JsonElement member) =>
         new(
             member.Text("Name"),
             member.Text("Addr"),
@@ -18,7 +19,7 @@ internal static class ConsulJson
             member.Count("ProtocolCur")
         );
 
-    public static IEnumerable<ObservedPeer> Peers(JsonElement response) =>
+    public static IEnumerable<ObservedPeer> ParsePeers(JsonElement response) =>
         response
             .Items("Servers")
             .Select(static server => new ObservedPeer(
@@ -31,7 +32,7 @@ internal static class ConsulJson
                 FindLastIndex(server)
             ));
 
-    public static IEnumerable<ObservedServerHealth> Health(JsonElement response) =>
+    public static IEnumerable<ObservedServerHealth> ParseHealth(JsonElement response) =>
         response
             .Items("Servers")
             .Select(static server => new ObservedServerHealth(
@@ -42,7 +43,7 @@ internal static class ConsulJson
                 FindLastIndex(server)
             ));
 
-    public static AutopilotVerdict Verdict(JsonElement response) =>
+    public static AutopilotHealthReport ParseVerdict(JsonElement response) =>
         new(
             response.Is("Healthy"),
             response.Count("FailureTolerance"),
@@ -80,7 +81,7 @@ internal static class ConsulJson
         return index > 0 ? index : null;
     }
 
-    public static AutopilotConfiguration Settings(JsonElement response) =>
+    public static AutopilotConfiguration ParseAutopilotSettings(JsonElement response) =>
         new()
         {
             CleanupDeadServers = response.Is("CleanupDeadServers"),
@@ -97,7 +98,7 @@ internal static class ConsulJson
     /// <summary>
     /// Returns the document that was read, with the new settings. Settings that this module does not know stay.
     /// </summary>
-    public static string Body(AutopilotConfiguration settings)
+    public static string ToJson(AutopilotConfiguration settings)
     {
         JsonObject body = JsonNode.Parse(settings.Document)!.AsObject();
         body["CleanupDeadServers"] = settings.CleanupDeadServers;

@@ -15,7 +15,7 @@ internal sealed record ConsulResponse(int Status, byte[] Body, bool IsFiltered)
     /// </summary>
     public long? Index { get; init; }
 
-    public static long? IndexOf(HttpResponseMessage response) =>
+    public static long? FindIndex(HttpResponseMessage response) =>
         response.Headers.TryGetValues("X-Consul-Index", out IEnumerable<string>? values)
         && long.TryParse(values.First(), CultureInfo.InvariantCulture, out long index)
             ? index

@@ -39,11 +39,11 @@ internal sealed record ConsulTls
             CAFolder = UserFile.FromVariable("CONSUL_CAPATH"),
             CertificateFile = UserFile.FromVariable("CONSUL_CLIENT_CERT"),
             KeyFile = UserFile.FromVariable("CONSUL_CLIENT_KEY"),
-            ServerName = ConsulEnvironment.Text("CONSUL_TLS_SERVER_NAME"),
-            SkipVerification = ConsulEnvironment.Flag("CONSUL_HTTP_SSL_VERIFY") is false,
+            ServerName = ConsulEnvironment.GetString("CONSUL_TLS_SERVER_NAME"),
+            SkipVerification = ConsulEnvironment.GetBoolean("CONSUL_HTTP_SSL_VERIFY") is false,
         };
 
-    public SslClientAuthenticationOptions Options()
+    public SslClientAuthenticationOptions CreateOptions()
     {
         var options = new SslClientAuthenticationOptions();
         string file = CAFile ?? CAFolder ?? CertificateFile ?? string.Empty;
@@ -80,7 +80,7 @@ internal sealed record ConsulTls
         return options;
     }
 
-    public static ConsulPetsException NotTrusted(string name, CertificateNotTrustedException cause) =>
+    public static ConsulPetsException CreateNotTrustedError(string name, CertificateNotTrustedException cause) =>
         new(
             ErrorId.ConsulCertificateNotTrusted,
             $"The certificate of Consul on '{name}' is not trusted: {cause.Message}.",

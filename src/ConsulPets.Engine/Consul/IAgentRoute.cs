@@ -3,12 +3,12 @@ namespace ConsulPets.Engine.Consul;
 /// <summary>Connects a command to Consul agents.</summary>
 internal interface IAgentRoute
 {
-    AgentConnection To(ObservedWorkload workload, ObservedPod pod);
+    AgentConnection Connect(ObservedWorkload workload, ObservedPod pod);
 
     /// <summary>
     /// Returns what is wrong with the set's own token. Null if the command does not use it, or if it is valid.
     /// </summary>
-    string? TokenProblemOf(ObservedWorkload workload);
+    string? FindTokenProblem(ObservedWorkload workload);
 
     /// <summary>Returns whether the environment has a token that the set does not receive.</summary>
     bool WithholdsToken(ObservedWorkload workload);

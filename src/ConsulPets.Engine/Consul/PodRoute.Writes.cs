@@ -15,7 +15,7 @@ internal sealed partial class PodRoute
     private long? lastAcceptedWriteAt;
 
     /// <summary>Returns whether a request takes the port-forward first.</summary>
-    public bool ForwardsRequest(HttpMethod method) =>
+    public bool UsesPortForwardFor(HttpMethod method) =>
         method == HttpMethod.Get ? UsesPortForward : writesUsePortForward ?? UsesPortForward;
 
     private async Task<HttpResponseMessage> WriteAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -27,13 +27,13 @@ internal sealed partial class PodRoute
         }
 
         // Consul closes the connection of a large request that it refuses, and its response gets lost.
-        bool hasRecentWrite = lastAcceptedWriteAt is { } time && Stopwatch.GetElapsedTime(time) < Proof;
+        bool hasRecentWrite = lastAcceptedWriteAt is { } time && Stopwatch.GetElapsedTime(time) < ResponseValidity;
         if (!hasRecentWrite && request.Content is { Headers.ContentLength: null or > SmallBodyBytes })
         {
             await SendEmptyTransactionAsync(cancellationToken);
         }
 
-        bool usePortForward = ForwardsRequest(request.Method);
+        bool usePortForward = UsesPortForwardFor(request.Method);
         if (await TryWriteAsync(usePortForward, request, cancellationToken) is { } response)
         {
             return response;
@@ -92,7 +92,7 @@ internal sealed partial class PodRoute
             throw;
         }
 
-        if (!await RestrictedWriteException.IsInAsync(response, cancellationToken))
+        if (!await RestrictedWriteException.IsRestrictedAsync(response, cancellationToken))
         {
             lastAcceptedWriteAt = Stopwatch.GetTimestamp();
             return response;

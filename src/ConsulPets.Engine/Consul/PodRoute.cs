@@ -13,7 +13,7 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class PodRoute : HttpMessageHandler
 {
     /// <summary>How long a response proves that the connection works.</summary>
-    public static readonly TimeSpan Proof = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan ResponseValidity = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan SlowRequestTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
@@ -55,18 +55,18 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
     public HttpClient Client { get; }
 
-    private bool UsesPortForward => usesPortForward ?? namespaceRoutes.Forward;
+    private bool UsesPortForward => usesPortForward ?? namespaceRoutes.PrefersPortForward;
 
     /// <summary>The root of Consul's API behind the Pod proxy.</summary>
     public Uri ProxyAddress => proxy.BaseAddress!;
 
-    private bool HasRecentResponse => lastResponseAt is { } time && Stopwatch.GetElapsedTime(time) < Proof;
+    private bool HasRecentResponse => lastResponseAt is { } time && Stopwatch.GetElapsedTime(time) < ResponseValidity;
 
     /// <summary>
     /// Returns the route to a Pod. It lasts as long as the connection and the Pod, and starts with what worked last in
     /// the namespace.
     /// </summary>
-    public static PodRoute To(KubernetesConnection connection, string namespaceName, ObservedPod pod)
+    public static PodRoute GetOrCreate(KubernetesConnection connection, string namespaceName, ObservedPod pod)
     {
         NamespaceRoutes routes = RoutesByConnection
             .GetOrCreateValue(connection)
@@ -220,7 +220,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
             }
         }
 
-        namespaceRoutes.Forward = !usedPortForward;
+        namespaceRoutes.PrefersPortForward = !usedPortForward;
         usesPortForward = !usedPortForward;
     }
 
@@ -253,6 +253,6 @@ internal sealed partial class PodRoute : HttpMessageHandler
     {
         public ConcurrentDictionary<string, PodRoute> Pods { get; } = new();
 
-        public bool Forward { get; set; }
+        public bool PrefersPortForward { get; set; }
     }
 }

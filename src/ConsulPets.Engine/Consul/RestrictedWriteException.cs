@@ -13,7 +13,7 @@ internal sealed class RestrictedWriteException(string source)
     /// <summary>Whether both the Pod proxy and a port-forward have reached Consul, and were refused.</summary>
     public bool RefusesBothRoutes { get; init; }
 
-    public static async Task<bool> IsInAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    public static async Task<bool> IsRestrictedAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         if (response.StatusCode != HttpStatusCode.Forbidden)
         {
@@ -26,7 +26,7 @@ internal sealed class RestrictedWriteException(string source)
 
     /// <summary>Returns the error for a connection that the user has chosen.</summary>
     /// <param name="route">Null for an address that the user specified.</param>
-    public static ConsulPetsException ErrorOfFixedRoute(string agent, ConsulRoute? route)
+    public static ConsulPetsException CreateFixedRouteError(string agent, ConsulRoute? route)
     {
         string source =
             route == ConsulRoute.PortForward ? "a port-forward (127.0.0.1)" : "the address of this computer";

@@ -277,7 +277,7 @@ internal sealed class ExistingSet
 
         AutopilotConfiguration liveSettings = await cluster
             .Agent(observation)
-            .AutopilotConfigurationAsync(stale: false, cancellationToken);
+            .ReadAutopilotConfigurationAsync(stale: false, cancellationToken);
         if (ExistingSetRules.HasAutopilot(liveSettings, desiredSettings))
         {
             differences.Remove(autopilot);

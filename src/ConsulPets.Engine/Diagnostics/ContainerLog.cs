@@ -93,7 +93,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
     )
     {
         ConsulClient agent = cluster.Agent(set, source.Pod);
-        ConsulLogLevel serverLevel = LogParser.LevelOf(await agent.LogLevelAsync(cancellationToken));
+        ConsulLogLevel serverLevel = LogParser.LevelOf(await agent.ReadLogLevelAsync(cancellationToken));
         string level = query.Level == ConsulLogLevel.Trace ? "trace" : "debug";
         ConsulPetLogEntry entry = CreateEmptyEntry(source);
         await foreach (

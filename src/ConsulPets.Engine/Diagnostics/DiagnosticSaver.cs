@@ -235,9 +235,9 @@ internal sealed class DiagnosticSaver(
         }
 
         ConsulClient agent = cluster.Agent(set, pod);
-        bool hasLeader = await agent.LeaderAddressAsync(cancellationToken) is not null;
+        bool hasLeader = await agent.FindLeaderAddressAsync(cancellationToken) is not null;
         Task<JsonElement> health = hasLeader
-            ? agent.HealthReportAsync(cancellationToken)
+            ? agent.ReadHealthReportAsync(cancellationToken)
             : Task.FromException<JsonElement>(new IOException("The server has no leader."));
         IEnumerable<(string Name, Task<JsonElement> Response)> parts = agent
             .ReadState(cancellationToken)

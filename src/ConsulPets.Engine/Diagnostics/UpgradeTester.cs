@@ -138,7 +138,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         long previousIndex = -1;
         for (int pause = 0; pause < MaxPauses; pause++)
         {
-            long index = (await agent.RaftStateAsync(cancellationToken)).Index;
+            long index = (await agent.ReadRaftStateAsync(cancellationToken)).Index;
             if (index == previousIndex)
             {
                 return;

@@ -251,7 +251,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             return null;
         }
 
-        IReadOnlyList<CatalogNode> nodes = await Cluster.Agent(set).CatalogNodesAsync(cancellationToken);
+        IReadOnlyList<CatalogNode> nodes = await Cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken);
         return [.. nodes.Select(static node => node.Name)];
     }
 

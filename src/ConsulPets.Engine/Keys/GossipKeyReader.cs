@@ -50,7 +50,7 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
     {
         try
         {
-            return await agent.GossipPoolsAsync(cancellationToken, isLocal: true);
+            return await agent.ReadGossipPoolsAsync(cancellationToken, isLocal: true);
         }
         catch (ConsulPetsException exception)
             when (exception.Message.Contains("encryption not enabled", StringComparison.Ordinal))

@@ -119,10 +119,10 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
     ) =>
         await Cluster.TryAsync(
             "asking again for the gossip keys",
-            () => agent.GossipPoolsAsync(cancellationToken),
+            () => agent.ReadGossipPoolsAsync(cancellationToken),
             ErrorId.PodUnreachable,
             ErrorId.ConsulRequestFailed
-        ) ?? await agent.GossipPoolsAsync(cancellationToken);
+        ) ?? await agent.ReadGossipPoolsAsync(cancellationToken);
 
     private static async Task<StoredGossipKeys> ReadNeighborKeysAsync(
         GossipKeySecret neighborSecret,

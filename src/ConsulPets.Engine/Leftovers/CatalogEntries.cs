@@ -26,11 +26,11 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
 
     public async Task<IReadOnlyList<VirtualNode>> NodesAsync(CancellationToken cancellationToken)
     {
-        reportsAclFiltering ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        reportsAclFiltering ??= await agent.CanDetectFilteringAsync(set.Consul!.Members, cancellationToken);
         (JsonElement list, bool isFiltered) = await reader.ReadAsync(
             server,
             static sizes => sizes.Nodes,
-            consul => consul.VirtualNodesAsync(stale, cancellationToken),
+            consul => consul.ReadVirtualNodesAsync(stale, cancellationToken),
             cancellationToken
         );
         IsFiltered |= isFiltered;
@@ -69,7 +69,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     /// <returns>Null if the node does not exist.</returns>
     public async Task<VirtualNode?> NodeAsync(string name, CancellationToken cancellationToken)
     {
-        reportsAclFiltering ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        reportsAclFiltering ??= await agent.CanDetectFilteringAsync(set.Consul!.Members, cancellationToken);
         return await reader.ReadAsync(
             server,
             static sizes => sizes.Node,
@@ -85,7 +85,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     )
     {
         bool isEnterprise = set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true });
-        (JsonElement list, bool isFiltered) = await consul.NodeServicesAsync(
+        (JsonElement list, bool isFiltered) = await consul.ReadNodeServicesAsync(
             name,
             isEnterprise,
             stale,
@@ -115,7 +115,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     public async Task<IReadOnlyList<LoginToken>> TokensAsync(CancellationToken cancellationToken)
     {
         var tokens = new List<LoginToken>();
-        foreach (JsonElement authMethod in await agent.KubernetesAuthMethodsAsync(cancellationToken))
+        foreach (JsonElement authMethod in await agent.ReadKubernetesAuthMethodsAsync(cancellationToken))
         {
             string method = authMethod.Text("Name");
             string host = authMethod.Text("Config", "Host");
@@ -141,7 +141,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         (IReadOnlyList<TokenEntry> entries, DateTimeOffset now) = await reader.ReadAsync(
             server,
             static sizes => sizes.Uncounted,
-            consul => consul.TokensAsync(method, stale, cancellationToken),
+            consul => consul.ReadTokensAsync(method, stale, cancellationToken),
             cancellationToken
         );
         return entries.Select(entry => Login(entry, now)).OfType<LoginToken>();

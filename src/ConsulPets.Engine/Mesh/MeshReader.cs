@@ -277,9 +277,9 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     private async Task<string[]> FindServersWithOldDomainAsync(CancellationToken cancellationToken)
     {
         ObservedPod[] servers = [.. set.Pods.Where(static pod => pod is { Ready: true, Deleting: false })];
-        string? currentDomain = await cluster.Agent(set).TrustDomainAsync(cached: false, cancellationToken);
+        string? currentDomain = await cluster.Agent(set).FindTrustDomainAsync(cached: false, cancellationToken);
         string?[] cachedDomains = await Task.WhenAll(
-            servers.Select(pod => cluster.Agent(workload, pod).TrustDomainAsync(cached: true, cancellationToken))
+            servers.Select(pod => cluster.Agent(workload, pod).FindTrustDomainAsync(cached: true, cancellationToken))
         );
         if (currentDomain is null)
         {
@@ -302,7 +302,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     {
         string[] usedMethods = AuthMethods.UsedIn(view);
         IReadOnlyList<JsonElement> methods =
-            usedMethods.Length == 0 ? [] : await cluster.Agent(set).KubernetesAuthMethodsAsync(cancellationToken);
+            usedMethods.Length == 0 ? [] : await cluster.Agent(set).ReadKubernetesAuthMethodsAsync(cancellationToken);
         var tokens = new List<LoginToken>();
         IEnumerable<string> methodNames = methods.Select(static method => method.Text("Name"));
         foreach (string method in methodNames.Where(name => usedMethods.Contains(name) || !view.HasAllPods))
@@ -335,7 +335,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     private async Task<List<MeshEntry>?> ReadConfigEntriesAsync(CancellationToken cancellationToken)
     {
         var entries = new List<MeshEntry>();
-        bool isComplete = await cluster.Agent(set).ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        bool isComplete = await cluster.Agent(set).CanDetectFilteringAsync(set.Consul!.Members, cancellationToken);
         foreach (ResourceKind kind in ResourceKind.All)
         {
             if (!isComplete)
@@ -346,7 +346,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             (JsonObject[]? kindEntries, bool isFiltered) = await reader.ReadAsync(
                 UsesStaleReads ? ReadOrder.First(set) : ReadOrder.Leader(set),
                 static sizes => sizes.Entries,
-                consul => consul.ConfigEntriesAsync(kind.Entry, null, UsesStaleReads, cancellationToken),
+                consul => consul.ReadConfigEntriesAsync(kind.Entry, null, UsesStaleReads, cancellationToken),
                 cancellationToken
             );
             isComplete = !isFiltered;

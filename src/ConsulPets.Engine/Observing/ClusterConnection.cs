@@ -55,7 +55,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod)
     {
         OnUsed?.Invoke(workload);
-        AgentConnection connection = Route?.To(workload, pod)
+        AgentConnection connection = Route?.Connect(workload, pod)
             ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null);
         return new ConsulClient(connection);
     }
@@ -82,7 +82,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         new LargeReader(this, set).ReadOptionalAsync(
             "sessions",
             static sizes => sizes.Uncounted,
-            static (agent, deadline) => agent.SessionsAsync(deadline),
+            static (agent, deadline) => agent.ReadSessionsAsync(deadline),
             cancellationToken
         );
 

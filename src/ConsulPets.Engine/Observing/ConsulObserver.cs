@@ -48,14 +48,14 @@ internal static class ConsulObserver
         CancellationToken cancellationToken
     )
     {
-        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> membersTask = agent.MembersAsync(
+        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> membersTask = agent.ReadMembersAsync(
             wan: false,
             cancellationToken
         );
         Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)>? wanTask = questions.Wan
-            ? agent.MembersAsync(wan: true, cancellationToken)
+            ? agent.ReadMembersAsync(wan: true, cancellationToken)
             : null;
-        Task<string?> leaderTask = agent.LeaderAddressAsync(cancellationToken);
+        Task<string?> leaderTask = agent.FindLeaderAddressAsync(cancellationToken);
         await Task.WhenAll(membersTask, wanTask ?? Task.CompletedTask, leaderTask);
 
         // Without a leader, Consul holds these requests for 7 s (agent/consul, RPCHoldTimeout). So they are sent only
@@ -63,11 +63,11 @@ internal static class ConsulObserver
         bool hasLeader = await leaderTask is not null;
         Task<ListResult<ObservedPeer>> peersTask = TryAsync(
             hasLeader
-                ? agent.RaftConfigurationAsync(stale: false, cancellationToken)
+                ? agent.ReadRaftConfigurationAsync(stale: false, cancellationToken)
                 : ReadPeersWithoutLeaderAsync(agent, cancellationToken)
         );
         Task<ListResult<ObservedServerHealth>> healthTask = hasLeader
-            ? TryAsync(agent.HealthAsync(cancellationToken))
+            ? TryAsync(agent.ReadHealthAsync(cancellationToken))
             : Task.FromResult(new ListResult<ObservedServerHealth>(null, "No cluster leader", false));
         await Task.WhenAll(peersTask, healthTask);
         ListResult<ObservedPeer> peers = await peersTask;
@@ -97,7 +97,7 @@ internal static class ConsulObserver
         IReadOnlyList<IReadOnlyList<string>> zones = [];
         if (canHaveStandbys)
         {
-            ListResult<IReadOnlyList<string>> zonesResult = await TryAsync(agent.ZonesAsync(cancellationToken));
+            ListResult<IReadOnlyList<string>> zonesResult = await TryAsync(agent.ReadZonesAsync(cancellationToken));
             zones = zonesResult.Answer ?? [];
         }
 
@@ -150,7 +150,7 @@ internal static class ConsulObserver
         {
             try
             {
-                return await agent.MembersAsync(wan, cancellationToken);
+                return await agent.ReadMembersAsync(wan, cancellationToken);
             }
             catch (ConsulPetsException exception) when (!exception.EndsCommand)
             {
@@ -171,7 +171,7 @@ internal static class ConsulObserver
     {
         if (peers.IsDenied)
         {
-            ListResult<string> addresses = await TryAsync(agent.RaftAddressesAsync(cancellationToken));
+            ListResult<string> addresses = await TryAsync(agent.ReadRaftAddressesAsync(cancellationToken));
             int visibleServerCount = members.Count(static member => member.IsServer);
             return addresses.Answer is not null && addresses.Answer.Count > visibleServerCount;
         }
@@ -184,7 +184,7 @@ internal static class ConsulObserver
         // A peer can also be missing because it is gone, or because the agent has just started. In its own copy of the
         // configuration, a server names only the peers that it knows from gossip.
         ListResult<ObservedPeer> localPeers = await TryAsync(
-            agent.RaftConfigurationAsync(stale: true, cancellationToken)
+            agent.ReadRaftConfigurationAsync(stale: true, cancellationToken)
         );
         ObservedPeer[] unlistedPeers = FindPeersWithoutMember(localPeers.Answer ?? [], members);
         if (unlistedPeers.Length == 0)
@@ -193,7 +193,7 @@ internal static class ConsulObserver
         }
 
         // A member can have joined between the requests.
-        (IReadOnlyList<ObservedMember> latestMembers, _) = await agent.MembersAsync(wan: false, cancellationToken);
+        (IReadOnlyList<ObservedMember> latestMembers, _) = await agent.ReadMembersAsync(wan: false, cancellationToken);
         return FindPeersWithoutMember(unlistedPeers, latestMembers).Length > 0;
     }
 
@@ -219,13 +219,13 @@ internal static class ConsulObserver
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<string> addresses = await agent.RaftAddressesAsync(cancellationToken);
+        IReadOnlyList<string> addresses = await agent.ReadRaftAddressesAsync(cancellationToken);
         if (addresses.Count == 0)
         {
             return [];
         }
 
-        return await agent.RaftConfigurationAsync(stale: true, cancellationToken);
+        return await agent.ReadRaftConfigurationAsync(stale: true, cancellationToken);
     }
 
     // Without a leader or a permission, the members are still useful. So the problem is returned and not thrown.

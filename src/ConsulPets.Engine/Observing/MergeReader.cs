@@ -84,7 +84,7 @@ internal sealed class MergeReader(ClusterConnection cluster)
             cluster.TryAsync("cannot compare the data", async () =>
             {
                 ConsulClient agent = connect();
-                IReadOnlyList<Registration> registrations = await agent.RegistrationsAsync(
+                IReadOnlyList<Registration> registrations = await agent.ReadRegistrationsAsync(
                     stale: setName is not null,
                     cancellationToken
                 );

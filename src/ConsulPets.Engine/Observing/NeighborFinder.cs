@@ -39,7 +39,7 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
         foreach (ConsulClient agent in PetSetObserver.AskingOrder(pods).Select(pod => cluster.Agent(workload, pod)))
         {
             IReadOnlyList<ObservedMember>? members = await cluster.TryAsync(workload.FullName, async () =>
-                (await agent.MembersAsync(wan: false, cancellationToken)).Members
+                (await agent.ReadMembersAsync(wan: false, cancellationToken)).Members
             );
             if (members is not null)
             {

@@ -181,7 +181,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         IReadOnlyList<ObservedServer> servers = shouldAskEachServer
             ? await ServersAsync(workload, pods, cancellationToken)
             : [];
-        string? tokenProblem = cluster.Route?.TokenProblemOf(workload);
+        string? tokenProblem = cluster.Route?.FindTokenProblem(workload);
         view = UnknownToken.Explain(view, servers, pods, tokenProblem, cluster.Clock.GetUtcNow());
         string noConsulReason = pods.Count == 0 ? "there are no Pods" : "no Consul server runs yet";
         return new PetSetObservation
@@ -241,7 +241,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     {
         IEnumerable<Task<ObservedServer?>> reads = pods.Where(static pod => pod is { Running: true, Deleting: false })
             .Select(pod =>
-                cluster.TryAsync(pod.Name, () => cluster.Agent(workload, pod).ServerAsync(cancellationToken))
+                cluster.TryAsync(pod.Name, () => cluster.Agent(workload, pod).ReadServerAsync(cancellationToken))
             );
         ObservedServer?[] servers = await Task.WhenAll(reads);
         return [.. servers.OfType<ObservedServer>()];
@@ -266,7 +266,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             pod.Name == view.AnsweredBy
                 ? view.Members
                 : await cluster.TryAsync(pod.Name, async () =>
-                    (await cluster.Agent(workload, pod).MembersAsync(wan: false, cancellationToken)).Members
+                    (await cluster.Agent(workload, pod).ReadMembersAsync(wan: false, cancellationToken)).Members
                 );
         return
         [
@@ -351,7 +351,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     {
         try
         {
-            (string? nodeId, string? address) = await cluster.Agent(workload, pod).SelfAsync(cancellationToken);
+            (string? nodeId, string? address) = await cluster.Agent(workload, pod).ReadIdentityAsync(cancellationToken);
             return pod with { AgentNodeId = nodeId ?? string.Empty, AgentAddress = address };
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)

@@ -62,7 +62,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
         {
             reads = await cluster
                 .Agent(set.Workload, pod)
-                .OrdinaryReadsAsync(stale: set.Consul is not { HasLeader: true }, timeoutSource.Token);
+                .ProbeReadsAsync(stale: set.Consul is not { HasLeader: true }, timeoutSource.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

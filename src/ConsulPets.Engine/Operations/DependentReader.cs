@@ -28,7 +28,7 @@ internal sealed partial class DependentReader(ClusterConnection cluster)
         }
 
         return await cluster.TryAsync("cannot read the other datacenters", () =>
-            cluster.Agent(set).WanAsync(datacenter, cancellationToken)
+            cluster.Agent(set).ReadWanAsync(datacenter, cancellationToken)
         );
     }
 

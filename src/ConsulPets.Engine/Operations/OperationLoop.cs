@@ -193,7 +193,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
                 async () =>
                 {
                     IReadOnlyList<string>? peerAddresses = await cluster.ReadOptionalAsync(
-                        timeoutToken => cluster.Agent(workload, loadingPod).RaftAddressesAsync(timeoutToken),
+                        timeoutToken => cluster.Agent(workload, loadingPod).ReadRaftAddressesAsync(timeoutToken),
                         cancellationToken
                     );
                     return peerAddresses is null ? decision.Message : null;

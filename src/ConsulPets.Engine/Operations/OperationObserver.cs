@@ -330,7 +330,7 @@ internal sealed class OperationObserver(
     {
         (bool? leavesOnTerminate, bool reloadsFiles) = await cluster
             .Agent(workload, pod)
-            .LeavingAndReloadingAsync(cancellationToken);
+            .ReadLeaveAndReloadSettingsAsync(cancellationToken);
         if (!reloadsFiles)
         {
             return leavesOnTerminate;
@@ -382,8 +382,8 @@ internal sealed class OperationObserver(
         {
             AutopilotConfiguration configuration = await cluster
                 .Agent(set)
-                .AutopilotConfigurationAsync(stale: false, cancellationToken);
-            return configuration.ForQuorum;
+                .ReadAutopilotConfigurationAsync(stale: false, cancellationToken);
+            return configuration.PlannerSettings;
         });
     }
 }

@@ -12,7 +12,7 @@ internal sealed partial class OperationWriter
     )
     {
         ConsulClient agent = cluster.Agent(set);
-        AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
+        AutopilotConfiguration settings = await agent.ReadAutopilotConfigurationAsync(stale: false, cancellationToken);
         settings = step.Kind switch
         {
             OperationStepKind.SetMinQuorum => settings with { MinQuorum = step.Number!.Value },

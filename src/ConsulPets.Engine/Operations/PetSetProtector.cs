@@ -275,7 +275,7 @@ internal sealed class PetSetProtector(
             if (stages.Acl == ProtectionStage.Accepted)
             {
                 await Task.WhenAll(
-                    set.Pods.Select(pod => cluster.Agent(set.Workload, pod).OwnAccessorAsync(cancellationToken))
+                    set.Pods.Select(pod => cluster.Agent(set.Workload, pod).ReadCurrentAccessorAsync(cancellationToken))
                 );
                 if (await cluster.Agent(set).EndAclBootstrapAsync(cancellationToken))
                 {
@@ -289,7 +289,9 @@ internal sealed class PetSetProtector(
             }
 
             // A node can give a new Pod an outdated copy of the Secret.
-            IEnumerable<string> membersWithoutKey = await cluster.Agent(set).MembersWithoutKeyAsync(cancellationToken);
+            IEnumerable<string> membersWithoutKey = await cluster
+                .Agent(set)
+                .FindMembersWithoutKeyAsync(cancellationToken);
             ObservedPod? server = set.Pods.FirstOrDefault(pod => membersWithoutKey.Contains(pod.Name));
             return server is null ? null : $"{server.Name} has no gossip key, and needs a restart";
         }

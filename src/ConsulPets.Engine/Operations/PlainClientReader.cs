@@ -22,7 +22,7 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
         if (stages.Gossip == ProtectionStage.Accepted)
         {
             await AddLineAsync("Agents without a gossip key", () =>
-                cluster.Agent(set).MembersWithoutKeyAsync(cancellationToken)
+                cluster.Agent(set).FindMembersWithoutKeyAsync(cancellationToken)
             );
         }
 
@@ -101,8 +101,8 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
 
     private async Task<IEnumerable<string>> ReadOtherManagementAccessorsAsync(CancellationToken cancellationToken)
     {
-        IEnumerable<string> accessors = await cluster.Agent(set).ManagementAccessorsAsync(cancellationToken);
-        string ownAccessor = await cluster.Agent(set).OwnAccessorAsync(cancellationToken);
+        IEnumerable<string> accessors = await cluster.Agent(set).ReadManagementAccessorsAsync(cancellationToken);
+        string ownAccessor = await cluster.Agent(set).ReadCurrentAccessorAsync(cancellationToken);
         return accessors.Except([ownAccessor]);
     }
 

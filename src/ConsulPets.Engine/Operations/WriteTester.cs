@@ -75,14 +75,14 @@ internal sealed class WriteTester(ClusterConnection cluster)
     private async Task<WriteTrial> SendAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)
     {
         ConsulClient server = cluster.Agent(view.Workload, pod);
-        WriteTrial probe = await server.TryWritesAsync(cancellationToken);
+        WriteTrial probe = await server.ProbeWritesAsync(cancellationToken);
         if (!probe.CanRecover || view.Observation.State is not null)
         {
             return probe;
         }
 
         await Task.Delay(RetryInterval, cluster.Clock, cancellationToken);
-        return await server.TryWritesAsync(cancellationToken);
+        return await server.ProbeWritesAsync(cancellationToken);
     }
 
     private bool NeedsProbe(OperationView view, ObservedPod pod)

@@ -11,14 +11,16 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
     public async Task<ConsulAutopilot> ReadAsync(CancellationToken cancellationToken)
     {
         // Without a leader, Consul holds requests that are not stale for 7 s.
-        Task<AutopilotConfiguration> configurationTask = agent.AutopilotConfigurationAsync(
+        Task<AutopilotConfiguration> configurationTask = agent.ReadAutopilotConfigurationAsync(
             stale: !consul.HasLeader,
             cancellationToken
         );
-        Task<AutopilotVerdict>? healthTask = consul.HasLeader ? agent.AutopilotVerdictAsync(cancellationToken) : null;
+        Task<AutopilotHealthReport>? healthTask = consul.HasLeader
+            ? agent.ReadAutopilotVerdictAsync(cancellationToken)
+            : null;
         await Task.WhenAll(configurationTask, healthTask ?? Task.CompletedTask);
         AutopilotConfiguration configuration = await configurationTask;
-        AutopilotVerdict? health = healthTask is null ? null : await healthTask;
+        AutopilotHealthReport? health = healthTask is null ? null : await healthTask;
         return AutopilotProjection.ToAutopilot(configuration, health, observation);
     }
 
@@ -35,10 +37,10 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
             throw CreateNoLeaderError();
         }
 
-        AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
+        AutopilotConfiguration settings = await agent.ReadAutopilotConfigurationAsync(stale: false, cancellationToken);
 
         int peerCount = consul.Peers is null
-            ? (await agent.RaftAddressesAsync(cancellationToken)).Count
+            ? (await agent.ReadRaftAddressesAsync(cancellationToken)).Count
             : consul.Peers.Count(peer => !consul.NeedsNoVote(peer.Id));
 
         // Raft can lack an unavailable server that the set will start again.
@@ -60,7 +62,7 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
 
         // The response to an earlier request can be lost, or another user made the same change. Then nothing is left to
         // do.
-        AutopilotConfiguration currentSettings = await agent.AutopilotConfigurationAsync(
+        AutopilotConfiguration currentSettings = await agent.ReadAutopilotConfigurationAsync(
             stale: false,
             cancellationToken
         );

@@ -14,7 +14,7 @@ internal sealed class CatalogCorrector(ClusterConnection cluster, ObservedWorklo
     {
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
         ConsulClient agent = cluster.Agent(set);
-        IReadOnlyList<CatalogNode> nodes = await agent.CatalogNodesAsync(cancellationToken);
+        IReadOnlyList<CatalogNode> nodes = await agent.ReadCatalogNodesAsync(cancellationToken);
         CatalogRules.Decision decision = CatalogRules.Decide(set.Consul!.Members, nodes);
         if (decision.Missing is { } missingServer)
         {

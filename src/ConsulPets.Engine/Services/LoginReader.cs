@@ -82,7 +82,7 @@ internal sealed class LoginReader(ServiceReads reads)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement> methods = await reads.Agent.KubernetesAuthMethodsAsync(cancellationToken);
+        IReadOnlyList<JsonElement> methods = await reads.Agent.ReadKubernetesAuthMethodsAsync(cancellationToken);
         JsonElement rules = await reads.Agent.LookUpAsync("acl/binding-rules", "acl:read", cancellationToken);
         return logins with
         {

@@ -115,7 +115,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         (CatalogInstance[] instances, bool isComplete) = await reads.InstancesAsync(view.Name);
         JsonElement[]? publicInstances = instances is [var firstInstance, ..]
             ? await reads.TryAsync(ServiceLink.Discovery, cancellationToken =>
-                reads.Agent.PublicInstancesAsync(view.Name, firstInstance.Node, cancellationToken)
+                reads.Agent.ReadInstancesAnonymouslyAsync(view.Name, firstInstance.Node, cancellationToken)
             )
             : null;
         await RefreshWorstCheckAsync(reads, view, instances);
@@ -174,7 +174,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         }
 
         return await reads.TryAsync(null, cancellationToken =>
-            reads.Cluster.Agent(set.Workload, server).CheckOutputAsync(checkId, cancellationToken)
+            reads.Cluster.Agent(set.Workload, server).ReadCheckOutputAsync(checkId, cancellationToken)
         );
     }
 

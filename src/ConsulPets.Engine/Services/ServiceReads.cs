@@ -63,8 +63,13 @@ internal sealed class ServiceReads(
         string options = ""
     )
     {
-        reportsAclFiltering ??= Agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
-        (JsonElement list, bool isFiltered) = await Agent.InstancesAsync(service, meshOnly, options, cancellationToken);
+        reportsAclFiltering ??= Agent.CanDetectFilteringAsync(set.Consul!.Members, cancellationToken);
+        (JsonElement list, bool isFiltered) = await Agent.ReadInstancesAsync(
+            service,
+            meshOnly,
+            options,
+            cancellationToken
+        );
 
         // A token that sees no member sees no node, and does not show the version of the servers.
         bool isComplete = await reportsAclFiltering && !isFiltered && set.Consul!.Members.Count > 0;

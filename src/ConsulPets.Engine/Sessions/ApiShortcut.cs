@@ -26,12 +26,12 @@ internal sealed class ApiShortcut(
     /// </returns>
     public async Task<ConsulApiResponse?> TryAsync()
     {
-        if (memory.Server is not ({ CanBeRemembered: true } agent, var foundAt))
+        if (memory.Server is not ({ CanBeReused: true } agent, var foundAt))
         {
             return null;
         }
 
-        if (request.IsWrite && Stopwatch.GetElapsedTime(foundAt) > PodRoute.Proof)
+        if (request.IsWrite && Stopwatch.GetElapsedTime(foundAt) > PodRoute.ResponseValidity)
         {
             return null;
         }

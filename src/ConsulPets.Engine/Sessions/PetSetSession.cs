@@ -152,7 +152,7 @@ internal sealed class PetSetSession : IDisposable
             tls = tls with { ServerName = "localhost" };
         }
 
-        return AgentHttpClient.To(ConsulAddress.Of(pod, tls));
+        return AgentHttpClient.GetOrCreate(ConsulAddress.FromPod(pod, tls));
     }
 
     public ConsulSession ToSession() =>

@@ -27,7 +27,7 @@ internal sealed class SessionRoute(
     /// <summary>Returns whether a namespace must not receive the default token.</summary>
     public Func<string, bool> IsOnlyFound { get; init; } = static _ => false;
 
-    public string? TokenProblemOf(ObservedWorkload workload) =>
+    public string? FindTokenProblem(ObservedWorkload workload) =>
         credentials.GetValueOrDefault((workload.Uid, workload.Credentials))?.SecretProblem;
 
     public bool WithholdsToken(ObservedWorkload workload) =>
@@ -36,7 +36,7 @@ internal sealed class SessionRoute(
         && ConsulAddress.HasTokenInEnvironment
         && IsOnlyFound(workload.Namespace);
 
-    public AgentConnection To(ObservedWorkload workload, ObservedPod pod)
+    public AgentConnection Connect(ObservedWorkload workload, ObservedPod pod)
     {
         if (session is not null && !session.IsWith(api.Connection, workload.Namespace, workload.Name))
         {

@@ -45,7 +45,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
         target.Cluster.OnWaiting?.Invoke("comparing config entries and intentions");
         (string? datacenter, string? primaryDatacenter) = await target.SendAsync(
-            (consul, _) => consul.DatacentersAsync(cancellationToken),
+            (consul, _) => consul.ReadDatacentersAsync(cancellationToken),
             cancellationToken
         );
         EntryRestoreRules.Refusal(target.Workload.Name, datacenter, primaryDatacenter)?.Throw(target.Workload.FullName);
@@ -112,7 +112,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                     continue;
                 }
 
-                EntryAnswer answer = await target.SendAsync(
+                EntryWriteResult answer = await target.SendAsync(
                     (consul, scope) => SendAsync(consul, scope, write, cancellationToken),
                     cancellationToken
                 );
@@ -137,7 +137,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         }
     }
 
-    private static async Task<EntryAnswer> SendAsync(
+    private static async Task<EntryWriteResult> SendAsync(
         ConsulClient consul,
         KeyScope? scope,
         EntryWrite write,
@@ -147,7 +147,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         if (write.Index is { } index)
         {
             // Another version of Consul rejects the fields that it does not know, even if they are empty.
-            EntryAnswer answer = await consul.WriteConfigEntryAsync(write.Body, index, scope, cancellationToken);
+            EntryWriteResult answer = await consul.WriteConfigEntryAsync(write.Body, index, scope, cancellationToken);
             return answer.IsUndecodable
                 ? await consul.WriteConfigEntryAsync(EntryJson.Compact(write.Body), index, scope, cancellationToken)
                 : answer;
@@ -160,10 +160,10 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
         // This API has no check-and-set. A read just before the write is the closest to it.
         string id = IntentionJson.IdOf(previousIntention);
-        JsonObject? record = await consul.IntentionAsync(id, cancellationToken);
+        JsonObject? record = await consul.FindIntentionAsync(id, cancellationToken);
         if (record is null || !IntentionJson.IsUnchanged(record, previousIntention, write.Saved.Name))
         {
-            return new EntryAnswer(IsWritten: false);
+            return new EntryWriteResult(IsWritten: false);
         }
 
         return await consul.WriteIntentionAsync(write.Body, id, cancellationToken);
@@ -235,7 +235,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         (JsonObject[]? liveEntries, _) = await target.ReadAsync(
             static sizes => sizes.Entries,
             (consul, scope) =>
-                consul.ConfigEntriesAsync(
+                consul.ReadConfigEntriesAsync(
                     kind,
                     allNamespaces && scope is not null ? scope with { Namespace = "*" } : scope,
                     stale: false,
@@ -250,7 +250,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
         JsonObject[] records = await target.ReadAsync(
             static sizes => sizes.Uncounted,
-            (consul, _) => consul.IntentionsAsync(cancellationToken),
+            (consul, _) => consul.ReadIntentionsAsync(cancellationToken),
             cancellationToken
         );
         return (

@@ -59,7 +59,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         string? token = set.Workload.IsOurs
             ? null
             : await cluster.ReadOptionalAsync(
-                timeoutToken => cluster.Agent(set).OwnSecretAsync(timeoutToken),
+                timeoutToken => cluster.Agent(set).FindTokenSecretAsync(timeoutToken),
                 cancellationToken
             );
         if (currentMesh.Pods.Count == 0 && token is null)

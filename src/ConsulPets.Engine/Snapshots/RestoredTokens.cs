@@ -26,7 +26,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
 
         var notes = new List<string>();
         string? callerAccessor = await cluster.TryAsync("cannot read the token", () =>
-            leader.OwnAccessorAsync(cancellationToken)
+            leader.ReadCurrentAccessorAsync(cancellationToken)
         );
         string? secret = await cluster.TryAsync("cannot read the Secret", () =>
             new PetSetCredentials(cluster.Api, workload).TokenAsync(cancellationToken)
@@ -34,7 +34,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
         string? secretAccessor = secret is null
             ? null
             : await cluster.TryAsync("cannot check the Secret", () =>
-                leader.AccessorOfAsync(secret, cancellationToken)
+                leader.FindAccessorAsync(secret, cancellationToken)
             );
         if (secretAccessor is "" && workload.Credentials.Token is { } reference)
         {
@@ -89,7 +89,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
     private async Task<string[]> ListManagementAccessorsAsync(ConsulClient leader, CancellationToken cancellationToken)
     {
         IEnumerable<string>? accessors = await cluster.TryAsync("cannot list the management tokens", () =>
-            leader.ManagementAccessorsAsync(cancellationToken)
+            leader.ReadManagementAccessorsAsync(cancellationToken)
         );
         return accessors is null ? [] : [.. accessors];
     }

@@ -66,8 +66,8 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
 
         async Task AddAsync(KeyEntry key)
         {
-            bool exceedsSize = batch.Count > 0 && size + key.EncodedSize > KeyEntry.TransactionBytes;
-            if (batch.Count == KeyEntry.TransactionOperations || exceedsSize)
+            bool exceedsSize = batch.Count > 0 && size + key.EncodedSize > KeyEntry.MaxTransactionBytes;
+            if (batch.Count == KeyEntry.MaxTransactionOperations || exceedsSize)
             {
                 await work(batch);
                 batch = [];

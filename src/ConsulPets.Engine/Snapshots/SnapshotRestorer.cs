@@ -68,8 +68,8 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
         return observation with
         {
             Marker = await leader.FindKeyAsync(RestoreState.Marker, cancellationToken),
-            Autopilot = await leader.AutopilotConfigurationAsync(stale: false, cancellationToken),
-            Nodes = await leader.CatalogNodesAsync(cancellationToken),
+            Autopilot = await leader.ReadAutopilotConfigurationAsync(stale: false, cancellationToken),
+            Nodes = await leader.ReadCatalogNodesAsync(cancellationToken),
         };
     }
 

@@ -161,7 +161,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         async Task<(ConsulClient, bool, long)> ReadStateAsync(ConsulClient server)
         {
             (bool IsLeader, long Index)? state = await cluster.TryAsync<(bool, long)?>(server.Name, async () =>
-                await server.RaftStateAsync(cancellationToken)
+                await server.ReadRaftStateAsync(cancellationToken)
             );
 
             // Without an answer, the server is the last choice.

@@ -145,8 +145,8 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         try
         {
             // A leader registers itself after it has started its work. Before that, it refuses a snapshot.
-            bool hasLeader = await agent.LeaderAddressAsync(cancellationToken) is not null;
-            bool isRegistered = hasLeader && (await agent.CatalogNodesAsync(cancellationToken)).Count > 0;
+            bool hasLeader = await agent.FindLeaderAddressAsync(cancellationToken) is not null;
+            bool isRegistered = hasLeader && (await agent.ReadCatalogNodesAsync(cancellationToken)).Count > 0;
             return isRegistered ? null : "it has no leader yet";
         }
         catch (ConsulPetsException exception)

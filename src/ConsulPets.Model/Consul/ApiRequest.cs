@@ -62,7 +62,7 @@ internal sealed partial class ApiRequest
     /// <summary>Whether the response is a stored value, which must not be parsed.</summary>
     public bool IsRaw => HasOption("raw") && !(IsWrite || HasOption("recurse") || HasOption("keys"));
 
-    public bool IsEndless => path is "agent/monitor" or "agent/metrics/stream";
+    public bool IsStreaming => path is "agent/monitor" or "agent/metrics/stream";
 
     /// <summary>
     /// The longest wait for the response to begin. Consul extends the wait of a blocking query by up to a sixteenth.
@@ -102,11 +102,11 @@ internal sealed partial class ApiRequest
     /// <summary>
     /// Returns whether the request deletes all keys, or restores a snapshot. An empty variable is enough for the first.
     /// </summary>
-    public bool ReplacesAll(byte[]? body) =>
-        DeletedPrefixes(body).Contains(string.Empty) || (IsWrite && path == "snapshot");
+    public bool ReplacesAllKeys(byte[]? body) =>
+        GetDeletedPrefixes(body).Contains(string.Empty) || (IsWrite && path == "snapshot");
 
     /// <summary>Returns the prefixes whose keys the request deletes.</summary>
-    public IReadOnlyList<string> DeletedPrefixes(byte[]? body)
+    public IReadOnlyList<string> GetDeletedPrefixes(byte[]? body)
     {
         string[] segments = path.Split('/', 2);
         if (Method == "DELETE" && segments[0] == "kv" && HasOption("recurse"))
@@ -121,7 +121,7 @@ internal sealed partial class ApiRequest
     /// <summary>
     /// Returns a request for at least the keys with a prefix, in the same datacenter, partition, and namespace.
     /// </summary>
-    public ApiRequest ListKeys(string prefix)
+    public ApiRequest CreateKeyListRequest(string prefix)
     {
         string urlSafePrefix = string.Concat(
             prefix.TakeWhile((_, index) => new KeyEntry(prefix[..(index + 1)], []).FitsUrl && prefix[index] != '\\')

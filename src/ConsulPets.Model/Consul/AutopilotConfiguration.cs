@@ -26,7 +26,7 @@ internal sealed record AutopilotConfiguration
     /// </summary>
     public required string Document { get; init; }
 
-    internal AutopilotSettings ForQuorum =>
+    internal AutopilotSettings PlannerSettings =>
         new(MinQuorum, ServerStabilizationTime)
         {
             HasMinQuorum = HasMinQuorum,
@@ -46,7 +46,7 @@ internal sealed record AutopilotSettings(int MinQuorum, TimeSpan ServerStabiliza
 }
 
 /// <summary>Autopilot's health report.</summary>
-internal sealed record AutopilotVerdict(
+internal sealed record AutopilotHealthReport(
     bool Healthy,
     int FailureTolerance,
     IReadOnlyList<ConsulAutopilotServer> Servers

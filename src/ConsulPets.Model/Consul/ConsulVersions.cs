@@ -10,7 +10,7 @@ internal static class ConsulVersions
     /// <summary>
     /// How many series one step can advance. Consul Enterprise can also advance from one long-term series to the next.
     /// </summary>
-    public const int LongestStep = 2;
+    public const int MaxSeriesPerStep = 2;
 
     /// <summary>The first record type that only Consul Enterprise can read.</summary>
     public const byte FirstEnterpriseRecord = 64;
@@ -27,13 +27,13 @@ internal static class ConsulVersions
         new("1.12.9"),
         new("1.13.9"),
         new("1.14.11"),
-        new("1.15.10", LongTermStop: "1.15.18"),
+        new("1.15.10", LongTermPatch: "1.15.18"),
         new("1.16.6"),
         new("1.17.3"),
-        new("1.18.2", LongTermStop: "1.18.22"),
+        new("1.18.2", LongTermPatch: "1.18.22"),
         new("1.19.2"),
         new("1.20.6"),
-        new("1.21.5", LongTermStop: "1.21.14"),
+        new("1.21.5", LongTermPatch: "1.21.14"),
         new("1.22.7"),
         new("2.0.4"),
         new("2.1.0"),
@@ -148,11 +148,11 @@ internal static class ConsulVersions
     }
 }
 
-/// <param name="LongTermStop">The patch of Consul Enterprise, if the series has long-term support.</param>
-internal sealed record ConsulSeries(string Stop, string? LongTermStop = null)
+/// <param name="LongTermPatch">The patch of Consul Enterprise, if the series has long-term support.</param>
+internal sealed record ConsulSeries(string UpgradePatch, string? LongTermPatch = null)
 {
-    public Version Number => StopFor(isEnterprise: false).Series;
+    public Version Number => GetUpgradeBuild(isEnterprise: false).Series;
 
-    public ConsulBuild StopFor(bool isEnterprise) =>
-        new(Version.Parse(isEnterprise ? LongTermStop ?? Stop : Stop), isEnterprise);
+    public ConsulBuild GetUpgradeBuild(bool isEnterprise) =>
+        new(Version.Parse(isEnterprise ? LongTermPatch ?? UpgradePatch : UpgradePatch), isEnterprise);
 }

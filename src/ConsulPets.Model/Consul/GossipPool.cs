@@ -25,9 +25,9 @@ internal sealed record GossipPool(
     /// <summary>The members of a separate pool.</summary>
     public IReadOnlyList<ObservedMember> Members { get; init; } = [];
 
-    public bool AllHave(string key) => Keys.GetValueOrDefault(key) >= Nodes;
+    public bool IsInstalledOnAll(string key) => Keys.GetValueOrDefault(key) >= Nodes;
 
-    public bool AllUse(string key) => PrimaryKeys is not null && PrimaryKeys.GetValueOrDefault(key) >= Nodes;
+    public bool IsPrimaryOnAll(string key) => PrimaryKeys is not null && PrimaryKeys.GetValueOrDefault(key) >= Nodes;
 
     public string Name =>
         this switch

@@ -12,8 +12,8 @@ internal sealed record KeyScope(string Partition, string Namespace)
 internal sealed record KeyEntry(string Name, byte[] Value)
 {
     // The default limits of a transaction. Newer versions allow 128 operations.
-    public const int TransactionOperations = 64;
-    public const int TransactionBytes = 512 * 1024;
+    public const int MaxTransactionOperations = 64;
+    public const int MaxTransactionBytes = 512 * 1024;
 
     // Field names, numbers, and the scope.
     private const int OperationBytes = 320;

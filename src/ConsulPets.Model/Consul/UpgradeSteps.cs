@@ -4,7 +4,7 @@ namespace ConsulPets.Consul;
 internal static class UpgradeSteps
 {
     /// <summary>Returns the fewest steps to a version. The last one is this version.</summary>
-    public static IReadOnlyList<ConsulBuild> Between(ConsulBuild from, ConsulBuild to)
+    public static IReadOnlyList<ConsulBuild> FindPath(ConsulBuild from, ConsulBuild to)
     {
         if (IsAllowed(from, to))
         {
@@ -12,9 +12,9 @@ internal static class UpgradeSteps
         }
 
         ConsulBuild? nextBuild = ConsulVersions
-            .Series.Select(series => series.StopFor(from.IsEnterprise))
+            .Series.Select(series => series.GetUpgradeBuild(from.IsEnterprise))
             .LastOrDefault(build => build.Number > from.Number && build.Series < to.Series && IsAllowed(from, build));
-        return nextBuild is null ? [to] : [nextBuild, .. Between(nextBuild, to)];
+        return nextBuild is null ? [to] : [nextBuild, .. FindPath(nextBuild, to)];
     }
 
     private static bool IsAllowed(ConsulBuild from, ConsulBuild to)
@@ -27,7 +27,7 @@ internal static class UpgradeSteps
         int skippedSeries = ConsulVersions.Series.Count(series =>
             series.Number > from.Series && series.Number < to.Series
         );
-        if (skippedSeries < ConsulVersions.LongestStep)
+        if (skippedSeries < ConsulVersions.MaxSeriesPerStep)
         {
             return true;
         }
@@ -45,7 +45,7 @@ internal static class UpgradeSteps
         Version[] longTermSeries =
         [
             .. ConsulVersions
-                .Series.Where(static series => series.LongTermStop is not null)
+                .Series.Where(static series => series.LongTermPatch is not null)
                 .Select(static series => series.Number),
         ];
         return longTermSeries.Zip(longTermSeries.Skip(1)).Contains((from, to));

@@ -28,5 +28,5 @@ internal sealed record GossipKeyObservation(
 
     /// <summary>The key with which all members encrypt. Null if they use several.</summary>
     public string? InUse =>
-        Pools.FirstOrDefault()?.PrimaryKeys?.Keys.FirstOrDefault(key => Pools.All(pool => pool.AllUse(key)));
+        Pools.FirstOrDefault()?.PrimaryKeys?.Keys.FirstOrDefault(key => Pools.All(pool => pool.IsPrimaryOnAll(key)));
 }

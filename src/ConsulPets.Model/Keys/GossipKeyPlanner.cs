@@ -126,7 +126,7 @@ internal static class GossipKeyPlanner
             return RetirePreviousKey(observation, currentKey, previousKey);
         }
 
-        if (observation.Pools.All(pool => pool.AllUse(currentKey)))
+        if (observation.Pools.All(pool => pool.IsPrimaryOnAll(currentKey)))
         {
             return GossipKeyStep.Save;
         }
@@ -145,14 +145,14 @@ internal static class GossipKeyPlanner
         string previousKey
     )
     {
-        if (observation.Pools.All(pool => pool.AllUse(currentKey)))
+        if (observation.Pools.All(pool => pool.IsPrimaryOnAll(currentKey)))
         {
             bool isStillInstalled = observation.Pools.Any(pool => pool.Keys.ContainsKey(previousKey));
             return isStillInstalled ? GossipKeyStep.Remove : GossipKeyStep.Finish;
         }
 
         // A client agent that started during the rotation has both keys, and encrypts with the previous one.
-        if (observation.InUse is null && observation.Pools.All(pool => pool.AllHave(currentKey)))
+        if (observation.InUse is null && observation.Pools.All(pool => pool.IsInstalledOnAll(currentKey)))
         {
             return GossipKeyStep.Use;
         }
@@ -162,12 +162,12 @@ internal static class GossipKeyPlanner
 
     private static GossipKeyStep GetStepForNewKey(string nextKey, IReadOnlyList<GossipPool> pools)
     {
-        if (!pools.All(pool => pool.AllHave(nextKey)))
+        if (!pools.All(pool => pool.IsInstalledOnAll(nextKey)))
         {
             return GossipKeyStep.Install;
         }
 
-        return pools.All(pool => pool.AllUse(nextKey)) ? GossipKeyStep.Promote : GossipKeyStep.Use;
+        return pools.All(pool => pool.IsPrimaryOnAll(nextKey)) ? GossipKeyStep.Promote : GossipKeyStep.Use;
     }
 
     private static PlanRefusal? CheckKeyringReadable(GossipKeyObservation observation)

@@ -32,7 +32,7 @@ internal static class KeyRestoreRules
             _ when savedKey.HasBinaryName => KeyState.Unsupported,
             { IsRejected: true } => KeyState.Rejected,
             _ when savedKey.HasContentOf(currentKey) => KeyState.Same,
-            _ when savedKey is { EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: false } => KeyState.Unsupported,
+            _ when savedKey is { EncodedSize: > KeyEntry.MaxTransactionBytes, FitsUrl: false } => KeyState.Unsupported,
             null => KeyState.New,
             { IsLocked: true } => KeyState.Locked,
             _ => KeyState.Changed,

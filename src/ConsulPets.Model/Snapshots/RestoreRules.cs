@@ -73,7 +73,7 @@ internal static class RestoreRules
         }
 
         string versions = $"The snapshot is from Consul {snapshotVersion}, and the servers run {serverBuild.Number}";
-        return UpgradeSteps.Between(serverBuild with { Number = snapshotVersion }, serverBuild) is { Count: > 1 } steps
+        return UpgradeSteps.FindPath(serverBuild with { Number = snapshotVersion }, serverBuild) is { Count: > 1 } steps
             ? $"{versions}. Consul supports this upgrade only in {steps.Count} steps: {string.Join(", ", steps)}. "
                 + $"The supported way is to restore the snapshot into servers of version {snapshotVersion}, "
                 + "and then to update those servers."

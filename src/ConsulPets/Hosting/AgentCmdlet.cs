@@ -49,7 +49,7 @@ public abstract class AgentCmdlet : PetSetCmdlet
         await WarnAboutSkippedCheckAsync();
         ConsulTls tls = ConsulTls.FromEnvironment();
         tls = tls with { SkipVerification = tls.SkipVerification || SkipCertificateCheck };
-        var agent = new ConsulClient(AgentConnection.To(ConsulAddress.Parse(address, tls), TokenText()));
+        var agent = new ConsulClient(AgentConnection.ForAddress(ConsulAddress.Parse(address, tls), TokenText()));
         ObservedConsul consul = await ConsulObserver.AskAsync(agent, Questions(), StopToken);
         await ProcessAsync(agent, consul, observation: null);
     }

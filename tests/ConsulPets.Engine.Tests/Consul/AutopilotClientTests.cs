@@ -13,7 +13,7 @@ public class AutopilotClientTests
     internal static AutopilotConfiguration Settings { get; } = ReadAsync(Configuration).GetAwaiter().GetResult();
 
     private static Task<AutopilotConfiguration> ReadAsync(string document) =>
-        new CannedAgent(200, document).Client.AutopilotConfigurationAsync(stale: false, Token);
+        new CannedAgent(200, document).Client.ReadAutopilotConfigurationAsync(stale: false, Token);
 
     [Fact]
     public void Configuration_is_parsed()
@@ -73,7 +73,7 @@ public class AutopilotClientTests
     public async Task Stale_read_sends_the_stale_flag()
     {
         var agent = new CannedAgent(200, Configuration);
-        await agent.Client.AutopilotConfigurationAsync(stale: true, Token);
+        await agent.Client.ReadAutopilotConfigurationAsync(stale: true, Token);
         Assert.Equal("GET v1/operator/autopilot/configuration?stale", Assert.Single(agent.Requests));
     }
 
@@ -82,14 +82,14 @@ public class AutopilotClientTests
     [InlineData(429)]
     public async Task Servers_are_parsed_from_status_200_and_429(int status)
     {
-        AutopilotVerdict verdict = await new CannedAgent(
+        AutopilotHealthReport verdict = await new CannedAgent(
             status,
             """
             {"Healthy":false,"FailureTolerance":0,"Servers":[
             {"ID":"a","Name":"one","Address":"10.0.0.1:8300","SerfStatus":"alive","Version":"1.8.7","Leader":true,"LastContact":"0s","LastTerm":2,"LastIndex":91,"Healthy":true,"Voter":true,"StableSince":"2026-11-22T20:00:00Z"},
             {"ID":"b","Name":"two","Address":"10.0.0.2:8300","SerfStatus":"failed","Version":"1.8.7","Leader":false,"LastContact":"-1ns","LastTerm":0,"LastIndex":0,"Healthy":false,"Voter":true,"StableSince":"0001-01-01T00:00:00Z"}]}
             """
-        ).Client.AutopilotVerdictAsync(Token);
+        ).Client.ReadAutopilotVerdictAsync(Token);
         Assert.Equal((false, 0), (verdict.Healthy, verdict.FailureTolerance));
         ConsulAutopilotServer server = verdict.Servers[0];
         Assert.Equal(

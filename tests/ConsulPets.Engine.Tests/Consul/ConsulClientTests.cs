@@ -13,7 +13,7 @@ public class ConsulClientTests
                 status,
                 """{"Healthy":false,"Servers":[{"ID":"a","Healthy":true,"Voter":true,"StableSince":"2026-11-22T20:00:00Z"},{"ID":"b","Healthy":false,"Voter":false}]}"""
             )
-            .HealthAsync(Token);
+            .ReadHealthAsync(Token);
         Assert.Equal(
             [
                 new("a", true, true, new DateTimeOffset(2026, 11, 22, 20, 0, 0, TimeSpan.Zero)),
@@ -34,7 +34,7 @@ public class ConsulClientTests
         {
             Date = there,
         };
-        IReadOnlyList<ObservedServerHealth> servers = await agent.Client.HealthAsync(Token);
+        IReadOnlyList<ObservedServerHealth> servers = await agent.Client.ReadHealthAsync(Token);
         Assert.InRange((DateTimeOffset.UtcNow - servers[0].StableSince!.Value).TotalSeconds, 25, 60);
         Assert.Equal(DateTimeOffset.MinValue, servers[1].StableSince);
     }
@@ -55,9 +55,9 @@ public class ConsulClientTests
     [InlineData(200, "<html>", ErrorId.NotConsul)]
     public async Task Failed_request_has_its_error(int status, string body, ErrorId errorId)
     {
-        await FailsAsync(errorId, () => Client(status, body).HealthAsync(Token));
-        await FailsAsync(errorId, () => Client(status, body).RaftConfigurationAsync(stale: false, Token));
-        await FailsAsync(errorId, () => Client(status, body).MembersAsync(wan: false, Token));
+        await FailsAsync(errorId, () => Client(status, body).ReadHealthAsync(Token));
+        await FailsAsync(errorId, () => Client(status, body).ReadRaftConfigurationAsync(stale: false, Token));
+        await FailsAsync(errorId, () => Client(status, body).ReadMembersAsync(wan: false, Token));
     }
 
     [Theory]
@@ -76,13 +76,13 @@ public class ConsulClientTests
         ConsulClient client = Client(403, "Permission denied: token with AccessorID 'x' lacks permission");
         ConsulPetsException exception = await FailsAsync(ErrorId.ConsulPermissionDenied, () => what switch
             {
-                "members" => client.MembersAsync(wan: false, Token),
-                "raft" => client.RaftConfigurationAsync(stale: true, Token),
-                "health" => client.HealthAsync(Token),
-                "self" => client.SelfAsync(Token),
+                "members" => client.ReadMembersAsync(wan: false, Token),
+                "raft" => client.ReadRaftConfigurationAsync(stale: true, Token),
+                "health" => client.ReadHealthAsync(Token),
+                "self" => client.ReadIdentityAsync(Token),
                 "force-leave" => client.ForceLeaveAsync("a", prune: true, Token),
-                "autopilot" => client.AutopilotConfigurationAsync(stale: false, Token),
-                "verdict" => client.AutopilotVerdictAsync(Token),
+                "autopilot" => client.ReadAutopilotConfigurationAsync(stale: false, Token),
+                "verdict" => client.ReadAutopilotVerdictAsync(Token),
                 "set autopilot" => client.SetAutopilotConfigurationAsync(AutopilotClientTests.Settings, Token),
                 "transfer" => client.TransferLeaderAsync("a", Token),
                 _ => client.RemoveRaftPeerAsync("a", Token),
@@ -105,7 +105,7 @@ public class ConsulClientTests
     {
         string raft =
             $"\"last_log_term\":\"{term}\",\"last_log_index\":\"{index}\",\"last_snapshot_term\":\"{snapshotTerm}\",\"last_snapshot_index\":\"{snapshotIndex}\"";
-        ObservedServer server = await Client(200, $"{{\"Stats\":{{\"raft\":{{{raft}}}}}}}").ServerAsync(Token);
+        ObservedServer server = await Client(200, $"{{\"Stats\":{{\"raft\":{{{raft}}}}}}}").ReadServerAsync(Token);
         Assert.Equal(new RaftLog(2, end), server.Log);
     }
 
@@ -116,10 +116,10 @@ public class ConsulClientTests
         ConsulClient client = agent.Client;
         await client.ForceLeaveAsync("a/b c", prune: false, Token);
         await client.ForceLeaveAsync("a", prune: true, Token);
-        await client.MembersAsync(wan: false, Token);
-        await client.MembersAsync(wan: true, Token);
-        await client.RaftConfigurationAsync(stale: false, Token);
-        await client.RaftConfigurationAsync(stale: true, Token);
+        await client.ReadMembersAsync(wan: false, Token);
+        await client.ReadMembersAsync(wan: true, Token);
+        await client.ReadRaftConfigurationAsync(stale: false, Token);
+        await client.ReadRaftConfigurationAsync(stale: true, Token);
         await client.RemoveRaftPeerAsync("i&d", Token);
         Assert.Equal(
             [
@@ -155,7 +155,7 @@ public class ConsulClientTests
             200,
             """[{"Name":"a","Addr":"10.0.0.1","Port":8301,"Status":4,"Tags":{"role":"consul","id":"i","build":"1.21.4:abc","dc":"dc9"},"ProtocolCur":2}]""",
             isFiltered: true
-        ).Client.MembersAsync(wan: false, Token);
+        ).Client.ReadMembersAsync(wan: false, Token);
         ObservedMember member = Assert.Single(members);
         Assert.True(isFiltered);
         Assert.Equal(
@@ -167,7 +167,7 @@ public class ConsulClientTests
                 200,
                 """{"Servers":[{"ID":"i","Node":"a","Address":"10.0.0.1:8300","Leader":true,"ProtocolVersion":"3","Voter":true,"LastIndex":0}]}"""
             )
-            .RaftConfigurationAsync(false, Token);
+            .ReadRaftConfigurationAsync(false, Token);
         Assert.Equal([new("i", "a", "10.0.0.1:8300", true, true, "3", null)], peers);
     }
 }

@@ -125,13 +125,13 @@ public class DirectConnectionTests
             return call.AnswerAsync(200, "[]");
         });
         ConsulResponse response = await AgentConnection
-            .To(new ConsulAddress { Server = server.Address }, "secret")
+            .ForAddress(new ConsulAddress { Server = server.Address }, "secret")
             .SendAsync(HttpMethod.Get, "v1/agent/members", null, Token);
         Assert.True(response.IsFiltered);
         Assert.Equal("secret", server.Requests[^1].Headers["x-consul-token"]);
         Assert.DoesNotContain("secret", server.Requests[^1].PathAndQuery, StringComparison.Ordinal);
         await AgentConnection
-            .To(new ConsulAddress { Server = server.Address }, null)
+            .ForAddress(new ConsulAddress { Server = server.Address }, null)
             .SendAsync(HttpMethod.Get, "v1/agent/members", null, Token);
         Assert.False(server.Requests[^1].Headers.ContainsKey("x-consul-token"));
     }
@@ -148,7 +148,7 @@ public class DirectConnectionTests
             );
             server.On("GET", "/v1/status/leader", 200, "\"10.0.0.1:8300\"");
             using EnvironmentVariables variables = Only(("CONSUL_HTTP_SSL", "true"));
-            AgentConnection agent = AgentConnection.To(ConsulAddress.Parse($"unix://{socket}"), null);
+            AgentConnection agent = AgentConnection.ForAddress(ConsulAddress.Parse($"unix://{socket}"), null);
             Assert.Equal(200, (await agent.SendAsync(HttpMethod.Get, "v1/status/leader", null, Token)).Status);
             Assert.Equal(socket, agent.Name);
         }
@@ -258,5 +258,5 @@ public class DirectConnectionTests
     }
 
     private static AgentConnection Agent(Uri server, ConsulTls tls) =>
-        AgentConnection.To(new ConsulAddress { Server = server, Tls = tls }, null);
+        AgentConnection.ForAddress(new ConsulAddress { Server = server, Tls = tls }, null);
 }

@@ -31,7 +31,7 @@ public class EnterpriseClientTests
         agent.Responses["v1/agent/members?partition=web"] = """[{"Name":"w"}]""";
         Assert.Equal(
             [null, "a", "w"],
-            (await agent.Client.GossipPoolsAsync(Token)).Select(static pool => pool.Members.SingleOrDefault()?.Name)
+            (await agent.Client.ReadGossipPoolsAsync(Token)).Select(static pool => pool.Members.SingleOrDefault()?.Name)
         );
     }
 }

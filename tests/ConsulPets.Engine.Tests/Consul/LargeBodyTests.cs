@@ -33,7 +33,7 @@ public sealed class LargeBodyTests : FakeClusterTest
         FakeApiServer server = via == ConsulRoute.ApiProxy ? Lab.Server : pod;
         server.On("GET", ".*/v1/status/leader", 200, "\"10.0.0.1:8300\"");
         var client = new ConsulClient(Agent(via, http));
-        await client.LeaderAddressAsync(default);
+        await client.FindLeaderAddressAsync(default);
         server.DropConnection(9, "PUT", ".*/v1/snapshot");
         using var snapshot = new MemoryStream(new byte[3_000_000]);
         await Assert.ThrowsAsync<ConsulPetsException>(() => client.RestoreSnapshotAsync(snapshot, default));
@@ -94,7 +94,7 @@ public sealed class LargeBodyTests : FakeClusterTest
     private static AgentConnection Agent(ConsulRoute via, HttpClient http, TimeSpan? longestSilence = null) =>
         new("consul-0", via, _ => Task.FromResult(http), "secret")
         {
-            LongestSilence = longestSilence ?? TimeSpan.FromMinutes(1),
+            IdleTimeout = longestSilence ?? TimeSpan.FromMinutes(1),
         };
 
     private HttpClient Client(ConsulRoute via) =>

@@ -13,7 +13,7 @@ public sealed class OrdinaryReadsTests
             Responses = { ["v1/kv/consulpets-serving/?keys"] = text },
         };
 
-        ObservedReads reads = await agent.Client.OrdinaryReadsAsync(stale: false, CancellationToken.None);
+        ObservedReads reads = await agent.Client.ProbeReadsAsync(stale: false, CancellationToken.None);
 
         Assert.Equal(
             (ReadResult.Answered, blocked, false),

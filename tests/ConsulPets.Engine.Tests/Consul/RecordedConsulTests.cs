@@ -20,7 +20,7 @@ public class RecordedConsulTests
     )
     {
         (IReadOnlyList<ObservedMember> members, bool isFiltered) = await Client("agent-members.json")
-            .MembersAsync(wan: false, Token);
+            .ReadMembersAsync(wan: false, Token);
         ObservedMember member = Assert.Single(members, member => member.Name == name);
         Assert.Equal(
             (id, host, $"{host}:8300", $"{host}:8301"),
@@ -33,15 +33,15 @@ public class RecordedConsulTests
         Assert.False(isFiltered);
 
         IReadOnlyList<ObservedPeer> peers = await Client("raft-configuration.json")
-            .RaftConfigurationAsync(stale: false, Token);
+            .ReadRaftConfigurationAsync(stale: false, Token);
         Assert.Contains(new ObservedPeer(id, name, $"{host}:8300", isLeader, true, "3", 26), peers);
-        Assert.Contains($"{host}:8300", await Client("status-peers.json").RaftAddressesAsync(Token));
+        Assert.Contains($"{host}:8300", await Client("status-peers.json").ReadRaftAddressesAsync(Token));
         Assert.Contains(
             new ObservedServerHealth(id, true, true, StableSince, LastIndex: 26),
-            await Client("autopilot-health.json").HealthAsync(Token)
+            await Client("autopilot-health.json").ReadHealthAsync(Token)
         );
 
-        AutopilotVerdict verdict = await Client("autopilot-health.json").AutopilotVerdictAsync(Token);
+        AutopilotHealthReport verdict = await Client("autopilot-health.json").ReadAutopilotVerdictAsync(Token);
         ConsulAutopilotServer server = Assert.Single(verdict.Servers, server => server.Name == name);
         Assert.Equal((true, 1, 3), (verdict.Healthy, verdict.FailureTolerance, verdict.Servers.Count));
         Assert.Equal(
@@ -63,16 +63,16 @@ public class RecordedConsulTests
     {
         Assert.Equal(
             ("e28b2f62-4c3e-23ed-3d1a-245a6bc0a55a", "10.244.2.147"),
-            await Client("agent-self.json").SelfAsync(Token)
+            await Client("agent-self.json").ReadIdentityAsync(Token)
         );
-        Assert.True((await Client("agent-self.json").LeavingAndReloadingAsync(Token)).Leaves);
+        Assert.True((await Client("agent-self.json").ReadLeaveAndReloadSettingsAsync(Token)).Leaves);
     }
 
     [Fact]
     public async Task Autopilot_configuration_is_parsed()
     {
         AutopilotConfiguration settings = await Client("autopilot-configuration.json")
-            .AutopilotConfigurationAsync(stale: false, Token);
+            .ReadAutopilotConfigurationAsync(stale: false, Token);
         Assert.Equal(
             (true, 250, true, 2, 4),
             (
@@ -115,9 +115,9 @@ public class RecordedConsulTests
         ConsulClient client = Client("permission-denied.txt", $"GET {path} ");
         ConsulPetsException exception = await FailsAsync(ErrorId.ConsulPermissionDenied, () => path switch
             {
-                "/v1/agent/self" => client.SelfAsync(Token),
-                "/v1/operator/keyring" => client.GossipPoolsAsync(Token),
-                _ => client.RaftConfigurationAsync(stale: false, Token),
+                "/v1/agent/self" => client.ReadIdentityAsync(Token),
+                "/v1/operator/keyring" => client.ReadGossipPoolsAsync(Token),
+                _ => client.ReadRaftConfigurationAsync(stale: false, Token),
             });
         Assert.Equal($"Consul on 'consul-0' denied the request: {reason}.", exception.Message);
         Assert.Equal(

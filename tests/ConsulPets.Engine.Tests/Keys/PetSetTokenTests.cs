@@ -65,7 +65,7 @@ public class PetSetTokenTests : FakeClusterTest
         };
         PetSetObservation set = await ObserveAsync();
         await FailsAsync(ErrorId.TokenNotYetValid, () =>
-            cluster.Agent(set).RaftConfigurationAsync(stale: false, Token)
+            cluster.Agent(set).ReadRaftConfigurationAsync(stale: false, Token)
         );
     }
 

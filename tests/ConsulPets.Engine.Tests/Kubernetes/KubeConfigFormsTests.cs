@@ -211,7 +211,10 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
             CertificateFile = files[1],
             KeyFile = files[2],
         };
-        AgentConnection agent = AgentConnection.To(new ConsulAddress { Server = server.Address, Tls = tls }, null);
+        AgentConnection agent = AgentConnection.ForAddress(
+            new ConsulAddress { Server = server.Address, Tls = tls },
+            null
+        );
         Assert.Equal(200, (await agent.SendAsync(HttpMethod.Get, "version", null, Token)).Status);
 
         Export(isExpired: true);

@@ -56,7 +56,7 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => LeaderAsync())), static answer =>
             Assert.Equal(200, answer.Status)
         );
-        Assert.InRange(kubelet.Most, 1, AgentHttpClient.MostPortForwards);
+        Assert.InRange(kubelet.Most, 1, AgentHttpClient.MaxPortForwards);
         http.Dispose();
         Assert.True(
             SpinWait.SpinUntil(() => kubelet.Open == 0, TimeSpan.FromSeconds(10)),

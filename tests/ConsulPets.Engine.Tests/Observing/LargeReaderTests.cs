@@ -204,7 +204,7 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
             new LargeReader(Lab.Cluster, set).ReadEachAsync(
                 ReadOrder.Healthy(set),
                 new(1000),
-                static agent => agent.SessionsAsync(Token),
+                static agent => agent.ReadSessionsAsync(Token),
                 Token
             )
         );

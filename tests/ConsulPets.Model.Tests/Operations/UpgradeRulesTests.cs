@@ -24,7 +24,7 @@ public class UpgradeRulesTests
             string.Join(
                 ' ',
                 UpgradeSteps
-                    .Between(ConsulBuild.Parse(from)!, ConsulBuild.Parse(to)!)
+                    .FindPath(ConsulBuild.Parse(from)!, ConsulBuild.Parse(to)!)
                     .Select(static step => step.Number)
             )
         );

@@ -152,7 +152,7 @@ public class AutopilotPlannerTests
                 IsVoter = voter,
                 Healthy = healthy,
             };
-        var verdict = new AutopilotVerdict(
+        var verdict = new AutopilotHealthReport(
             false,
             0,
             [server("consul-10", voter: false), server("consul-2", healthy: false), server("consul-1", leader: true)]
@@ -182,7 +182,7 @@ public class AutopilotPlannerTests
         // Autopilot does not report a single server with a new address as the leader.
         ConsulAutopilot lone = AutopilotProjection.ToAutopilot(
             Settings,
-            new AutopilotVerdict(true, 0, [server("consul-0")]),
+            new AutopilotHealthReport(true, 0, [server("consul-0")]),
             Given.Healthy(1)
         );
         Assert.Equal("consul-0 (leader)", Assert.Single(lone.Servers).ToString());

@@ -175,7 +175,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
 
         Task<Fact<ObservedMeshCA>> ReadAsync() =>
             ClusterConnection.ReadAsync(
-                timeoutToken => cluster.Agent(set).MeshCAAsync(timeoutToken),
+                timeoutToken => cluster.Agent(set).FindMeshCAAsync(timeoutToken),
                 Timeout,
                 cancellationToken
             );
@@ -188,7 +188,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         ReadFromPodsAsync<ObservedLoad>(
             pods,
             async (pod, timeoutToken) =>
-                await cluster.Agent(set.Workload, pod).LoadAsync(pod, pod == Leader, timeoutToken) is { } load
+                await cluster.Agent(set.Workload, pod).ReadLoadAsync(pod, pod == Leader, timeoutToken) is { } load
                     ? [load]
                     : [],
             cancellationToken

@@ -55,7 +55,7 @@ internal sealed partial class DiagnosisReader
         bool canReadCatalog =
             workload.Credentials.Token is not null && set.Consul is { HasLeader: true, FilteredByAcls: false };
         Task<Fact<IReadOnlyList<CatalogNode>>> catalog = canReadCatalog
-            ? TryReadAsync(() => cluster.Agent(set).CatalogNodesAsync(cancellationToken))
+            ? TryReadAsync(() => cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken))
             : Task.FromResult(new Fact<IReadOnlyList<CatalogNode>>(null, null));
         Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(async () =>
             workload is { IsOurs: true, Credentials.GossipKey: not null }
@@ -121,15 +121,15 @@ internal sealed partial class DiagnosisReader
         CancellationToken cancellationToken
     )
     {
-        ObservedWan wan = await agent.WanAsync(datacenter, cancellationToken);
-        return await agent.TryDatacentersAsync(wan, cancellationToken);
+        ObservedWan wan = await agent.ReadWanAsync(datacenter, cancellationToken);
+        return await agent.ProbeDatacentersAsync(wan, cancellationToken);
     }
 
     // The request needs no token, because a secondary datacenter that has never reached its primary cannot verify any.
     private async Task<ObservedReplication?> ReadReplicationAsync(CancellationToken cancellationToken) =>
         WanChecks.CanReplicate(set)
             ? await cluster.ReadOptionalAsync(
-                timeoutToken => cluster.Agent(set).ReplicationAsync(timeoutToken),
+                timeoutToken => cluster.Agent(set).FindReplicationAsync(timeoutToken),
                 cancellationToken
             )
             : null;
@@ -160,7 +160,7 @@ internal sealed partial class DiagnosisReader
         if (set.Consul is { HasLeader: true })
         {
             return await TryReadAsync(() =>
-                cluster.Agent(set).AutopilotConfigurationAsync(stale: false, cancellationToken)
+                cluster.Agent(set).ReadAutopilotConfigurationAsync(stale: false, cancellationToken)
             );
         }
 

@@ -60,7 +60,7 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
         CancellationToken cancellationToken
     )
     {
-        IEnumerable<JsonElement> checks = (await agent.CriticalChecksAsync(cancellationToken)).DistinctBy(
+        IEnumerable<JsonElement> checks = (await agent.ReadCriticalChecksAsync(cancellationToken)).DistinctBy(
             static check => check.Text("ServiceName")
         );
         UnavailableService?[] services = await Task.WhenAll(checks.Take(MaxServices).Select(DescribeAsync));
@@ -78,7 +78,9 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             );
             string output = server is null
                 ? check.Text("Output")
-                : await cluster.Agent(set.Workload, server).CheckOutputAsync(check.Text("CheckID"), cancellationToken);
+                : await cluster
+                    .Agent(set.Workload, server)
+                    .ReadCheckOutputAsync(check.Text("CheckID"), cancellationToken);
             return new UnavailableService(
                 SanitizeFirstLine(check.Text("ServiceName")),
                 SanitizeFirstLine(check.Text("CheckID")),

@@ -221,7 +221,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
         {
             AutopilotConfiguration liveAutopilot = await cluster
                 .Agent(workload, pod)
-                .AutopilotConfigurationAsync(stale: false, cancellationToken);
+                .ReadAutopilotConfigurationAsync(stale: false, cancellationToken);
             return
             [
                 .. versionDifferences,

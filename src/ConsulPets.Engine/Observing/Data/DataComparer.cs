@@ -160,7 +160,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
     {
         ObservedPod[] pods = [.. uncheckedPods.Where(pod => pod.HasGuard && !IsGuarded(pod))];
         ServerStart[] starts = await Task.WhenAll(
-            pods.Select(pod => cluster.Agent(set.Workload, pod).StartAsync(cancellationToken))
+            pods.Select(pod => cluster.Agent(set.Workload, pod).ReadServerStartAsync(cancellationToken))
         );
         guardedContainers.UnionWith(
             pods.Where((_, index) => starts[index].IsGuarded).Select(static pod => (pod.Uid, pod.ContainerId))

@@ -26,7 +26,7 @@ internal static class DataKinds
     /// <summary>The part of the catalog that a rollout compares.</summary>
     public static readonly DataList ServicesAndMeshChecks = ServicesAndChecks with
     {
-        Items = CreateParser(DataItems.ServicesAndMeshChecks),
+        ParseItems = CreateParser(DataItems.ServicesAndMeshChecks),
     };
 
     public static readonly DataList Nodes = new(
@@ -36,7 +36,7 @@ internal static class DataKinds
         CreateNamedItemParser("node", "Node")
     )
     {
-        Bytes = static sizes => sizes.Nodes,
+        EstimateBytes = static sizes => sizes.Nodes,
     };
 
     public static readonly DataList AllEntries = new(
@@ -46,7 +46,7 @@ internal static class DataKinds
         CreateParser(DataItems.Entries)
     )
     {
-        Bytes = static sizes => sizes.Entries,
+        EstimateBytes = static sizes => sizes.Entries,
     };
 
     public static readonly DataList NamespaceNames = new(
@@ -78,7 +78,7 @@ internal static class DataKinds
             AllEntries with
             {
                 Path = $"v1/config/{kind}",
-                Content = CatalogDescription,
+                Description = CatalogDescription,
                 Permission = CatalogPermission,
             }
         ),
@@ -184,15 +184,15 @@ internal static class DataKinds
         new("v1/kv/?keys", "keys", "key:read", static json => [DataItems.KeyName(json.Span)])
         {
             Namespace = namespaceName,
-            Bytes = static sizes => sizes.KeyNames,
+            EstimateBytes = static sizes => sizes.KeyNames,
         };
 
     public static DataList Keys(KeyRange range, string? namespaceName) =>
         KeyNames(namespaceName) with
         {
             Path = $"v1/kv/{range.Path}{(range.IsPrefix ? "?recurse" : null)}",
-            NamesKey = true,
-            Items = static json => [DataItems.Key(json.Span)],
+            HasKeyInPath = true,
+            ParseItems = static json => [DataItems.Key(json.Span)],
         };
 
     private static Func<ReadOnlyMemory<byte>, (DataItem, DataVersion)[]> CreateNamedItemParser(

@@ -64,7 +64,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
 
     /// <summary>Returns whether ACLs can hide data from the token without a sign in the response.</summary>
     public async Task<bool> CanBeFilteredAsync(CancellationToken cancellationToken) =>
-        !await Agents.First().ReportsHidingAsync(set.Consul!.Members, cancellationToken)
+        !await Agents.First().CanDetectFilteringAsync(set.Consul!.Members, cancellationToken)
         && await Agents.First().DeniesByDefaultAsync(cancellationToken);
 
     /// <summary>Waits until the servers have applied the same writes, and estimates their lists.</summary>
@@ -86,11 +86,11 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             cluster.Clock,
             cancellationToken
         );
-        long? lastChangeIndex = await Agents.First().LastMeshChangeAsync(cancellationToken);
+        long? lastChangeIndex = await Agents.First().ReadLastMeshChangeAsync(cancellationToken);
         return lastChangeIndex is not null && firstIndex is not null && lastChangeIndex.Value > firstIndex.Value;
     }
 
-    public ReadSize SizeOf(DataList list) => new(Sizes is null ? 0 : list.Bytes(Sizes));
+    public ReadSize SizeOf(DataList list) => new(Sizes is null ? 0 : list.EstimateBytes(Sizes));
 
     /// <summary>Returns the names of the items that any server has in a list, in ordinal order.</summary>
     public async Task<string[]> NamesAsync(DataList list, CancellationToken cancellationToken)
@@ -99,12 +99,13 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         await reader.ReadEachAsync(
             Pods,
             SizeOf(list),
-            agent => agent.OwnListAsync(list, inAllNamespaces: false, Add, cancellationToken),
+            agent => agent.ReadLocalListAsync(list, inAllNamespaces: false, Add, cancellationToken),
             cancellationToken
         );
         return [.. names.Order(StringComparer.Ordinal)];
 
-        void Add(ReadOnlyMemory<byte> json) => Array.ForEach(list.Items(json), entry => names.Add(entry.Item.Name));
+        void Add(ReadOnlyMemory<byte> json) =>
+            Array.ForEach(list.ParseItems(json), entry => names.Add(entry.Item.Name));
     }
 
     /// <summary>Compares the catalog and the config entries. If the catalog is small, both are one batch.</summary>
@@ -129,7 +130,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             while (batches.Done < nodes.Length)
             {
                 IReadOnlyList<string> batchNodes = batches.Next();
-                DataList batch = catalog.Where([NodePieces.Filter(batchNodes), .. localFilters]).Cached();
+                DataList batch = catalog.Where([NodePieces.Filter(batchNodes), .. localFilters]).WithParseCache();
                 await CompareAsync([batch], batches.SizeOf(batchNodes.Count), cancellationToken);
                 batches = batches.After(batchNodes.Count, reader.Received);
             }
@@ -215,7 +216,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         async Task<string?> FindLaggingServerAsync()
         {
             (long Index, bool IsBusy)[] states = await Task.WhenAll(
-                laggingAgents.Select(agent => agent.AppliedAsync(cancellationToken))
+                laggingAgents.Select(agent => agent.ReadAppliedIndexAsync(cancellationToken))
             );
             targetIndex ??= states.Max(static state => state.Index);
             firstIndex ??= targetIndex;
@@ -258,15 +259,15 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             {
                 try
                 {
-                    return await agent.OwnListAsync(
+                    return await agent.ReadLocalListAsync(
                         list,
                         HasNamespaces,
-                        json => Add(list.Items(json)),
+                        json => Add(list.ParseItems(json)),
                         cancellationToken
                     );
                 }
                 catch (ConsulPetsException exception)
-                    when (exception.ErrorId == ErrorId.ConsulBusy && list.NamesKey && attempt < MaxAttempts)
+                    when (exception.ErrorId == ErrorId.ConsulBusy && list.HasKeyInPath && attempt < MaxAttempts)
                 {
                     await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, cancellationToken);
                 }

@@ -63,7 +63,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         }
 
         await reading.StartAsync(cancellationToken);
-        stores = await Task.WhenAll(reading.Agents.Select(agent => agent.StoreAsync(cancellationToken)));
+        stores = await Task.WhenAll(reading.Agents.Select(agent => agent.ReadStoreAsync(cancellationToken)));
         await reading.CompareCatalogAsync(DataKinds.ServicesAndChecks, [DataKinds.AllEntries], cancellationToken);
         foreach (DataList list in DataKinds.Others(stores, reading.OldestVersion))
         {
@@ -97,7 +97,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
             when (list.IsOptional && exception.ErrorId == ErrorId.ConsulPermissionDenied)
         {
             cluster.OnDetail?.Invoke(exception.Message);
-            omissions.Add($"The {list.Content} were not compared, because that needs {list.Permission}.");
+            omissions.Add($"The {list.Description} were not compared, because that needs {list.Permission}.");
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
     {
         DataList nameList = DataKinds.KeyNames(namespaceName);
         string[] keyNames = await reading.NamesAsync(nameList, cancellationToken);
-        var batches = new KeyPieces(keyNames, stores.Max(static store => store.LargestValue));
+        var batches = new KeyPieces(keyNames, stores.Max(static store => store.MaxValueBytes));
         var unreadKeys = new HashSet<string>();
         while (batches.Done < batches.Names.Length)
         {
@@ -139,7 +139,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
             omittedKeyCount += unreadKeys.Count;
             DataList unreadNames = nameList with
             {
-                Items = json => [.. nameList.Items(json).Where(pair => unreadKeys.Contains(pair.Item.Name))],
+                ParseItems = json => [.. nameList.ParseItems(json).Where(pair => unreadKeys.Contains(pair.Item.Name))],
             };
             await CompareAsync(unreadNames, cancellationToken);
         }

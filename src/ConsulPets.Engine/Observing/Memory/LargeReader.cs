@@ -117,8 +117,8 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             }
             finally
             {
-                watch.Add(pod, watch.Failed is null ? size with { Bytes = agent.Received } : size);
-                Received = Math.Max(Received, agent.Received);
+                watch.Add(pod, watch.Failed is null ? size with { Bytes = agent.ReceivedBytes } : size);
+                Received = Math.Max(Received, agent.ReceivedBytes);
             }
         }
 
@@ -216,7 +216,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         if (pod is { Running: true } && pod.ContainerId == failedPod.ContainerId)
         {
             // The kubelet reports the end of a container late, so only an answer shows that the server has survived.
-            await cluster.Agent(set.Workload, pod).LeaderAddressAsync(cancellationToken);
+            await cluster.Agent(set.Workload, pod).FindLeaderAddressAsync(cancellationToken);
         }
         else if (pod is not null && RanOutOfMemory(pod))
         {

@@ -82,7 +82,7 @@ internal sealed class MemoryWatch
         {
             try
             {
-                return await cluster.Agent(workload, pod).LoadAsync(pod, isLeader: false, cancellationToken);
+                return await cluster.Agent(workload, pod).ReadLoadAsync(pod, isLeader: false, cancellationToken);
             }
             catch (ConsulPetsException exception)
                 when (exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed)

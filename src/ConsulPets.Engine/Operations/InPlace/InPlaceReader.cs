@@ -163,7 +163,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             || (change.Update.LimitsMemory && pod is { HasGuard: true, MemoryLimit: not null });
         bool usesConsul = change.Update.NeedsFiles || canRestart || OutdatedSettings.Contains(pod.Uid);
         (Version? version, bool? skipsLeave) = usesConsul
-            ? await cluster.Agent(workload, pod).VersionAndStayingAsync(cancellationToken)
+            ? await cluster.Agent(workload, pod).ReadVersionAndSkipLeaveAsync(cancellationToken)
             : default;
         if (version is not null)
         {

@@ -22,7 +22,7 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
             services[server] = await reader.ReadOptionalAsync(
                 $"services of {server}",
                 static sizes => sizes.Catalog,
-                (agent, timeoutToken) => agent.ServicesOfNodeAsync(server, timeoutToken),
+                (agent, timeoutToken) => agent.ReadServiceNamesAsync(server, timeoutToken),
                 cancellationToken
             ) ?? [];
         }

@@ -23,7 +23,9 @@ internal sealed class LicenseReader(ClusterConnection cluster, RolloutSubject su
         }
 
         if (
-            await cluster.TryAsync("cannot read the license", () => cluster.Agent(set).LicenseAsync(cancellationToken))
+            await cluster.TryAsync("cannot read the license", () =>
+                cluster.Agent(set).FindLicenseAsync(cancellationToken)
+            )
             is not { } dates
         )
         {

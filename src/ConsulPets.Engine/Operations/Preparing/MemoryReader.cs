@@ -43,7 +43,7 @@ internal static class MemoryReader
             from pod in set.Pods
             where pod.Running && servers.Contains(pod.Name)
             select cluster.ReadOptionalAsync(
-                timeoutToken => cluster.Agent(set.Workload, pod).LoadAsync(pod, isLeader: false, timeoutToken),
+                timeoutToken => cluster.Agent(set.Workload, pod).ReadLoadAsync(pod, isLeader: false, timeoutToken),
                 cancellationToken
             )
         );

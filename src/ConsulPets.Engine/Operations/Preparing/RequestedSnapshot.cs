@@ -40,7 +40,7 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
         }
 
         ConsulClient agent = cluster.Agent(set.Workload, change.Servers[^1].Pod);
-        bool isAllowed = await agent.MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
+        bool isAllowed = await agent.CanSaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
         return isAllowed
             ? new RolloutFinding { Steps = [saver.Step(set.Workload)] }
             : SkipSnapshot("the token lacks the permission acl:write");

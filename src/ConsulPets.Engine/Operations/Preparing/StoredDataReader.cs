@@ -72,7 +72,7 @@ internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTempla
             return true;
         }
 
-        string? logStore = await cluster.Agent(change.Workload, pod).ConfiguredLogStoreAsync(cancellationToken);
+        string? logStore = await cluster.Agent(change.Workload, pod).ReadLogStoreSettingAsync(cancellationToken);
         return logStore != "wal";
     }
 

@@ -76,7 +76,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
 
         IsAllowed ??= await cluster
             .Agent(change.Workload, change.Servers[^1].Pod)
-            .MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
+            .CanSaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
         if (IsAllowed is true)
         {
             if (Remark is not null)

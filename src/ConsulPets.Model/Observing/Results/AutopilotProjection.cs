@@ -7,7 +7,7 @@ internal static class AutopilotProjection
     /// <param name="observation">Null with -Address.</param>
     public static ConsulAutopilot ToAutopilot(
         AutopilotConfiguration settings,
-        AutopilotVerdict? verdict,
+        AutopilotHealthReport? verdict,
         PetSetObservation? observation
     )
     {

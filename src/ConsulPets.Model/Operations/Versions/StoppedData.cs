@@ -140,7 +140,7 @@ internal static class StoppedData
         }
 
         bool isUnsupported =
-            lastBuild.IsEnterprise != nextBuild.IsEnterprise || UpgradeSteps.Between(lastBuild, nextBuild).Count > 1;
+            lastBuild.IsEnterprise != nextBuild.IsEnterprise || UpgradeSteps.FindPath(lastBuild, nextBuild).Count > 1;
         return isUnsupported
             ? new PlanRefusal(
                 ErrorId.UpgradeNotSupported,

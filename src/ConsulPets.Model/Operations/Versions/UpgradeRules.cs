@@ -21,7 +21,7 @@ internal static class UpgradeRules
         {
             return Refuse(
                 $"'{setName}' runs {currentEdition}, and '{change.Image}' is {nextEdition}.",
-                change.To is null ? null : UpgradeSteps.Between(change.From, change.To)[0]
+                change.To is null ? null : UpgradeSteps.FindPath(change.From, change.To)[0]
             );
         }
 
@@ -30,7 +30,7 @@ internal static class UpgradeRules
             return null;
         }
 
-        if (UpgradeSteps.Between(change.From, target) is [var firstStep, _, ..] steps)
+        if (UpgradeSteps.FindPath(change.From, target) is [var firstStep, _, ..] steps)
         {
             return Refuse(
                 $"Consul does not support a direct upgrade from {change.From} to {target}. "
@@ -140,7 +140,7 @@ internal static class UpgradeRules
         );
 
     private static ConsulBuild GetRecommendedBuild(ConsulBuild build) =>
-        ConsulVersions.Series.First(series => series.Number == build.Series).StopFor(build.IsEnterprise);
+        ConsulVersions.Series.First(series => series.Number == build.Series).GetUpgradeBuild(build.IsEnterprise);
 
     private static string? FindDefect(ConsulBuild build, bool affectsAll)
     {

@@ -36,7 +36,7 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
             );
         }
 
-        ObservedWan wan = await agent.WanAsync(localName, StopToken);
+        ObservedWan wan = await agent.ReadWanAsync(localName, StopToken);
         ConsulDatacenter row = wan.ToDatacenter(localName, consul);
         string?[] serverIds = GetServerIds(localName, consul.Members);
         datacenters.RemoveAll(entry => entry.Servers.Intersect(serverIds).Any());
@@ -84,7 +84,7 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
         try
         {
             return wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded
-                ? await agent.DatacenterAsync(name, wan, StopToken)
+                ? await agent.ReadDatacenterAsync(name, wan, StopToken)
                 : null;
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)

@@ -64,7 +64,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             "Specify a method, for example: -Method Put"
         );
         ThrowIf(
-            request.IsEndless && (FullResponse || OutFile is not null),
+            request.IsStreaming && (FullResponse || OutFile is not null),
             $"The response to {request} never ends.",
             "Omit -OutFile and -FullResponse."
         );
@@ -167,7 +167,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     private bool IsSimpleRequest()
     {
         bool usesFile = InFile is not null || OutFile is not null;
-        bool isStream = request.IsEndless || request.Address.StartsWith("v1/snapshot", StringComparison.Ordinal);
+        bool isStream = request.IsStreaming || request.Address.StartsWith("v1/snapshot", StringComparison.Ordinal);
         return !usesFile && !isStream && !HasWildcards;
     }
 
@@ -189,7 +189,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
 
     private async Task<string?> DescribeDeletedKeysAsync(ConsulClient agent, byte[]? transaction)
     {
-        if (request.DeletedPrefixes(transaction) is not [_, ..] prefixes)
+        if (request.GetDeletedPrefixes(transaction) is not [_, ..] prefixes)
         {
             return null;
         }
@@ -200,7 +200,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             return null;
         }
 
-        return "\n" + await agent.DescribeDeletedAsync(request, prefixes, StopToken);
+        return "\n" + await agent.DescribeDeletedKeysAsync(request, prefixes, StopToken);
     }
 
     private ByteArrayContent? CreateContent() => body is null ? null : new ByteArrayContent(body);
@@ -310,7 +310,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     {
         string subject = request.IsTransaction ? "key of delete-tree" : "path";
         ThrowIf(
-            request.ReplacesAll(content) && !Force,
+            request.ReplacesAllKeys(content) && !Force,
             $"{request} would delete or replace all keys.",
             $"Check the {subject}. To send the request anyway, use -Force."
         );
