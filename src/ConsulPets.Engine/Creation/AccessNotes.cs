@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Creation;
 /// <summary>What applications need to use a set that was created from parameters.</summary>
 internal static class AccessNotes
 {
-    public static IEnumerable<string> Of(PetSetSpecification specification, ObservedWorkload set)
+    public static IEnumerable<string> Create(PetSetSpecification specification, ObservedWorkload set)
     {
         PetSetSecurity security = specification.Security;
         string host = $"{PetSetManifest.ClientServiceName(set.Name)}.{set.Namespace}.svc";

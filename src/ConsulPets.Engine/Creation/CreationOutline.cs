@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Creation;
 /// <summary>Describes the steps of a creation for -WhatIf.</summary>
 internal static class CreationOutline
 {
-    public static IReadOnlyList<ConsulPetStep> Of(
+    public static IReadOnlyList<ConsulPetStep> DescribeSteps(
         PetSetSpecification specification,
         IReadOnlyList<ManifestObject> objects,
         IReadOnlyList<string> leftoverClaims,

@@ -4,16 +4,16 @@ using ConsulPets.Manifests;
 namespace ConsulPets.Engine.Creation;
 
 /// <param name="AdoptVolumes">Whether to use the volumes of an earlier set with this name.</param>
-/// <param name="Authority">The user's own CA; null to create one.</param>
-internal sealed record CreationChoices(bool AdoptVolumes, bool PurgeVolumes, bool Force, SuppliedCA? Authority = null)
+/// <param name="CA">The user's own CA; null to create one.</param>
+internal sealed record CreationOptions(bool AdoptVolumes, bool PurgeVolumes, bool Force, SuppliedCA? CA = null)
 {
-    public SharedSecrets Shared { get; init; } = new();
+    public SharedSecrets SharedSecrets { get; init; } = new();
 
     /// <summary>Whether the plan is only shown. Then no Pod reads the volumes.</summary>
     public bool IsPreview { get; init; }
 }
 
-/// <param name="Running">
+/// <param name="RunningSet">
 /// The set, if it exists and has data. Then <paramref name="Objects"/> contains only what it lacks.
 /// </param>
 /// <param name="IsChanged">Whether the set exists with other values, but has no data yet.</param>
@@ -24,7 +24,7 @@ internal sealed record CreationChoices(bool AdoptVolumes, bool PurgeVolumes, boo
 /// </param>
 internal sealed record CreationPlan(
     PetSetSpecification Specification,
-    ObservedWorkload? Running,
+    ObservedWorkload? RunningSet,
     IReadOnlyList<ManifestObject> Objects,
     bool IsChanged,
     bool TakesOver,
@@ -43,6 +43,6 @@ internal sealed record CreationPlan(
     /// <summary>Why Kubernetes would reject the Pods, and what helps. Null if no rejection is known.</summary>
     public string? Rejection { get; init; }
 
-    /// <summary>The change of the Pod template of a <see cref="Running"/> set that has no Pods.</summary>
+    /// <summary>The change of the Pod template of a <see cref="RunningSet"/> set that has no Pods.</summary>
     public PodCorrection? Correction { get; init; }
 }

@@ -16,7 +16,7 @@ internal sealed class ExistingSet
     private readonly ClusterConnection cluster;
     private readonly PetSetObservation observation;
     private readonly PetSetObjects objects;
-    private readonly GivenDifferences comparer;
+    private readonly ExistingSetComparer comparer;
 
     private ExistingSet(ClusterConnection cluster, PetSetObservation observation, PetSetObjects objects)
     {
@@ -37,7 +37,7 @@ internal sealed class ExistingSet
             OperationKind.Resize or OperationKind.Resume => operation.TargetReplicas,
             _ => workload.Replicas,
         };
-        comparer = new GivenDifferences(workload with { Replicas = size }, objects);
+        comparer = new ExistingSetComparer(workload with { Replicas = size }, objects);
     }
 
     public ObservedWorkload Workload => observation.Workload;
@@ -65,18 +65,18 @@ internal sealed class ExistingSet
     }
 
     /// <summary>Returns the specified values that the set does not have.</summary>
-    public async Task<IReadOnlyList<GivenDifference>> DifferencesAsync(
+    public async Task<IReadOnlyList<SettingDifference>> FindDifferencesAsync(
         GivenSettings parameters,
         CancellationToken cancellationToken
     )
     {
-        List<GivenDifference> differences = [.. comparer.Of(parameters)];
+        List<SettingDifference> differences = [.. comparer.Compare(parameters)];
         if (parameters.GossipEncryption is { } encrypts)
         {
             bool? hasGossipKey = await HasGossipKeyAsync(cancellationToken);
             if (hasGossipKey is not null && hasGossipKey.Value != encrypts)
             {
-                differences.Add(new GivenDifference("GossipEncryption", encrypts));
+                differences.Add(new SettingDifference("GossipEncryption", encrypts));
             }
         }
 
@@ -89,12 +89,12 @@ internal sealed class ExistingSet
     /// Returns the fields of a manifest that the set does not have, and the objects that can be applied to a running
     /// set.
     /// </summary>
-    public async Task<(IReadOnlyList<GivenDifference> Differences, IReadOnlyList<ManifestObject> Changes)> CompareAsync(
-        IReadOnlyList<ManifestObject> manifest,
-        CancellationToken cancellationToken
-    )
+    public async Task<(
+        IReadOnlyList<SettingDifference> Differences,
+        IReadOnlyList<ManifestObject> Changes
+    )> CompareAsync(IReadOnlyList<ManifestObject> manifest, CancellationToken cancellationToken)
     {
-        var differences = new List<GivenDifference>();
+        var differences = new List<SettingDifference>();
         var changes = new List<ManifestObject>();
         foreach (ManifestObject item in manifest)
         {
@@ -111,7 +111,11 @@ internal sealed class ExistingSet
                 continue;
             }
 
-            IReadOnlyList<GivenDifference> objectDifferences = comparer.Of(item.Resource, item.Json, liveObject.Value);
+            IReadOnlyList<SettingDifference> objectDifferences = comparer.Compare(
+                item.Resource,
+                item.Json,
+                liveObject.Value
+            );
             bool affectsServers = item.Resource.Kind is "ConfigMap" or "Secret" or "StatefulSet" or "DaemonSet";
             if (affectsServers)
             {
@@ -128,8 +132,8 @@ internal sealed class ExistingSet
         return (differences, changes);
     }
 
-    /// <inheritdoc cref="RejectedPods.Correction"/>
-    public PodCorrection? Correct(IReadOnlyList<GivenDifference> differences, PreparedManifest? manifest)
+    /// <inheritdoc cref="RejectedPods.FindCorrection"/>
+    public PodCorrection? FindCorrection(IReadOnlyList<SettingDifference> differences, PreparedManifest? manifest)
     {
         OperationState? operation = OperationAnnotation.Read(
             objects.Workload.Json.Annotations(),
@@ -141,7 +145,7 @@ internal sealed class ExistingSet
             return null;
         }
 
-        TemplateChange? change = RejectedPods.Correction(observation, differences);
+        TemplateChange? change = RejectedPods.FindCorrection(observation, differences);
         if (change is null)
         {
             return null;
@@ -150,12 +154,15 @@ internal sealed class ExistingSet
         bool changesSecurityContext = differences.Any(RejectedPods.IsSecurityContext);
         return new PodCorrection(cluster, Workload, objects.Workload.Json, change)
         {
-            Secured = changesSecurityContext ? manifest?.Objects[^1] : null,
+            SecurityContextSource = changesSecurityContext ? manifest?.Objects[^1] : null,
         };
     }
 
     /// <summary>Returns the specification of a creation that continues.</summary>
-    public async Task<PetSetSpecification> ContinueAsync(GivenSettings parameters, CancellationToken cancellationToken)
+    public async Task<PetSetSpecification> MergeSpecificationAsync(
+        GivenSettings parameters,
+        CancellationToken cancellationToken
+    )
     {
         PetSetSpecification specification = ExpectedObjects.SpecificationOf(Workload, objects);
         bool encrypts = false;
@@ -175,7 +182,7 @@ internal sealed class ExistingSet
     /// <summary>
     /// Returns the Services and the disruption budget of a set from parameters that somebody deleted.
     /// </summary>
-    public IReadOnlyList<ManifestObject> MissingCompanions(string? policyVersion)
+    public IReadOnlyList<ManifestObject> GetMissingObjects(string? policyVersion)
     {
         if (!ExpectedObjects.IsFromParameters(Workload))
         {
@@ -218,7 +225,7 @@ internal sealed class ExistingSet
 
     // A Pod setting does not differ if admission turns the specified value into the value that the set has.
     private async Task RemoveAdmissionDifferencesAsync(
-        List<GivenDifference> differences,
+        List<SettingDifference> differences,
         CancellationToken cancellationToken
     )
     {
@@ -226,7 +233,7 @@ internal sealed class ExistingSet
         JsonObject template = JsonObject.Create(liveWorkload.Template())!;
         foreach (PodSetting setting in PodSetting.All)
         {
-            GivenDifference? difference = differences.Find(candidate => candidate.Parameter == setting.Parameter);
+            SettingDifference? difference = differences.Find(candidate => candidate.Parameter == setting.Parameter);
             if (difference?.Value is not { } value)
             {
                 continue;
@@ -257,11 +264,11 @@ internal sealed class ExistingSet
 
     // Set-ConsulAutopilot changes these settings in Raft, not in the configuration.
     private async Task RemoveMatchingAutopilotAsync(
-        List<GivenDifference> differences,
+        List<SettingDifference> differences,
         CancellationToken cancellationToken
     )
     {
-        GivenDifference? autopilot = differences.Find(static difference =>
+        SettingDifference? autopilot = differences.Find(static difference =>
             difference.Parameter == ExistingSetRules.Autopilot
         );
         if (autopilot is null || observation.Consul is not { HasLeader: true })

@@ -17,7 +17,7 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
     /// </exception>
     public async Task<(IReadOnlyList<string> Leftovers, IReadOnlyList<string> Deleting)> FindAsync(
         IReadOnlyList<string> claimTemplates,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {
@@ -75,7 +75,7 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
         IReadOnlyList<string> claims,
         string? specifiedImage,
         Func<string, IReadOnlyList<ManifestObject>> buildObjects,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {

@@ -20,7 +20,7 @@ internal sealed partial class PetSetCreator
     public Task<CreationPlan> PlanAsync(
         PetSetSpecification specification,
         GivenSettings parameters,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {
@@ -31,7 +31,7 @@ internal sealed partial class PetSetCreator
     /// <summary>Plans the creation of a set from a user's manifest.</summary>
     public Task<CreationPlan> PlanAsync(
         PreparedManifest manifest,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     ) => PlanAsync(manifest.Specification, new GivenSettings(), manifest, options, cancellationToken);
 
@@ -39,7 +39,7 @@ internal sealed partial class PetSetCreator
         PetSetSpecification specification,
         GivenSettings parameters,
         PreparedManifest? manifest,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {
@@ -52,7 +52,7 @@ internal sealed partial class PetSetCreator
             await AdaptUserAsync(manifest, existingSet, cancellationToken);
             objects = await ResolveObjectsAsync(manifest, policyVersion, cancellationToken);
             await new CopiedCertificate(cluster, manifest).AdjustAsync(
-                options.Authority,
+                options.CA,
                 existingSet is { IsNew: false },
                 cancellationToken
             );
@@ -62,22 +62,22 @@ internal sealed partial class PetSetCreator
         if (existingSet is not null)
         {
             PetSetKind kind = manifest?.Specification.Kind ?? parameters.Kind ?? existingSet.Workload.Kind;
-            IReadOnlyList<GivenDifference> differences;
+            IReadOnlyList<SettingDifference> differences;
             if (kind != existingSet.Workload.Kind)
             {
-                differences = [new GivenDifference("Kind")];
+                differences = [new SettingDifference("Kind")];
                 objects = [];
             }
             else if (manifest is null)
             {
-                differences = await existingSet.DifferencesAsync(parameters, cancellationToken);
-                objects = existingSet.MissingCompanions(policyVersion);
+                differences = await existingSet.FindDifferencesAsync(parameters, cancellationToken);
+                objects = existingSet.GetMissingObjects(policyVersion);
             }
             else
             {
                 (differences, objects) = await existingSet.CompareAsync(objects, cancellationToken);
             }
-            IReadOnlyList<string> differingSecrets = await options.Shared.DifferencesAsync(
+            IReadOnlyList<string> differingSecrets = await options.SharedSecrets.DifferencesAsync(
                 api,
                 specification,
                 cancellationToken
@@ -85,12 +85,12 @@ internal sealed partial class PetSetCreator
             differences =
             [
                 .. differences,
-                .. differingSecrets.Select(static parameter => new GivenDifference(parameter)),
+                .. differingSecrets.Select(static parameter => new SettingDifference(parameter)),
             ];
-            refusal = ExistingSetRules.Refusal(existingSet.Workload, differences);
+            refusal = ExistingSetRules.CheckDifferences(existingSet.Workload, differences);
             if (!existingSet.IsNew || kind != existingSet.Workload.Kind)
             {
-                PodCorrection? correction = existingSet.Correct(differences, manifest);
+                PodCorrection? correction = existingSet.FindCorrection(differences, manifest);
                 if (refusal is not null && correction is null)
                 {
                     throw refusal.ToException(existingSet.Workload.FullName);
@@ -110,7 +110,7 @@ internal sealed partial class PetSetCreator
 
             if (manifest is null)
             {
-                specification = await existingSet.ContinueAsync(parameters, cancellationToken);
+                specification = await existingSet.MergeSpecificationAsync(parameters, cancellationToken);
             }
         }
         else if (
@@ -157,15 +157,15 @@ internal sealed partial class PetSetCreator
         bool deletesData = options.PurgeVolumes && leftoverClaims.Count > 0;
         IReadOnlyList<string> secrets = await new PetSetSecrets(api).FindAsync(
             specification,
-            options.Authority ?? options.Shared.CA,
+            options.CA ?? options.SharedSecrets.CA,
             deletesData,
             cancellationToken
         );
-        await options.Shared.CheckAsync(
+        await options.SharedSecrets.CheckAsync(
             api,
             specification,
             deletesData ? [] : secrets,
-            options.Authority is not null,
+            options.CA is not null,
             cancellationToken
         );
         bool takesOver;
@@ -180,7 +180,7 @@ internal sealed partial class PetSetCreator
             throw refusal.ToException($"{specification.Namespace}/{specification.Name}");
         }
 
-        IReadOnlyList<ConsulPetStep> steps = CreationOutline.Of(
+        IReadOnlyList<ConsulPetStep> steps = CreationOutline.DescribeSteps(
             specification,
             objects,
             leftoverClaims,
@@ -189,8 +189,8 @@ internal sealed partial class PetSetCreator
             secrets
         );
         string? joinNote = NewServerConfiguration.JoinNote(specification);
-        var admission = new AdmissionTrial(cluster, specification, existingSet?.Workload, manifest is not null);
-        string? rejection = await admission.NoteAsync(objects[^1].Json, objects, cancellationToken);
+        var admission = new AdmissionDryRun(cluster, specification, existingSet?.Workload, manifest is not null);
+        string? rejection = await admission.CheckAsync(objects[^1].Json, objects, cancellationToken);
         return new CreationPlan(
             specification,
             null,
@@ -236,7 +236,7 @@ internal sealed partial class PetSetCreator
     private async Task<bool> DryRunWithTakeoverAsync(
         IReadOnlyList<ManifestObject> objects,
         string namespaceName,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {
@@ -324,12 +324,12 @@ internal sealed partial class PetSetCreator
         PetSetSpecification specification,
         ObservedWorkload runningSet,
         IReadOnlyList<ManifestObject> missingObjects,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {
         await DryRunAsync(missingObjects, specification.Namespace, options, cancellationToken);
-        IReadOnlyList<ConsulPetStep> steps = CreationOutline.Of(
+        IReadOnlyList<ConsulPetStep> steps = CreationOutline.DescribeSteps(
             specification with
             {
                 Security = default,
@@ -356,7 +356,7 @@ internal sealed partial class PetSetCreator
     private async Task DryRunAsync(
         IReadOnlyList<ManifestObject> objects,
         string namespaceName,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {

@@ -19,12 +19,12 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
 
     public async Task<ObservedWorkload> CreateAsync(
         CreationPlan plan,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {
         PetSetSpecification specification = plan.Specification;
-        if (plan.Running is { } runningSet)
+        if (plan.RunningSet is { } runningSet)
         {
             await ApplyAsync(plan.Objects, [], options, cancellationToken);
             return plan.Correction is null ? runningSet : await plan.Correction.WriteAsync(cancellationToken);
@@ -46,10 +46,10 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
         );
 
         // The Pods mount these objects. The token must be stored before a server uses it.
-        var secrets = new PetSetSecrets(api) { OnWritten = cluster.OnWritten, Shared = options.Shared };
+        var secrets = new PetSetSecrets(api) { OnWritten = cluster.OnWritten, Shared = options.SharedSecrets };
         string? caCertificate = await secrets.EnsureAsync(
             specification,
-            options.Authority,
+            options.CA,
             cluster.Clock.GetUtcNow(),
             cancellationToken
         );
@@ -60,7 +60,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
         }
 
         IReadOnlyList<string> adoptedClaims = options.AdoptVolumes ? plan.LeftoverClaims : [];
-        CreationChoices applyOptions = options with { Force = options.Force || plan.TakesOver };
+        CreationOptions applyOptions = options with { Force = options.Force || plan.TakesOver };
         JsonElement workload = await ApplyAsync(objects, adoptedClaims, applyOptions, cancellationToken);
 
         PetSetKind kind =
@@ -90,7 +90,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
     private async Task<JsonElement> ApplyAsync(
         IReadOnlyList<ManifestObject> objects,
         IReadOnlyList<string> adoptedClaims,
-        CreationChoices options,
+        CreationOptions options,
         CancellationToken cancellationToken
     )
     {

@@ -47,7 +47,7 @@ internal sealed partial class PetSetRemover
                 target.Name,
                 target.Uid,
                 cancellationToken,
-                plan.KeepsPets
+                plan.KeepsPods
             );
         }
 
@@ -94,7 +94,7 @@ internal sealed partial class PetSetRemover
     private async Task<string?> FindRemainingObjectsAsync(RemovalPlan plan, CancellationToken cancellationToken)
     {
         string namespaceName = plan.Set.Namespace;
-        if (!plan.KeepsPets)
+        if (!plan.KeepsPods)
         {
             IReadOnlyList<JsonElement> pods = await api.ListAsync(
                 KubernetesResource.Pods,

@@ -14,7 +14,7 @@ namespace ConsulPets.Engine.Creation;
 /// </param>
 internal sealed record RemovalPlan(
     (string Namespace, string Name) Set,
-    bool KeepsPets,
+    bool KeepsPods,
     bool PurgesVolumes,
     IReadOnlyList<RemovalTarget> Targets,
     IReadOnlyList<string> Claims,
@@ -43,11 +43,11 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
 {
     private readonly KubernetesApi api = cluster.Api;
 
-    /// <param name="keepPets">Whether the Pods stay, with all objects that they need.</param>
+    /// <param name="keepPods">Whether the Pods stay, with all objects that they need.</param>
     public async Task<RemovalPlan> PlanAsync(
         string namespaceName,
         string name,
-        bool keepPets,
+        bool keepPods,
         bool purgeVolumes,
         CancellationToken cancellationToken
     )
@@ -70,7 +70,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         }
 
         PetSetObservation? observation = null;
-        if (!keepPets && workload is not null)
+        if (!keepPods && workload is not null)
         {
             observation = await cluster.Observer.ObserveAsync(
                 workload,
@@ -83,7 +83,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         // Other sets can share a Service, a disruption budget, or Secrets with this one.
         TemplateReferences[] otherSets = await ReadOtherSetsAsync(namespaceName, name, cancellationToken);
         bool sharesSecrets = otherSets.Any(otherSet => otherSet.Secrets.Intersect(SecretNames.Secrets(name)).Any());
-        RemovalScope scope = RemovalRules.Scope(keepPets, purgeVolumes, observation, sharesSecrets);
+        RemovalScope scope = RemovalRules.GetScope(keepPods, purgeVolumes, observation, sharesSecrets);
         if (scope.Objects)
         {
             foreach (
@@ -129,8 +129,10 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
             );
         }
 
-        RemovalRules.Refusal($"{namespaceName}/{name}", scope, targets.Count, claims)?.Throw($"{namespaceName}/{name}");
-        List<ConsulPetStep> steps = DescribeSteps(targets, workload, keepPets, scope.Volumes ? claims : []);
+        RemovalRules
+            .CheckOnlyVolumesLeft($"{namespaceName}/{name}", scope, targets.Count, claims)
+            ?.Throw($"{namespaceName}/{name}");
+        List<ConsulPetStep> steps = DescribeSteps(targets, workload, keepPods, scope.Volumes ? claims : []);
         if (steps.Count == 0)
         {
             throw await cluster.Observer.MissingAsync(namespaceName, name, cancellationToken);
@@ -149,7 +151,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
             steps.Add(backups.PauseStep);
         }
 
-        string? consequence = observation is null ? null : RemovalRules.Consequence(observation);
+        string? consequence = observation is null ? null : RemovalRules.DescribeEffectOnNeighbors(observation);
         IReadOnlyList<string> copies = scope.Volumes
             ? await DescribeRemainingCopiesAsync(backups, name, existingClaims, cancellationToken)
             : [];
@@ -162,7 +164,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
 
         var plan = new RemovalPlan(
             (namespaceName, name),
-            keepPets,
+            keepPods,
             scope.Volumes,
             targets,
             claims,
@@ -182,7 +184,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
     private async Task<IReadOnlyList<string>> CheckDataLossAsync(RemovalPlan plan, CancellationToken cancellationToken)
     {
         (string namespaceName, string name) = plan.Set;
-        if (plan.KeepsPets || plan.PurgesVolumes)
+        if (plan.KeepsPods || plan.PurgesVolumes)
         {
             return [];
         }
@@ -219,7 +221,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         bool hasOtherSets = plan.Consequence is not null;
         if (
             !hasOtherSets
-            && RemovalRules.DataRefusal(name, plan.Workload, podBoundData, podsToStop.Length) is { } refusal
+            && RemovalRules.CheckDataLoss(name, plan.Workload, podBoundData, podsToStop.Length) is { } refusal
         )
         {
             throw refusal.ToException($"{namespaceName}/{name}");

@@ -21,7 +21,7 @@ internal sealed class PodCorrection(
     /// <summary>
     /// The workload of a manifest, whose security contexts replace those of the set. Null to keep them.
     /// </summary>
-    public JsonObject? Secured { get; init; }
+    public JsonObject? SecurityContextSource { get; init; }
 
     public async Task<CreationPlan> AddToAsync(
         CreationPlan plan,
@@ -37,15 +37,15 @@ internal sealed class PodCorrection(
             cancellationToken
         );
         List<string> changedSettings = [.. change.Ordered.Select(static entry => entry.Setting.Noun)];
-        if (Secured is not null)
+        if (SecurityContextSource is not null)
         {
             changedSettings.Add("security context");
         }
 
         string names = string.Join(", ", changedSettings);
         var step = new ConsulPetStep($"change the {names} of", workload.Name, "no Pod exists, so no server stops");
-        var admission = new AdmissionTrial(cluster, plan.Specification, workload, isFromManifest);
-        string? rejection = await admission.NoteAsync(BuildCorrectedWorkload(), plan.Objects, cancellationToken);
+        var admission = new AdmissionDryRun(cluster, plan.Specification, workload, isFromManifest);
+        string? rejection = await admission.CheckAsync(BuildCorrectedWorkload(), plan.Objects, cancellationToken);
         return plan with { Correction = this, Steps = [.. plan.Steps, step], Rejection = rejection };
     }
 
@@ -78,7 +78,7 @@ internal sealed class PodCorrection(
             newWorkload["spec"]!["template"]!.AsObject(),
             change
         );
-        if (Secured is null)
+        if (SecurityContextSource is null)
         {
             return newWorkload;
         }
@@ -91,7 +91,7 @@ internal sealed class PodCorrection(
         ];
         foreach (string path in paths)
         {
-            foreach (JsonObject source in Secured.ObjectsAt(path))
+            foreach (JsonObject source in SecurityContextSource.ObjectsAt(path))
             {
                 JsonObject? target = newWorkload
                     .ObjectsAt(path)

@@ -8,7 +8,7 @@ namespace ConsulPets.Creation;
 /// The parameter of New-ConsulPetSet, or the path of a manifest's field that no parameter sets.
 /// </param>
 /// <param name="Value">The specified value.</param>
-internal sealed record GivenDifference(string Parameter, JsonNode? Value = null);
+internal sealed record SettingDifference(string Parameter, JsonNode? Value = null);
 
 /// <summary>
 /// Decides whether a creation is already done because the set exists. Only values that the user specified count, so the
@@ -36,7 +36,7 @@ internal static class ExistingSetRules
     };
 
     /// <returns>The refusal, with the commands that change the set; null if nothing differs.</returns>
-    public static PlanRefusal? Refusal(ObservedWorkload set, IReadOnlyList<GivenDifference> differences)
+    public static PlanRefusal? CheckDifferences(ObservedWorkload set, IReadOnlyList<SettingDifference> differences)
     {
         if (differences.Count == 0)
         {
@@ -47,7 +47,7 @@ internal static class ExistingSetRules
         var immutableParameters = new List<string>();
         var features = new SortedSet<SecurityFeature>();
         differences = [.. differences.DistinctBy(static difference => difference.Parameter)];
-        foreach (GivenDifference difference in differences)
+        foreach (SettingDifference difference in differences)
         {
             if (TemplateParameters.Contains(difference.Parameter) || VolumeParameters.Contains(difference.Parameter))
             {

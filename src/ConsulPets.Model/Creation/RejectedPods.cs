@@ -16,11 +16,11 @@ internal static class RejectedPods
 
     /// <summary>Returns the note for a Pod that the API server has rejected in a dry run.</summary>
     /// <param name="reason">The message of the API server.</param>
-    public static string Note(string reason, bool isFromManifest) =>
+    public static string DescribeRejection(string reason, bool isFromManifest) =>
         $"Kubernetes would reject the Pods: {Phrases.Sentence(reason)} {SuggestFix(reason, isFromManifest)}";
 
     /// <summary>Returns the note for a quota that allows one server, but not all.</summary>
-    public static string NoteForAll(string reason, int servers, bool isFromManifest) =>
+    public static string DescribeQuotaShortage(string reason, int servers, bool isFromManifest) =>
         "Kubernetes would reject some Pods, because the quota is too small for all "
         + $"{Phrases.Count(servers, "server")}: {Phrases.Sentence(reason)} "
         + SuggestFix(reason, isFromManifest);
@@ -30,7 +30,7 @@ internal static class RejectedPods
     /// have data, but no server can stop, and neither the image nor the configuration changes. An update cannot help,
     /// because it needs the servers.
     /// </summary>
-    public static TemplateChange? Correction(PetSetObservation set, IReadOnlyList<GivenDifference> differences)
+    public static TemplateChange? FindCorrection(PetSetObservation set, IReadOnlyList<SettingDifference> differences)
     {
         if (
             set is not { Pods.Count: 0, Workload: { Replicas: > 0, Partition: 0, Tool: null } }
@@ -41,7 +41,7 @@ internal static class RejectedPods
         }
 
         var change = new TemplateChange();
-        foreach (GivenDifference difference in differences.Where(static difference => !IsSecurityContext(difference)))
+        foreach (SettingDifference difference in differences.Where(static difference => !IsSecurityContext(difference)))
         {
             PodSetting? setting = PodSetting.All.FirstOrDefault(candidate =>
                 candidate.Parameter == difference.Parameter
@@ -60,7 +60,7 @@ internal static class RejectedPods
     /// <summary>
     /// Returns whether a manifest differs in a field that PodSecurity checks, and that no parameter sets.
     /// </summary>
-    public static bool IsSecurityContext(GivenDifference difference) =>
+    public static bool IsSecurityContext(SettingDifference difference) =>
         difference.Parameter.Split(", spec.template.spec.") is [_, string path]
         && path.Contains("securityContext", StringComparison.Ordinal);
 

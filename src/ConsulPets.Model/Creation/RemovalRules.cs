@@ -19,7 +19,7 @@ internal static class RemovalRules
 {
     /// <param name="set">Null if the workload is already deleted.</param>
     /// <param name="sharesSecrets">Whether another set uses a Secret of this one.</param>
-    public static RemovalScope Scope(bool keepPods, bool purgeVolumes, PetSetObservation? set, bool sharesSecrets)
+    public static RemovalScope GetScope(bool keepPods, bool purgeVolumes, PetSetObservation? set, bool sharesSecrets)
     {
         if (keepPods)
         {
@@ -46,7 +46,12 @@ internal static class RemovalRules
 
     /// <summary>Refuses a removal that finds only volumes, unless the user asked to delete them.</summary>
     /// <param name="objectCount">The number of other objects to delete.</param>
-    public static PlanRefusal? Refusal(string set, RemovalScope scope, int objectCount, IReadOnlyList<string> claims)
+    public static PlanRefusal? CheckOnlyVolumesLeft(
+        string set,
+        RemovalScope scope,
+        int objectCount,
+        IReadOnlyList<string> claims
+    )
     {
         bool hasOnlyVolumes = objectCount == 0 && claims.Count > 0;
         if (!hasOnlyVolumes || scope.Volumes)
@@ -67,7 +72,7 @@ internal static class RemovalRules
     /// leader.
     /// </summary>
     /// <param name="serverCount">The number of Pods that the removal deletes.</param>
-    public static PlanRefusal? DataRefusal(
+    public static PlanRefusal? CheckDataLoss(
         string set,
         ObservedWorkload? workload,
         PodBoundData podBoundData,
@@ -88,7 +93,7 @@ internal static class RemovalRules
     }
 
     /// <returns>Null if there are no other sets.</returns>
-    public static string? Consequence(PetSetObservation set)
+    public static string? DescribeEffectOnNeighbors(PetSetObservation set)
     {
         if (set is not { Neighbors: { Count: > 0 } neighbors })
         {

@@ -243,7 +243,7 @@ public class BackupTests : FakeClusterTest
         JsonNode before = (await EnableAsync())["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!;
         Assert.Equal("consul", (string?)before["serviceAccountName"]);
         var remover = new PetSetRemover(Lab.Cluster);
-        RemovalPlan plan = await remover.PlanAsync("default", "consul", keepPets: false, purgeVolumes: true, Token);
+        RemovalPlan plan = await remover.PlanAsync("default", "consul", keepPods: false, purgeVolumes: true, Token);
         Assert.Equal("pause the CronJob", plan.Steps[^1].Action);
         await remover.RemoveAsync(plan, waits: false, TimeSpan.FromSeconds(30), Token);
         JsonNode after = Lab.Set.Cluster.Find("default", "cronjobs", "consul-backup")!["spec"]!;

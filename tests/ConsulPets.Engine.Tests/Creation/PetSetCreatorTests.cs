@@ -8,12 +8,12 @@ public class PetSetCreatorTests : FakeClusterTest
 {
     private static readonly GivenSettings WithImage = new() { Template = new() { Image = "hashicorp/consul:1.21.4" } };
     private static readonly PetSetSpecification Fresh = new() { Name = "fresh", Namespace = "default" };
-    private static readonly CreationChoices NoChoices = new(false, false, false);
+    private static readonly CreationOptions NoChoices = new(false, false, false);
 
-    private Task<ObservedWorkload> CreateAsync(GivenSettings? given = null, CreationChoices? choices = null) =>
+    private Task<ObservedWorkload> CreateAsync(GivenSettings? given = null, CreationOptions? choices = null) =>
         CreateAsync("fresh", given ?? new(), choices);
 
-    private async Task<ObservedWorkload> CreateAsync(string name, GivenSettings given, CreationChoices? choices = null)
+    private async Task<ObservedWorkload> CreateAsync(string name, GivenSettings given, CreationOptions? choices = null)
     {
         var creator = new PetSetCreator(Lab.Cluster);
         CreationPlan plan = await creator.PlanAsync(
@@ -110,7 +110,7 @@ public class PetSetCreatorTests : FakeClusterTest
             CreateAsync(
                 "consul",
                 new() { Template = new TemplateChange { Image = image } },
-                new CreationChoices(false, PurgeVolumes: true, Force: true)
+                new CreationOptions(false, PurgeVolumes: true, Force: true)
             );
         if (errorId is null)
         {
@@ -259,7 +259,7 @@ public class PetSetCreatorTests : FakeClusterTest
         JsonObject claim = Lab.Set.Cluster.Find("default", "persistentvolumeclaims", "data-consul-0")!;
         claim["metadata"]!["name"] = "data-fresh-0";
         Lab.Set.Cluster.Put("persistentvolumeclaims", claim);
-        Task<ObservedWorkload> create() => CreateAsync(WithImage, new CreationChoices(adopt, purge, false));
+        Task<ObservedWorkload> create() => CreateAsync(WithImage, new CreationOptions(adopt, purge, false));
         if (errorId is not null)
         {
             Assert.Contains(
@@ -290,7 +290,7 @@ public class PetSetCreatorTests : FakeClusterTest
             KubernetesStatus.Make(403, "Forbidden", "failed quota: q").ToJsonString()
         );
         var creator = new PetSetCreator(Lab.Cluster);
-        var adopt = new CreationChoices(AdoptVolumes: true, PurgeVolumes: false, Force: false);
+        var adopt = new CreationOptions(AdoptVolumes: true, PurgeVolumes: false, Force: false);
         CreationPlan plan = await creator.PlanAsync(Fresh, WithImage, adopt, Token);
         Assert.Contains(plan.Steps, static step =>
             (step.Action, step.Target) == ("let Consul start on", "data-fresh-0")
@@ -315,7 +315,7 @@ public class PetSetCreatorTests : FakeClusterTest
         }
 
         Task<ObservedWorkload> create() =>
-            CreateAsync(WithImage with { Replicas = replicas }, new CreationChoices(true, false, force));
+            CreateAsync(WithImage with { Replicas = replicas }, new CreationOptions(true, false, force));
         if (errorId is null)
         {
             await create();
@@ -334,7 +334,7 @@ public class PetSetCreatorTests : FakeClusterTest
     {
         Lab.Set.OrphanPods();
         ConsulPetsException refused = await FailsAsync(ErrorId.VolumesInUse, () =>
-            CreateAsync("consul", new(), new CreationChoices(false, true, false))
+            CreateAsync("consul", new(), new CreationOptions(false, true, false))
         );
         Assert.Contains("consul-0, consul-1, consul-2", refused.Message, StringComparison.Ordinal);
         Assert.Empty(Lab.Server.Writes);

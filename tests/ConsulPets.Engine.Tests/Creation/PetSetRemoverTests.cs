@@ -32,7 +32,7 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
     public async Task Only_objects_of_the_module_are_deleted_and_the_workload_first()
     {
         var creator = new PetSetCreator(Lab.Cluster);
-        var choices = new CreationChoices(false, false, false);
+        var choices = new CreationOptions(false, false, false);
         var fresh = new PetSetSpecification { Name = "fresh", Namespace = "default" };
         await creator.CreateAsync(await creator.PlanAsync(fresh, new(), choices, Token), choices, Token);
         JsonObject byHand = Lab.Set.Cluster.Find("default", "services", "fresh")!;
@@ -74,7 +74,7 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
     {
         var remover = new PetSetRemover(Lab.Cluster);
         Lab.Set.Cluster.Remove("default", "persistentvolumeclaims", "data-consul-2");
-        RemovalPlan plan = await remover.PlanAsync("default", "consul", keepPets: false, purgeVolumes: true, Token);
+        RemovalPlan plan = await remover.PlanAsync("default", "consul", keepPods: false, purgeVolumes: true, Token);
         Lab.Set.AddClaim(2);
         Lab.Set.AddClaim(3);
 

@@ -16,11 +16,11 @@ public class PetSetSecretsTests : FakeClusterTest
         Namespace = "default",
         Security = new PetSetSecurity(true, true, true),
     };
-    private static readonly CreationChoices NoChoices = new(false, false, false);
+    private static readonly CreationOptions NoChoices = new(false, false, false);
 
     private async Task<ObservedWorkload> CreateAsync(
         PetSetSpecification? specification = null,
-        CreationChoices? choices = null
+        CreationOptions? choices = null
     )
     {
         var creator = new PetSetCreator(Lab.Cluster);
@@ -231,7 +231,7 @@ public class PetSetSecretsTests : FakeClusterTest
     {
         using CertificateAuthority own = CertificateAuthority.Create("own", DateTimeOffset.UtcNow),
             other = CertificateAuthority.Create("other", DateTimeOffset.UtcNow);
-        CreationChoices choices = NoChoices with { Authority = new SuppliedCA(own.Certificate, own.Key) };
+        CreationOptions choices = NoChoices with { CA = new SuppliedCA(own.Certificate, own.Key) };
         await CreateAsync(choices: choices);
         Assert.Equal(own.Certificate, Entry("fresh-ca", "ca.crt"));
         Assert.DoesNotContain(Lab.Set.Cluster.All("secrets"), static secret =>
@@ -239,7 +239,7 @@ public class PetSetSecretsTests : FakeClusterTest
         );
         await CreateAsync(choices: choices);
         await FailsAsync(ErrorId.SecretsDiffer, () =>
-            CreateAsync(choices: NoChoices with { Authority = new SuppliedCA(other.Certificate, other.Key) })
+            CreateAsync(choices: NoChoices with { CA = new SuppliedCA(other.Certificate, other.Key) })
         );
         await FailsAsync(ErrorId.CACertificateInvalid, () =>
             CreateAsync(
@@ -249,7 +249,7 @@ public class PetSetSecretsTests : FakeClusterTest
                 },
                 NoChoices with
                 {
-                    Authority = new SuppliedCA(own.Certificate, other.Key),
+                    CA = new SuppliedCA(own.Certificate, other.Key),
                 }
             )
         );
@@ -291,7 +291,7 @@ public class PetSetSecretsTests : FakeClusterTest
         Lab.Set.Cluster.Remove("default", "secrets", "fresh-ca");
         await FailsAsync(ErrorId.SecretsDiffer, () => CreateAsync());
         Assert.Null(Lab.Set.Cluster.Find("default", "secrets", "fresh-ca"));
-        await CreateAsync(choices: NoChoices with { Authority = new SuppliedCA(certificate, key) });
+        await CreateAsync(choices: NoChoices with { CA = new SuppliedCA(certificate, key) });
         Assert.Equal(certificate, Entry("fresh-ca", "ca.crt"));
     }
 
@@ -300,9 +300,9 @@ public class PetSetSecretsTests : FakeClusterTest
     {
         await CreateAsync();
         var remover = new PetSetRemover(Lab.Cluster);
-        RemovalPlan keeps = await remover.PlanAsync("default", "fresh", keepPets: false, purgeVolumes: false, Token);
+        RemovalPlan keeps = await remover.PlanAsync("default", "fresh", keepPods: false, purgeVolumes: false, Token);
         Assert.DoesNotContain(keeps.Targets, static target => target.Resource.Kind == "Secret");
-        RemovalPlan purges = await remover.PlanAsync("default", "fresh", keepPets: false, purgeVolumes: true, Token);
+        RemovalPlan purges = await remover.PlanAsync("default", "fresh", keepPods: false, purgeVolumes: true, Token);
         await remover.RemoveAsync(purges, waits: false, TimeSpan.FromSeconds(30), Token);
         Assert.Empty(Kept());
     }

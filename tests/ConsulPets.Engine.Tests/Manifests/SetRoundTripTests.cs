@@ -79,7 +79,7 @@ public class SetRoundTripTests
         );
 
         // The same command finds no difference, and names each parameter that changes.
-        Assert.Empty(new GivenDifferences(workload, live).Of(Given(specification)));
+        Assert.Empty(new ExistingSetComparer(workload, live).Compare(Given(specification)));
         GivenSettings other = new()
         {
             Replicas = specification.Replicas + 2,
@@ -89,13 +89,13 @@ public class SetRoundTripTests
         string[] changed = specification.Kind == PetSetKind.DaemonSet ? [] : ["Replicas"];
         Assert.Equal(
             [.. changed, "Datacenter", "Image", "NodeSelector"],
-            new GivenDifferences(workload, live).Of(other).Select(static difference => difference.Parameter)
+            new ExistingSetComparer(workload, live).Compare(other).Select(static difference => difference.Parameter)
         );
 
         JsonObject manifest = JsonObject.Create(live.Workload.Json)!.DeepClone().AsObject();
         manifest["spec"]!["template"]!["spec"]!["imagePullSecrets"] = JsonNode.Parse("""[{"name":"new"}]""");
-        ConsulPets.Creation.GivenDifference secrets = Assert.Single(
-            new GivenDifferences(workload, live).Of(live.Workload.Resource, manifest, live.Workload.Json)
+        ConsulPets.Creation.SettingDifference secrets = Assert.Single(
+            new ExistingSetComparer(workload, live).Compare(live.Workload.Resource, manifest, live.Workload.Json)
         );
         Assert.Equal(("ImagePullSecret", """["new"]"""), (secrets.Parameter, secrets.Value?.ToJsonString()));
     }

@@ -24,7 +24,7 @@ public class RemovalRulesTests
             },
             _ => Given.Healthy(),
         };
-        RemovalScope scope = RemovalRules.Scope(keepPets, purge, set, sharesSecrets: state == "shares a Secret");
+        RemovalScope scope = RemovalRules.GetScope(keepPets, purge, set, sharesSecrets: state == "shares a Secret");
         bool Has(string part) => deleted.Contains(part, StringComparison.Ordinal);
         Assert.Equal(
             new RemovalScope(Has("Objects"), Has("Services"), Has("OrphanedPods"), Has("Volumes"), Has("Secrets")),
@@ -40,7 +40,12 @@ public class RemovalRulesTests
         Assert.Equal(
             refusal,
             RemovalRules
-                .Refusal("default/consul", RemovalRules.Scope(false, purge, null, false), objects, ["data-consul-0"])
+                .CheckOnlyVolumesLeft(
+                    "default/consul",
+                    RemovalRules.GetScope(false, purge, null, false),
+                    objects,
+                    ["data-consul-0"]
+                )
                 ?.ErrorId
         );
 }

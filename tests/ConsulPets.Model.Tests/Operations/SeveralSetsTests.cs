@@ -118,10 +118,10 @@ public class SeveralSetsTests
     [Fact]
     public void Removal_names_the_servers_that_lose_quorum()
     {
-        Assert.Null(RemovalRules.Consequence(Given.Healthy()));
+        Assert.Null(RemovalRules.DescribeEffectOnNeighbors(Given.Healthy()));
         Assert.Contains(
             "lose quorum: 1 of 3 voters remain",
-            RemovalRules.Consequence(Zones()),
+            RemovalRules.DescribeEffectOnNeighbors(Zones()),
             StringComparison.Ordinal
         );
     }

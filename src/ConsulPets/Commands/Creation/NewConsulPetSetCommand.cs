@@ -258,15 +258,15 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     private async Task CreateAsync(
         ClusterConnection cluster,
         PetSetSpecification specification,
-        Func<PetSetCreator, CreationChoices, Task<CreationPlan>> planAsync
+        Func<PetSetCreator, CreationOptions, Task<CreationPlan>> planAsync
     )
     {
         string target = $"{specification.Namespace}/{specification.Name}";
         var creator = new PetSetCreator(Show(cluster, $"Creating {target}"));
         SuppliedCA? ca = CACertificate is null ? null : await PemFile.ReadCAAsync(this, CACertificate, CAKey!);
-        var choices = new CreationChoices(AdoptVolumes, PurgeVolumes, Force, ca)
+        var choices = new CreationOptions(AdoptVolumes, PurgeVolumes, Force, ca)
         {
-            Shared = await SharedSecrets.ReadAsync(
+            SharedSecrets = await SharedSecrets.ReadAsync(
                 cluster.Api,
                 specification.Namespace,
                 (GossipKeySecret, CASecret, PrimaryTokenSecret),
@@ -275,7 +275,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             IsPreview = await OnPipelineThreadAsync(IsWhatIf),
         };
         CreationPlan plan = await planAsync(creator, choices);
-        if (plan is { Running: { } existingSet, Steps.Count: 0 })
+        if (plan is { RunningSet: { } existingSet, Steps.Count: 0 })
         {
             Detail($"{target} exists, and has the specified values.");
             await WaitAndWriteSetAsync(cluster, existingSet);
@@ -310,9 +310,9 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         await this.RecordAsync(cluster, specification.Namespace, specification.Name, async () =>
             createdSet = await creator.CreateAsync(plan, choices, StopToken)
         );
-        if (plan.Running is null && manifests.Count == 0)
+        if (plan.RunningSet is null && manifests.Count == 0)
         {
-            await NotifyAsync(string.Join('\n', AccessNotes.Of(specification, createdSet!)));
+            await NotifyAsync(string.Join('\n', AccessNotes.Create(specification, createdSet!)));
         }
 
         if (plan.Rejection is not null)
@@ -356,7 +356,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     private static string CreateHeadline(string target, CreationPlan plan)
     {
-        if (plan.Running is null)
+        if (plan.RunningSet is null)
         {
             string servers = Phrases.Count(plan.Specification.Replicas, "server");
             return $"{target}, {servers}, {plan.Specification.Image}";

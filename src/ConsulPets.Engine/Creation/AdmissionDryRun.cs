@@ -12,7 +12,7 @@ namespace ConsulPets.Engine.Creation;
 /// its Pods violate.
 /// </summary>
 /// <param name="existingSet">The set, if it exists. Its Pods free their part of a quota.</param>
-internal sealed class AdmissionTrial(
+internal sealed class AdmissionDryRun(
     ClusterConnection cluster,
     PetSetSpecification specification,
     ObservedWorkload? existingSet,
@@ -24,7 +24,7 @@ internal sealed class AdmissionTrial(
     /// </summary>
     /// <param name="workload">The StatefulSet or DaemonSet as it will be.</param>
     /// <param name="plannedObjects">The objects that the command creates.</param>
-    public Task<string?> NoteAsync(
+    public Task<string?> CheckAsync(
         JsonObject workload,
         IReadOnlyList<ManifestObject> plannedObjects,
         CancellationToken cancellationToken
@@ -66,7 +66,7 @@ internal sealed class AdmissionTrial(
                 "serviceaccount \"default\" not found",
                 StringComparison.Ordinal
             );
-            return lacksDefaultAccount ? null : RejectedPods.Note(reason, isFromManifest);
+            return lacksDefaultAccount ? null : RejectedPods.DescribeRejection(reason, isFromManifest);
         }
 
         int servers = set.Kind == PetSetKind.StatefulSet ? set.Replicas : specification.Replicas;
@@ -85,7 +85,7 @@ internal sealed class AdmissionTrial(
             return null;
         }
 
-        return RejectedPods.NoteForAll(combinedRejection.Reason, servers, isFromManifest);
+        return RejectedPods.DescribeQuotaShortage(combinedRejection.Reason, servers, isFromManifest);
 
         bool IsPlanned(string kind, string? name) =>
             plannedObjects.Any(item => item.Resource.Kind == kind && item.Json.Name() == name);

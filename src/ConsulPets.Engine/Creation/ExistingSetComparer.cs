@@ -11,21 +11,21 @@ namespace ConsulPets.Engine.Creation;
 /// </summary>
 /// <param name="workload">The existing set. For a suspended set or during a resize, with its final size.</param>
 /// <param name="set">The set's objects.</param>
-internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects set)
+internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjects set)
 {
     private readonly JsonObject liveWorkload = JsonObject.Create(set.Workload.Json)!.DeepClone().AsObject();
 
     /// <summary>Compares parameters.</summary>
-    public IReadOnlyList<GivenDifference> Of(GivenSettings parameters)
+    public IReadOnlyList<SettingDifference> Compare(GivenSettings parameters)
     {
-        var differences = new List<GivenDifference>();
+        var differences = new List<SettingDifference>();
         if (
             workload.Kind == PetSetKind.StatefulSet
             && parameters.Replicas is { } replicas
             && replicas != workload.Replicas
         )
         {
-            differences.Add(new GivenDifference("Replicas", parameters.Replicas));
+            differences.Add(new SettingDifference("Replicas", parameters.Replicas));
         }
 
         CompareVolumes(parameters, differences);
@@ -35,7 +35,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             && datacenter != ServerConfiguration.Datacenter(configuration.ToJsonString())
         )
         {
-            differences.Add(new GivenDifference("Datacenter", datacenter));
+            differences.Add(new SettingDifference("Datacenter", datacenter));
         }
 
         if (parameters.Tls is { } wantsTls)
@@ -43,7 +43,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             bool hasTls = ApiPorts.Of(Container).Tls is not null;
             if (wantsTls != hasTls)
             {
-                differences.Add(new GivenDifference("Tls", parameters.Tls));
+                differences.Add(new SettingDifference("Tls", parameters.Tls));
             }
         }
 
@@ -52,13 +52,13 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             bool hasAcl = workload.TokenSecret is not null || (bool?)configuration["acl"]?["enabled"] is true;
             if (wantsAcl != hasAcl)
             {
-                differences.Add(new GivenDifference("Acl", parameters.Acl));
+                differences.Add(new SettingDifference("Acl", parameters.Acl));
             }
         }
 
         if (parameters.License is { } license && license != ServerLicense.Of(Container))
         {
-            differences.Add(new GivenDifference("LicenseSecret"));
+            differences.Add(new SettingDifference("LicenseSecret"));
         }
 
         if (parameters.Template.ServerConfigJson is { } settings)
@@ -80,7 +80,11 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
     }
 
     /// <summary>Compares an object of a manifest. Only its own fields count.</summary>
-    public IReadOnlyList<GivenDifference> Of(KubernetesResource resource, JsonObject desired, JsonElement liveObject)
+    public IReadOnlyList<SettingDifference> Compare(
+        KubernetesResource resource,
+        JsonObject desired,
+        JsonElement liveObject
+    )
     {
         // An export of an earlier version lacks what an update of the settings has added.
         if (resource == set.Workload.Resource && SettingsOverlay.IsIn(liveObject.PodSpec()))
@@ -119,7 +123,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         (string Parameter, string Path, JsonNode? Value)[] parameters = resource.Kind is "StatefulSet" or "DaemonSet"
             ? [.. GetParameterFields(normalizedDesired)]
             : [];
-        var differences = new List<GivenDifference>();
+        var differences = new List<SettingDifference>();
         foreach (string field in fields)
         {
             int index = Array.FindIndex(parameters, parameter =>
@@ -127,11 +131,11 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             );
             if (index >= 0)
             {
-                differences.Add(new GivenDifference(parameters[index].Parameter, parameters[index].Value));
+                differences.Add(new SettingDifference(parameters[index].Parameter, parameters[index].Value));
             }
             else
             {
-                differences.Add(new GivenDifference($"{resource.Kind} {desired["metadata"]!["name"]}, {field}"));
+                differences.Add(new SettingDifference($"{resource.Kind} {desired["metadata"]!["name"]}, {field}"));
             }
         }
 
@@ -165,7 +169,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
 
     private JsonElement Container => ConsulContainer.Find(set.Workload.Json.PodSpec());
 
-    private void CompareVolumes(GivenSettings parameters, List<GivenDifference> differences)
+    private void CompareVolumes(GivenSettings parameters, List<SettingDifference> differences)
     {
         JsonElement template = set.Workload.Json.Items("spec", "volumeClaimTemplates").FirstOrDefault();
         bool isEphemeral = template.ValueKind == JsonValueKind.Undefined;
@@ -178,7 +182,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         bool specifiesStorage = parameters.StorageSize is not null || parameters.StorageClass is not null;
         if (changesEphemeral || (isEphemeral && specifiesStorage))
         {
-            differences.Add(new GivenDifference("Ephemeral"));
+            differences.Add(new SettingDifference("Ephemeral"));
             return;
         }
 
@@ -187,7 +191,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             && Quantity.Parse(size) != Quantity.Parse(template.Text("spec", "resources", "requests", "storage"))
         )
         {
-            differences.Add(new GivenDifference("StorageSize", size));
+            differences.Add(new SettingDifference("StorageSize", size));
         }
 
         if (
@@ -195,7 +199,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             && storageClass != template.TextOrNull("spec", "storageClassName")
         )
         {
-            differences.Add(new GivenDifference("StorageClass", storageClass));
+            differences.Add(new SettingDifference("StorageClass", storageClass));
         }
     }
 
@@ -214,7 +218,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         return configuration;
     }
 
-    private static IEnumerable<GivenDifference> CompareServerSettings(JsonObject configuration, string settings)
+    private static IEnumerable<SettingDifference> CompareServerSettings(JsonObject configuration, string settings)
     {
         JsonObject desiredSettings = JsonNode.Parse(settings)!.AsObject();
         JsonObject mergedSettings = configuration.DeepClone().AsObject();
@@ -229,7 +233,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
 
             // min_quorum depends on the number of servers, so it is not a separate difference.
             (changes["autopilot"] as JsonObject)?.Remove("min_quorum");
-            yield return new GivenDifference("Replicas", servers.DeepClone());
+            yield return new SettingDifference("Replicas", servers.DeepClone());
         }
 
         if (changes["autopilot"] is JsonObject autopilot)
@@ -237,17 +241,17 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             changes.Remove("autopilot");
             if (autopilot.Count > 0)
             {
-                yield return new GivenDifference(ExistingSetRules.Autopilot, autopilot);
+                yield return new SettingDifference(ExistingSetRules.Autopilot, autopilot);
             }
         }
 
         if (changes.Count > 0)
         {
-            yield return new GivenDifference("ServerConfig", changes);
+            yield return new SettingDifference("ServerConfig", changes);
         }
     }
 
-    private IEnumerable<GivenDifference> ComparePodSettings(TemplateChange change)
+    private IEnumerable<SettingDifference> ComparePodSettings(TemplateChange change)
     {
         // A new set has its own labels, whatever the user specifies.
         var labelsToIgnore = new JsonObject(
@@ -260,7 +264,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             var singleChange = new TemplateChange { Values = change.Values.Clear().Add(setting, value) };
             if (WouldChangeTemplate(singleChange))
             {
-                yield return new GivenDifference(setting.Parameter, value);
+                yield return new SettingDifference(setting.Parameter, value);
             }
         }
     }
