@@ -93,11 +93,14 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
     )
     {
         ConsulClient agent = cluster.Agent(set, source.Pod);
-        ConsulLogLevel serverLevel = LogParser.LevelOf(await agent.ReadLogLevelAsync(cancellationToken));
+        ConsulLogLevel serverLevel = LogParser.ParseLevel(await agent.ReadLogLevelAsync(cancellationToken));
         string level = query.Level == ConsulLogLevel.Trace ? "trace" : "debug";
         ConsulPetLogEntry entry = CreateEmptyEntry(source);
         await foreach (
-            string line in LogStreams.UntilSilentAsync(token => agent.MonitorAsync(level, token), cancellationToken)
+            string line in LogStreams.ReadWithIdleTimeoutAsync(
+                token => agent.MonitorAsync(level, token),
+                cancellationToken
+            )
         )
         {
             entry = LogParser.Parse(entry, line, null);
@@ -129,7 +132,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         )
         {
             entry = LogParser.Parse(entry, text, time);
-            streamPosition = streamPosition.After(time);
+            streamPosition = streamPosition.Advance(time);
             if (streamPosition.IsAfter(position))
             {
                 position = streamPosition;

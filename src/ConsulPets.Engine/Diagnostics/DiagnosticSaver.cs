@@ -69,7 +69,7 @@ internal sealed class DiagnosticSaver(
         });
         Task podsTask = AddObjectsAsync(KubernetesResource.Pods, async () =>
         {
-            pods = [.. await LogSource.PodsAsync(api, set, cancellationToken)];
+            pods = [.. await LogSource.ListPodsAsync(api, set, cancellationToken)];
             return pods;
         });
         await Task.WhenAll(workloadTask, podsTask);
@@ -94,7 +94,7 @@ internal sealed class DiagnosticSaver(
             .SelectMany(static item => item.Secrets)
             .Append(set.Credentials.Token?.Name)
             .OfType<string>();
-        LogSource[] sources = [.. pods.SelectMany(LogSource.Of)];
+        LogSource[] sources = [.. pods.SelectMany(LogSource.FromPod)];
         IEnumerable<string> configMaps = references.SelectMany(static item => item.ConfigMaps);
         IEnumerable<LogSource> startedContainers = sources.Where(static source => source.HasLog);
         IEnumerable<LogSource> restartedContainers = sources.Where(static source =>

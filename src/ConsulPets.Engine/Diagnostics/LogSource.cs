@@ -25,7 +25,7 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
 
     private bool HasSucceeded => Status.Number("state", "terminated", "exitCode") is 0;
 
-    public static IEnumerable<LogSource> Of(JsonElement pod)
+    public static IEnumerable<LogSource> FromPod(JsonElement pod)
     {
         ObservedPod observedPod = WorkloadReader.Pod(pod);
         return from kind in (string[])["initContainer", "container"]
@@ -38,7 +38,7 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
     /// Returns the Pods of a set. The name of their owner decides, because a change of storage replaces the
     /// StatefulSet.
     /// </summary>
-    public static async Task<IEnumerable<JsonElement>> PodsAsync(
+    public static async Task<IEnumerable<JsonElement>> ListPodsAsync(
         KubernetesApi api,
         ObservedWorkload set,
         CancellationToken cancellationToken

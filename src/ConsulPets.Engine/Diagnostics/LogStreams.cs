@@ -24,7 +24,7 @@ internal static class LogStreams
         DateTimeOffset? lastTime = null;
         options = [("container", source.Container), ("timestamps", "true"), .. options];
         await foreach (
-            string line in UntilSilentAsync(
+            string line in ReadWithIdleTimeoutAsync(
                 token => api.LogAsync(namespaceName, source.Pod.Name, options, token),
                 cancellationToken
             )
@@ -33,7 +33,7 @@ internal static class LogStreams
             // Text after a carriage return has no time. Neither has the kubelet's message about a missing log, which
             // arrives with status 200.
             string[] parts = line.Split(' ', 2);
-            DateTimeOffset? time = LogParser.TimeOf(parts[0]);
+            DateTimeOffset? time = LogParser.ParseTime(parts[0]);
             if (time is not null)
             {
                 lastTime = time;
@@ -51,7 +51,7 @@ internal static class LogStreams
     }
 
     /// <summary>Returns the lines that matter among the last lines of a server.</summary>
-    public static async Task<LogEnd> RecentAsync(
+    public static async Task<LogTail> ReadRecentAsync(
         KubernetesApi api,
         string namespaceName,
         ObservedPod pod,
@@ -78,7 +78,7 @@ internal static class LogStreams
             }
         }
 
-        return new LogEnd(pod.Name, pod.Container, LogEnd.Parse(lines));
+        return new LogTail(pod.Name, pod.Container, LogTail.Parse(lines));
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ internal static class LogStreams
     /// rotate a log.
     /// </summary>
     /// <exception cref="TimeoutException">No line arrived for a minute.</exception>
-    public static async IAsyncEnumerable<string> UntilSilentAsync(
+    public static async IAsyncEnumerable<string> ReadWithIdleTimeoutAsync(
         Func<CancellationToken, IAsyncEnumerable<string>> open,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )

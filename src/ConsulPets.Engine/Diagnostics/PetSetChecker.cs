@@ -18,15 +18,17 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
     )
     {
         (PetSetObservation observation, PetSetSurroundings surroundings) = await ObserveAsync(set, cancellationToken);
-        IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = PetSetChecks.Judge(observation, surroundings);
+        IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = PetSetChecks.Evaluate(observation, surroundings);
         foreach (
-            (string name, CheckVerdict verdict) in checks.Where(static check => check.Verdict.Withheld is not null)
+            (string name, CheckVerdict verdict) in checks.Where(static check =>
+                check.Verdict.WithheldFixReason is not null
+            )
         )
         {
-            cluster.OnDetail?.Invoke($"{name}: {verdict.Withheld}");
+            cluster.OnDetail?.Invoke($"{name}: {verdict.WithheldFixReason}");
         }
 
-        return [.. checks.Select(check => PetSetChecks.Result(check.Name, check.Verdict, observation))];
+        return [.. checks.Select(check => PetSetChecks.CreateResult(check.Name, check.Verdict, observation))];
     }
 
     public async Task<(PetSetObservation Observation, PetSetSurroundings Surroundings)> ObserveAsync(
@@ -46,12 +48,12 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         );
         PetSetObservation setWithNeighbors = await new NeighborFinder(cluster).AddAsync(observation, cancellationToken);
         var reader = new DiagnosisReader(cluster, setWithNeighbors);
-        PetSetSurroundings surroundings = await reader.SurroundingsAsync(cancellationToken);
+        PetSetSurroundings surroundings = await reader.ReadSurroundingsAsync(cancellationToken);
         (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);
         surroundings = surroundings with { Evidence = evidence };
         if (ColdStart || Deep)
         {
-            surroundings = surroundings with { ColdStart = await reader.ColdStartAsync(cancellationToken) };
+            surroundings = surroundings with { ColdStart = await reader.ProbeColdStartAsync(cancellationToken) };
         }
 
         if (Deep)
@@ -59,7 +61,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             var deepResults = new ObservedDeep
             {
                 Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
-                Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
+                Applications = await new ApplicationProbe(cluster, observation).RunAsync(cancellationToken),
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
                 Mesh = await new MeshReader(cluster, observation).FindFaultsAsync(cancellationToken),
                 LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(

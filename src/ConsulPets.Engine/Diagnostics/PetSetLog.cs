@@ -130,8 +130,8 @@ internal sealed class PetSetLog(
 
     private async Task<LogSource[]> ListSourcesAsync(CancellationToken cancellationToken)
     {
-        IEnumerable<JsonElement> pods = await LogSource.PodsAsync(cluster.Api, set, cancellationToken);
-        return [.. pods.SelectMany(LogSource.Of).Where(source => includesServer(source.Pod.Name))];
+        IEnumerable<JsonElement> pods = await LogSource.ListPodsAsync(cluster.Api, set, cancellationToken);
+        return [.. pods.SelectMany(LogSource.FromPod).Where(source => includesServer(source.Pod.Name))];
     }
 
     private async Task<IEnumerable<ConsulPetLogEntry>> ReadAsync(LogSource source, CancellationToken cancellationToken)

@@ -57,7 +57,7 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                 )
             {
                 failures++;
-                OnProblem(StateProjection.Printable(exception.Message));
+                OnProblem(StateProjection.ToPrintable(exception.Message));
             }
 
             await Task.Delay(PollInterval, cluster.Clock, cancellationToken);
@@ -87,11 +87,11 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                 cancellationToken
             );
             IReadOnlyList<ObservedCertificate>? caCertificates = await cluster.ReadOptionalAsync(
-                reader.CACertificatesAsync,
+                reader.ReadCACertificatesAsync,
                 cancellationToken
             );
             IReadOnlyList<ObservedCertificate>? serverCertificates = await cluster.ReadOptionalAsync(
-                reader.CertificatesAsync,
+                reader.ReadCertificatesAsync,
                 cancellationToken
             );
 
@@ -110,7 +110,7 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
 
         IReadOnlyList<ConsulPetSetEvent>? newEvents = events is null ? null : await events;
         cancellationToken.ThrowIfCancellationRequested();
-        state = (observation with { Cause = cause }).ToState(backups, certificates).After(state, newEvents ?? []);
+        state = (observation with { Cause = cause }).ToState(backups, certificates).WithHistory(state, newEvents ?? []);
         return state;
     }
 

@@ -25,9 +25,9 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
 
     private readonly ObservedWorkload workload = set.Workload;
 
-    public async Task<UpgradeTrial> TryAsync(CancellationToken cancellationToken)
+    public async Task<UpgradeDryRun> TestAsync(CancellationToken cancellationToken)
     {
-        UpgradeTrial result = await CheckImageAsync(cancellationToken);
+        UpgradeDryRun result = await CheckImageAsync(cancellationToken);
 
         using TemporaryPath folder = TemporaryPath.CreateFolder();
         string originalSnapshot = Path.Combine(folder.FullName, "before.snap");
@@ -66,7 +66,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
                 },
             };
             SnapshotTest upgradeTest = await upgradeTester.TestAsync(originalSnapshot, data, cancellationToken);
-            result = result with { Data = data, Forward = upgradeTest };
+            result = result with { Data = data, UpgradeResult = upgradeTest };
             var rollbackTester = new SnapshotTester(cluster, workload)
             {
                 Server = CreateServer(result.Change.FromImage, data),
@@ -78,7 +78,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
 
             return result with
             {
-                Back = await rollbackTester.TestAsync(migratedSnapshot, data, cancellationToken),
+                RollbackResult = await rollbackTester.TestAsync(migratedSnapshot, data, cancellationToken),
             };
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
@@ -87,7 +87,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         }
     }
 
-    private async Task<UpgradeTrial> CheckImageAsync(CancellationToken cancellationToken)
+    private async Task<UpgradeDryRun> CheckImageAsync(CancellationToken cancellationToken)
     {
         VersionChange? change = VersionChange.Of(set, image);
         if (change is null)
@@ -109,7 +109,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
             string? reportedVersion = (
                 await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken)
             )?.Version;
-            return new(VersionChange.Of(set, image, reportedVersion)!) { Unchecked = warnings };
+            return new(VersionChange.Of(set, image, reportedVersion)!) { SkippedChecks = warnings };
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.ImageNotUsable or ErrorId.ImageNotChecked)

@@ -136,7 +136,7 @@ internal sealed class ServiceReads(
             ];
             await foreach (string line in cluster.Api.LogAsync(namespaceName, pod, options, cancellationToken))
             {
-                if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.TimeOf(timestamp) is { } time)
+                if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
                 {
                     lines.Add((time, text));
                 }

@@ -20,7 +20,7 @@ internal static partial class LogParser
         };
     }
 
-    public static ConsulLogLevel LevelOf(string name) =>
+    public static ConsulLogLevel ParseLevel(string name) =>
         name.ToUpperInvariant() switch
         {
             "TRACE" => ConsulLogLevel.Trace,
@@ -31,7 +31,7 @@ internal static partial class LogParser
         };
 
     /// <summary>Returns the time of a timestamp as in RFC 3339. Null for other text.</summary>
-    public static DateTimeOffset? TimeOf(string text)
+    public static DateTimeOffset? ParseTime(string text)
     {
         if (text.Length <= 19 || text[10] != 'T')
         {
@@ -107,8 +107,8 @@ internal static partial class LogParser
     ) =>
         previousEntry with
         {
-            Time = TimeOf(time)?.LocalDateTime ?? previousEntry.Time,
-            Severity = LevelOf(level),
+            Time = ParseTime(time)?.LocalDateTime ?? previousEntry.Time,
+            Severity = ParseLevel(level),
             Component = component,
             Message = message,
         };

@@ -11,7 +11,7 @@ internal readonly record struct LogPosition(DateTimeOffset Time, int Count)
     /// Returns the position after another line. Lines of standard output and standard error can be slightly out of
     /// order.
     /// </summary>
-    public LogPosition After(DateTimeOffset lineTime) => lineTime > Time ? new(lineTime, 1) : new(Time, Count + 1);
+    public LogPosition Advance(DateTimeOffset lineTime) => lineTime > Time ? new(lineTime, 1) : new(Time, Count + 1);
 
     public bool IsAfter(LogPosition other) => Time > other.Time || (Time == other.Time && Count > other.Count);
 }

@@ -40,14 +40,14 @@ internal static class StateProjection
             KubeConfig = set.KubeConfig,
             Time = observation.Taken.LocalDateTime,
             Status = set.Status,
-            Message = Printable(set.Message),
-            Leader = set.Leader is null ? null : Printable(set.Leader),
+            Message = ToPrintable(set.Message),
+            Leader = set.Leader is null ? null : ToPrintable(set.Leader),
             Voters = set.Voters,
             HealthyVoters = set.HealthyVoters - stoppedVoters,
             FailureTolerance = set.FailureTolerance is { } tolerance ? Math.Max(tolerance - stoppedVoters, 0) : null,
-            Operation = set.Operation is null ? null : Printable(set.Operation),
+            Operation = set.Operation is null ? null : ToPrintable(set.Operation),
             WaitingFor =
-                set.Operation is not null && DescribeWait(observation) is { } reason ? Printable(reason) : null,
+                set.Operation is not null && DescribeWait(observation) is { } reason ? ToPrintable(reason) : null,
             LastBackup = backups is [var backup, ..] ? backup.NewestTestedBackup?.Time : null,
             Backup = DescribeBackups(backups, observation.Taken),
             CertificateExpires = nextToExpire?.NotAfter.LocalDateTime,
@@ -59,21 +59,24 @@ internal static class StateProjection
     /// <summary>
     /// Adds the history: the previous one, the Events from Kubernetes, and what has changed since the previous state.
     /// </summary>
-    public static ConsulPetSetState After(
+    public static ConsulPetSetState WithHistory(
         this ConsulPetSetState state,
         ConsulPetSetState? previousState,
         IReadOnlyList<ConsulPetSetEvent> kubernetesEvents
     )
     {
         // A controller repeats its complaint every few seconds, which would push everything else off the screen.
-        HashSet<string> repeatedMessages = [.. kubernetesEvents.Select(static setEvent => Printable(setEvent.Message))];
+        HashSet<string> repeatedMessages =
+        [
+            .. kubernetesEvents.Select(static setEvent => ToPrintable(setEvent.Message)),
+        ];
         IReadOnlyList<ConsulPetSetEvent> previousEvents = previousState?.Events ?? [];
         IEnumerable<ConsulPetSetEvent> changes = previousState is null ? [] : DescribeChanges(previousState, state);
         ConsulPetSetEvent[] newEvents =
         [
             .. kubernetesEvents
                 .Concat(changes)
-                .Select(static setEvent => setEvent with { Message = Printable(setEvent.Message) }),
+                .Select(static setEvent => setEvent with { Message = ToPrintable(setEvent.Message) }),
         ];
         IEnumerable<ConsulPetSetEvent> history = previousEvents
             .Where(setEvent => !repeatedMessages.Contains(setEvent.Message))
@@ -106,7 +109,7 @@ internal static class StateProjection
     public static ConsulPetState WithoutLag(ConsulPetState server) => server with { LogLag = null };
 
     /// <summary>Returns text as one line that cannot control a terminal.</summary>
-    public static string Printable(string text) =>
+    public static string ToPrintable(string text) =>
         string.Concat(text.Select(static character => IsInvisible(character) ? ' ' : character));
 
     private static bool IsInvisible(char character) =>
@@ -138,11 +141,11 @@ internal static class StateProjection
 
         if (certificate.NotAfter < observation.Taken)
         {
-            return Printable($"expired ({certificate.Owner})");
+            return ToPrintable($"expired ({certificate.Owner})");
         }
 
         int remainingDays = (certificate.NotAfter - observation.Taken).Days;
-        return Printable($"expires in {Phrases.Count(remainingDays, "day")} ({certificate.Owner})");
+        return ToPrintable($"expires in {Phrases.Count(remainingDays, "day")} ({certificate.Owner})");
     }
 
     private static IEnumerable<ConsulPetSetEvent> DescribeChanges(
@@ -233,9 +236,9 @@ internal static class StateProjection
                 Ready = serverInfo.Ready,
                 Reason = DescribeProblem(pod, matcher.Member(pod), isUnhealthy: isHealthy is false),
                 Node = serverInfo.Node,
-                Version = serverInfo.Version is null ? null : Printable(serverInfo.Version),
+                Version = serverInfo.Version is null ? null : ToPrintable(serverInfo.Version),
                 Restarts = serverInfo.Restarts,
-                Image = Printable(serverInfo.Image),
+                Image = ToPrintable(serverInfo.Image),
                 Volume = serverInfo.Volume,
             };
         }
@@ -245,12 +248,12 @@ internal static class StateProjection
     {
         if (pod is { Ready: false, PhaseDetail: { } detail })
         {
-            return Printable($"{pod.Phase}: {detail}");
+            return ToPrintable($"{pod.Phase}: {detail}");
         }
 
         if (!pod.Running || pod.Deleting)
         {
-            return Printable(pod.Phase);
+            return ToPrintable(pod.Phase);
         }
 
         if (member is { Status: not ConsulMemberStatus.Alive })

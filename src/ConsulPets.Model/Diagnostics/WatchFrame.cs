@@ -15,11 +15,11 @@ internal enum LineStyle
 internal sealed record FrameLine(string Text, LineStyle Style = LineStyle.Plain, bool IsChanged = false);
 
 /// <summary>One screen of the live view.</summary>
-/// <param name="Recent">
+/// <param name="RecentStates">
 /// The states of the last seconds, oldest first. The last one is shown, and what differs in the others stands out.
 /// </param>
 /// <param name="Problem">Why the state is outdated. Null if it is current.</param>
-internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, string? Problem)
+internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> RecentStates, string? Problem)
 {
     private const int ReasonWidth = 24;
 
@@ -36,12 +36,12 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
         ("Node", 70, static server => server.Node),
     ];
 
-    private ConsulPetSetState State => Recent[^1];
+    private ConsulPetSetState State => RecentStates[^1];
 
     /// <summary>
     /// Returns printable lines that fit a window. If it is too low, events are left out first, and servers last.
     /// </summary>
-    public IReadOnlyList<FrameLine> Lines(int width, int height)
+    public IReadOnlyList<FrameLine> Render(int width, int height)
     {
         FrameLine[] table = [.. RenderTable(width)];
         int maxSummaryLines = Math.Max(2, height - table.Length);
@@ -50,7 +50,7 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
         foreach (ConsulPetSetEvent setEvent in State.Events.Reverse().Take(12))
         {
             LineStyle style = setEvent.IsWarning ? LineStyle.Notice : LineStyle.Plain;
-            bool isNew = !Recent[0].Events.Contains(setEvent);
+            bool isNew = !RecentStates[0].Events.Contains(setEvent);
             var eventLine = new FrameLine(Invariant($"{setEvent.Time:HH:mm:ss}     {setEvent.Message}"), style, isNew);
             lines.AddRange(Wrap(eventLine, width));
         }
@@ -66,7 +66,7 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
     /// <summary>Returns printable text with at most this length.</summary>
     public static string Fit(string text, int width)
     {
-        text = StateProjection.Printable(PlainText.Of(text));
+        text = StateProjection.ToPrintable(PlainText.Of(text));
         return (text.Length <= width ? text : text[..Math.Max(width - 1, 0)] + "…").TrimEnd();
     }
 
@@ -151,7 +151,8 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
         string label,
         Func<ConsulPetSetState, string> getValue,
         LineStyle style = LineStyle.Plain
-    ) => new(label.PadRight(13) + getValue(State), style, Recent.Any(state => getValue(state) != getValue(State)));
+    ) =>
+        new(label.PadRight(13) + getValue(State), style, RecentStates.Any(state => getValue(state) != getValue(State)));
 
     private IEnumerable<FrameLine> RenderTable(int width)
     {
@@ -191,7 +192,7 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
     private bool HasChanged(ConsulPetState server)
     {
         ConsulPetState serverWithoutLag = StateProjection.WithoutLag(server);
-        return Recent.Any(state => !state.Servers.Select(StateProjection.WithoutLag).Contains(serverWithoutLag));
+        return RecentStates.Any(state => !state.Servers.Select(StateProjection.WithoutLag).Contains(serverWithoutLag));
     }
 
     // Names differ at their end, except for the domain of a node.

@@ -27,7 +27,7 @@ internal sealed record Report(
             return false;
         }
 
-        return !PetSetChecks.AllWell([check]) || (WarningAsError && check.Result == CheckResult.Warning);
+        return !PetSetChecks.IsSuccess([check]) || (WarningAsError && check.Result == CheckResult.Warning);
     }
 
     /// <summary>

@@ -28,7 +28,7 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         {
             string[] failedNames =
             [
-                .. Checks.Where(static check => !PetSetChecks.AllWell([check])).Select(static check => check.Name),
+                .. Checks.Where(static check => !PetSetChecks.IsSuccess([check])).Select(static check => check.Name),
             ];
             string[] findingNames = [.. Findings.Select(static check => check.Name)];
             if (failedNames.Length > 0)

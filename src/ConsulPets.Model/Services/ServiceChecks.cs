@@ -62,14 +62,21 @@ internal static class ServiceChecks
     }
 
     public static ConsulPetSetCheck Result(ServiceLink checkName, CheckVerdict verdict, PetSetObservation set) =>
-        PetSetChecks.Result($"{checkName}", verdict with { Target = [.. verdict.Target.Select(PlainText.Of)] }, set);
+        PetSetChecks.CreateResult(
+            $"{checkName}",
+            verdict with
+            {
+                Target = [.. verdict.Target.Select(PlainText.Of)],
+            },
+            set
+        );
 
     public static string Describe(ObservedFailure failure, PetSetObservation set) =>
         failure.ErrorId == ErrorId.KubernetesForbidden
             ? $"{failure.Message} For the roles, see the help of Test-ConsulService."
             : $"{failure.Message} {failure.Advice.In(set.Workload.Scope)}";
 
-    public static string Quote(string text) => LogEnd.Quote(SecretPatterns.Hide(text.Trim().Split('\n')[0]));
+    public static string Quote(string text) => LogTail.Quote(SecretPatterns.Hide(text.Trim().Split('\n')[0]));
 
     private static int GetResultRank(string result)
     {

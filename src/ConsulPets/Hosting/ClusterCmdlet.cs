@@ -185,7 +185,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         {
             FindCause = checker.FindCauseAsync,
             FindRisks = (set, operation, cancellationToken) =>
-                new CapacityReader(cluster, set).WarningsAsync(operation, cancellationToken),
+                new CapacityReader(cluster, set).ReadWarningsAsync(operation, cancellationToken),
             OnUsed = set =>
             {
                 explainError = error => ExplainSetErrorAsync(set, error);

@@ -33,13 +33,13 @@ public class CapacityReaderTests
 
     [Fact]
     public void One_file_system_is_listed_once() =>
-        Assert.Equal([Volume], CapacityReader.Disks("consul-0", "/consul/data", Data + Data));
+        Assert.Equal([Volume], CapacityReader.ParseDisks("consul-0", "/consul/data", Data + Data));
 
     [Fact]
     public void Raft_folder_can_be_another_file_system() =>
         Assert.Equal(
             [Volume, new("consul-0", "/consul/data/raft", 200 << 20, 0, IsDataFolder: false)],
-            CapacityReader.Disks(
+            CapacityReader.ParseDisks(
                 "consul-0",
                 "/consul/data",
                 $"{Data}{Header}tmpfs 204800 204800 0 100% /consul/data/raft\n"
@@ -51,5 +51,5 @@ public class CapacityReaderTests
     [InlineData(Header + "fuse 0 0 0 0% /consul/data\n")]
     [InlineData(Header + "fuse - - - - /consul/data\n")]
     public void File_system_without_figures_is_not_full(string output) =>
-        Assert.Empty(CapacityReader.Disks("consul-0", "/consul/data", output));
+        Assert.Empty(CapacityReader.ParseDisks("consul-0", "/consul/data", output));
 }

@@ -122,7 +122,7 @@ public class SurroundingsTests : FakeClusterTest
         await UseNewClusterAsync(replicas);
         PetSetObservation observation = await Lab.ObserveAsync();
         int before = Lab.Server.Requests.Count;
-        await new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token);
+        await new DiagnosisReader(Lab.Cluster, observation).ReadSurroundingsAsync(Token);
 
         // The workload, nodes, the kinds of policy, batch, and Argo CD, budgets, CronJobs, Autopilot's configuration,
         // and revisions. The mesh CA and the Services need two requests each. Each server gets one for df, three
@@ -234,7 +234,7 @@ public class SurroundingsTests : FakeClusterTest
         PetSetObservation observation = await Lab.ObserveAsync();
         Lab.Set.Cluster.Remove("default", "statefulsets", "consul");
         await FailsAsync(ErrorId.PetSetNotFound, () =>
-            new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token)
+            new DiagnosisReader(Lab.Cluster, observation).ReadSurroundingsAsync(Token)
         );
     }
 
@@ -261,14 +261,14 @@ public class SurroundingsTests : FakeClusterTest
     }
 
     private async Task<PetSetSurroundings> ReadAsync() =>
-        await new DiagnosisReader(Lab.Cluster, await Lab.ObserveAsync()).SurroundingsAsync(Token);
+        await new DiagnosisReader(Lab.Cluster, await Lab.ObserveAsync()).ReadSurroundingsAsync(Token);
 
     private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckWithRetryAsync()
     {
         PetSetObservation observation = await Lab.ObserveAsync(new ConsulQuestions(ToleratesRefusal: true));
         return PetSetChecks.Run(
             observation,
-            await new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token)
+            await new DiagnosisReader(Lab.Cluster, observation).ReadSurroundingsAsync(Token)
         );
     }
 }

@@ -8,39 +8,39 @@ public sealed class ApplicationsTests
     private static readonly ListedPort Api = new("http", 80, IsUdp: false, 8500);
     private static readonly ListedPort Udp = new("dns-udp", 53, IsUdp: true, 8600);
     private static readonly ListedService Client = new("consul-client", IsHeadless: false, ["consul-0"], [Api, Udp]);
-    private static readonly Entrance Http = new(Client, Api, EntranceKind.Http, 8500);
-    private static readonly Entrance Dns = new(Client, Udp, EntranceKind.Dns, 8600);
+    private static readonly ClientEndpoint Http = new(Client, Api, EndpointKind.Http, 8500);
+    private static readonly ClientEndpoint Dns = new(Client, Udp, EndpointKind.Dns, 8600);
 
     private static readonly Dictionary<string, ObservedApplications> Findings = new()
     {
         ["Failed: .*does not exist"] = Seen() with { Services = [] },
-        ["Failed: .*no port for Consul's HTTP API"] = Seen(new EntranceResult(Dns, EntranceOutcome.Answered)),
+        ["Failed: .*no port for Consul's HTTP API"] = Seen(new EndpointResult(Dns, EndpointOutcome.Answered)),
         ["Failed: A Pod cannot connect.*selects no server"] = Seen(
             Refused(Http with { Service = Client with { Servers = [] } })
         ),
         ["Failed: .*leads to port 80, and HTTP is at port 8500"] = Seen(
             Refused(Http with { Port = Api with { Target = 80 } })
         ),
-        ["Failed: .*do not offer HTTP"] = Seen(Refused(Http with { Listening = null })),
+        ["Failed: .*do not offer HTTP"] = Seen(Refused(Http with { ListeningPort = null })),
         ["Failed: .*'client_addr'"] = Seen(Refused(Http)),
         ["Unknown: .*NetworkPolicy 'deny'"] = Seen(Refused(Http)) with { Policies = ["deny"] },
         ["Failed: A Pod cannot resolve.*DNS of the cluster"] = Seen(
-            new EntranceResult(Http, EntranceOutcome.NotResolved)
+            new EndpointResult(Http, EndpointOutcome.NotResolved)
         ),
-        ["Failed: .*status 429.*limits"] = Seen(new EntranceResult(Http, EntranceOutcome.Throttled, "status 429")),
+        ["Failed: .*status 429.*limits"] = Seen(new EndpointResult(Http, EndpointOutcome.Throttled, "status 429")),
         ["Failed: A Pod cannot read.*status 500"] = Seen(
-            new EntranceResult(Http, EntranceOutcome.Rejected, "status 500")
+            new EndpointResult(Http, EndpointOutcome.Rejected, "status 500")
         ),
-        ["Failed: A DNS query"] = Seen(new(Http, EntranceOutcome.Answered), Refused(Dns)),
+        ["Failed: A DNS query"] = Seen(new(Http, EndpointOutcome.Answered), Refused(Dns)),
         ["Unknown: The check did not run, because no node has room"] = Seen() with { Obstacle = "no node has room" },
         ["Passed: .*consul-client:80. DNS answers"] = Seen(
-            new(Http, EntranceOutcome.Answered),
-            new(Dns, EntranceOutcome.Answered)
+            new(Http, EndpointOutcome.Answered),
+            new(Dns, EndpointOutcome.Answered)
         ),
-        ["Passed: .*DNS was not asked"] = Seen(new(Http, EntranceOutcome.Answered), new(Dns, EntranceOutcome.NotAsked)),
-        ["Passed: .*consul-client:80"] = Seen(new EntranceResult(Http, EntranceOutcome.Answered)) with
+        ["Passed: .*DNS was not asked"] = Seen(new(Http, EndpointOutcome.Answered), new(Dns, EndpointOutcome.NotAsked)),
+        ["Passed: .*consul-client:80"] = Seen(new EndpointResult(Http, EndpointOutcome.Answered)) with
         {
-            Published = "replaced",
+            PublishedService = "replaced",
         },
         ["Skipped: No Service"] = new([]),
     };
@@ -67,7 +67,7 @@ public sealed class ApplicationsTests
         };
         var deep = new ObservedDeep
         {
-            Applications = new(Seen(new EntranceResult(Http, EntranceOutcome.Answered))),
+            Applications = new(Seen(new EndpointResult(Http, EndpointOutcome.Answered))),
             Discovery = discovery,
         };
 
@@ -91,7 +91,7 @@ public sealed class ApplicationsTests
             .Healthy()
             .Where(static around => around with { Deep = new() { Applications = new(null, CheckInput.Forbidden) } });
 
-        Assert.False(PetSetChecks.AllWell([input["Applications"]]));
+        Assert.False(PetSetChecks.IsSuccess([input["Applications"]]));
     }
 
     [Theory]
@@ -100,8 +100,8 @@ public sealed class ApplicationsTests
     public void Empty_DNS_answer_is_a_fault_only_without_ACLs(string acls, string pattern)
     {
         ObservedApplications applications = Seen(
-            new(Http, EntranceOutcome.Answered),
-            new(Dns, EntranceOutcome.NotFound)
+            new(Http, EndpointOutcome.Answered),
+            new(Dns, EndpointOutcome.NotFound)
         );
 
         Assert.Matches(pattern, $"{Check(applications, Running("ACLsEnabled", acls))}");
@@ -111,7 +111,7 @@ public sealed class ApplicationsTests
     public void Certificate_must_have_the_name_only_if_the_creator_of_the_set_promises_it()
     {
         ObservedApplications applications = Seen(
-            new EntranceResult(Http with { Kind = EntranceKind.Https }, EntranceOutcome.Answered) { LacksName = true }
+            new EndpointResult(Http with { Kind = EndpointKind.Https }, EndpointOutcome.Answered) { LacksName = true }
         );
         CheckInput ours = CheckInput
             .Healthy()
@@ -119,7 +119,7 @@ public sealed class ApplicationsTests
             .See(static set => set.Workload(static workload => workload with { CAConfigMap = "consul-ca" }));
 
         Assert.Equal(CheckResult.Failed, Check(applications, ours).Result);
-        Assert.Equal(CheckResult.Passed, Check(applications with { Published = null }, ours).Result);
+        Assert.Equal(CheckResult.Passed, Check(applications with { PublishedService = null }, ours).Result);
     }
 
     [Theory]
@@ -143,7 +143,10 @@ public sealed class ApplicationsTests
             Client,
         ];
 
-        Assert.Equal(tried, string.Join(' ', Entrances.Of(Running("DNSPort", dnsPort).Look, services, [Client.Name])));
+        Assert.Equal(
+            tried,
+            string.Join(' ', ClientEndpoints.Find(Running("DNSPort", dnsPort).Look, services, [Client.Name]))
+        );
     }
 
     private static CheckInput Running(string setting, string value) =>
@@ -164,10 +167,10 @@ public sealed class ApplicationsTests
                 }
             );
 
-    private static EntranceResult Refused(Entrance entrance) => new(entrance, EntranceOutcome.NotConnected);
+    private static EndpointResult Refused(ClientEndpoint entrance) => new(entrance, EndpointOutcome.NotConnected);
 
-    private static ObservedApplications Seen(params EntranceResult[] results) =>
-        new([Client]) { Published = Client.Name, Results = results };
+    private static ObservedApplications Seen(params EndpointResult[] results) =>
+        new([Client]) { PublishedService = Client.Name, Results = results };
 
     private static ConsulPetSetCheck Check(ObservedApplications applications, CheckInput? input = null) =>
         (input ?? CheckInput.Healthy()).Where(around =>

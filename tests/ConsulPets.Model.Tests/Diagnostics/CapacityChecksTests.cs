@@ -51,7 +51,7 @@ public class CapacityChecksTests
         ConsulPetSetCheck check = Disk(10_000, 0).See(static set => set.NoLeader())["Disk"];
         Assert.Equal(
             "No space is left for consul-1, so Consul cannot write. consul-1 has 0Mi of 9.8Gi free in /consul/data. "
-                + CapacityChecks.WhatFills,
+                + CapacityChecks.MeasureDataAdvice,
             check.Detail
         );
         Assert.Equal(["consul-1"], check.Target);

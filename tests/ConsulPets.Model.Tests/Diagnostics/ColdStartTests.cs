@@ -22,7 +22,7 @@ public sealed class ColdStartTests
     private static readonly ObservedStart Sound = new()
     {
         Probes = [Leader],
-        Joins = ["consul.default.svc:8301"],
+        JoinAddresses = ["consul.default.svc:8301"],
         Services = [Service],
         Trial = new() { Consul = new("1.22.7"), Unresolved = [] },
     };
@@ -33,7 +33,7 @@ public sealed class ColdStartTests
         ["publishNotReadyAddresses"] = Sound with { Services = [Service with { PublishesUnready = false }] },
         ["the Service 'peers', which lists only"] = Sound with
         {
-            Joins = ["peers"],
+            JoinAddresses = ["peers"],
             Services = [Service with { Name = "peers", PublishesUnready = false }],
         },
         ["selector does not match"] = Sound with { Services = [Service with { SelectsServers = false }] },
@@ -42,7 +42,7 @@ public sealed class ColdStartTests
         {
             Trial = Sound.Trial! with { Unresolved = ["consul.default.svc"] },
         },
-        ["address of a Pod"] = Sound with { Joins = [Given.Pod("consul-0").PodIP!] },
+        ["address of a Pod"] = Sound with { JoinAddresses = [Given.Pod("consul-0").PodIP!] },
         ["'key' of the Secret 'gossip' is not a gossip key"] = Sound with
         {
             BrokenEntries = [new("Secret", "gossip", "key", EntryFlaw.NotGossipKey)],
@@ -76,7 +76,7 @@ public sealed class ColdStartTests
 
         Assert.Equal(CheckResult.Warning, check.Result);
         Assert.Contains(detail, check.Detail, StringComparison.Ordinal);
-        Assert.False(PetSetChecks.AllWell([check]));
+        Assert.False(PetSetChecks.IsSuccess([check]));
     }
 
     [Theory]
@@ -110,7 +110,7 @@ public sealed class ColdStartTests
     [Fact]
     public void Patient_startup_probe_guards_the_liveness_probe() =>
         Assert.Null(
-            StartRules.Probe(
+            StartRules.CheckProbes(
                 new()
                 {
                     Probes =
@@ -122,7 +122,7 @@ public sealed class ColdStartTests
                         Leader with
                         {
                             Kind = "startup",
-                            Patience = TimeSpan.FromMinutes(10),
+                            FailureWindow = TimeSpan.FromMinutes(10),
                         },
                     ],
                 }
@@ -136,7 +136,7 @@ public sealed class ColdStartTests
             Check(
                 Sound with
                 {
-                    Joins = ["old.invalid", "consul"],
+                    JoinAddresses = ["old.invalid", "consul"],
                     Trial = Sound.Trial! with { Unresolved = ["old.invalid"] },
                 }
             ).Result
@@ -179,7 +179,7 @@ public sealed class ColdStartTests
             .See(static set => set.Workload(static workload => workload with { IsOurs = true }))
             .Where(around => around with { Deep = deep ? new() : null });
 
-        Assert.Matches(pattern, $"{Check(Sound with { TemporaryData = "/consul/data", Joins = [] }, input)}");
+        Assert.Matches(pattern, $"{Check(Sound with { TemporaryData = "/consul/data", JoinAddresses = [] }, input)}");
     }
 
     [Fact]
@@ -237,7 +237,7 @@ public sealed class ColdStartTests
         PetSetObservation set = Given.Healthy().Reporting(static _ => new() { ["Datacenter"] = "dc1" });
         ObservedServer[] others =
         [
-            .. set.Servers.Take(2).Select(static server => server with { Joins = Sound.Joins! }),
+            .. set.Servers.Take(2).Select(static server => server with { Joins = Sound.JoinAddresses! }),
         ];
         set = set.NotReadyFor(90, "consul-2").Is("consul-2", ConsulMemberStatus.Failed).Unhealthy("consul-2") with
         {

@@ -147,11 +147,11 @@ public sealed class ComparisonTests
     [Fact]
     public void Line_that_healthy_servers_have_too_is_not_quoted_unless_it_is_about_the_unhealthy_one()
     {
-        LogEnd own = Log(
+        LogTail own = Log(
             "consul-1",
             $"{Error}telemetry sink 1 is down\n{Error}telemetry sink 2 is down\n{Error}stream reset"
         ).Logs[0];
-        LogEnd other = Log(
+        LogTail other = Log(
             "consul-0",
             $"{Error}telemetry sink 3 is down\n{Error}handshake with {Troubled.Pods[1].PodIP}:8300 failed"
         ).Logs[0];

@@ -29,7 +29,7 @@ public class ConsulChecksTests
             PetSetChecks.Names.Except(["ColdStart", "Data", "Applications", "Mesh"]).Order(),
             checks.Select(static check => check.Name).Order()
         );
-        Assert.True(PetSetChecks.AllWell(checks));
+        Assert.True(PetSetChecks.IsSuccess(checks));
     }
 
     /// <summary>A server that has left, and knows only itself since it returned.</summary>
@@ -647,7 +647,7 @@ public class ConsulChecksTests
         Assert.Equal((CheckResult.Unknown, CheckResult.Unknown), (results["Leader"], results["Quorum"]));
         Assert.DoesNotContain(CheckResult.Warning, results.Values);
         Assert.Equal("Consul", Assert.Single(checks, static check => check.Result == CheckResult.Failed).Name);
-        Assert.False(PetSetChecks.AllWell(checks));
+        Assert.False(PetSetChecks.IsSuccess(checks));
     }
 
     [Fact]

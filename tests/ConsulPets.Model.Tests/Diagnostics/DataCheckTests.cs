@@ -130,7 +130,7 @@ public class DataCheckTests
             (denied.Result, denied.Detail)
         );
         Assert.StartsWith("The data of consul-2 was not compared", silent.Detail, StringComparison.Ordinal);
-        Assert.False(PetSetChecks.AllWell([denied]) || PetSetChecks.AllWell([silent]));
+        Assert.False(PetSetChecks.IsSuccess([denied]) || PetSetChecks.IsSuccess([silent]));
     }
 
     internal static DataSurvey Survey(int servers, int snapshot = 0, params string[] lacking)

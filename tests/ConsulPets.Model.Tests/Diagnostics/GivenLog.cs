@@ -26,7 +26,7 @@ internal static class GivenLog
                 new(
                     pod,
                     "consul",
-                    LogEnd.Parse(
+                    LogTail.Parse(
                         lines.Select(static entry =>
                             (Given.Now.AddSeconds(-entry.SecondsAgo), $"2026-01-01T00:00:00.000Z {entry.Line}")
                         )

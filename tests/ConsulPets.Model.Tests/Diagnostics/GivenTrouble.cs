@@ -74,7 +74,10 @@ internal static class GivenTrouble
         };
 
     public static Evidence Log(string pod, string text, string container = "consul") =>
-        new() { Logs = [new(pod, container, LogEnd.Parse(text.Split('\n').Select(static line => (Given.Now, line))))] };
+        new()
+        {
+            Logs = [new(pod, container, LogTail.Parse(text.Split('\n').Select(static line => (Given.Now, line))))],
+        };
 
     public static Cause? CauseOf(this PetSetObservation set, Evidence? evidence = null) =>
         Causes.Find(set, evidence ?? new());

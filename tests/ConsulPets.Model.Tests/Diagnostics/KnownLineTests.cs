@@ -125,7 +125,7 @@ public sealed class KnownLineTests
     [Fact]
     public void Join_that_failed_only_at_the_start_is_found()
     {
-        LogEnd start = GivenTrouble
+        LogTail start = GivenTrouble
             .Log("consul-1", NewJoin + "Failed to join 10.0.0.1:8301: No installed keys could decrypt the message")
             .Logs[0];
 

@@ -45,7 +45,7 @@ public sealed class LastChangeTests
     public void Value_from_Helm_goes_back_to_Helm_and_no_check_suggests_a_rollback()
     {
         Evidence evidence = Changes(
-            new(null, "consul", Ago(301), "helm") { Earlier = 4 },
+            new(null, "consul", Ago(301), "helm") { PreviousRevision = 4 },
             new("ConfigMap", "settings", Ago(302), "helm")
         );
 
@@ -134,7 +134,7 @@ public sealed class LastChangeTests
         PetSetObservation set = Crashed.Crashing("consul-0").Crashing("consul-1").NoConsul();
 
         Cause cause = set.CauseOf(
-            Changes(new ObservedChange(null, "consul", Ago(301), "kubectl") { Earlier = earlier })
+            Changes(new ObservedChange(null, "consul", Ago(301), "kubectl") { PreviousRevision = earlier })
         )!;
 
         Assert.StartsWith(fix, cause.Fix!.ToCommandText(set.Workload), StringComparison.Ordinal);

@@ -133,7 +133,7 @@ public sealed class LastingTroubleTests
     {
         var evidence = new Evidence
         {
-            InsideAnswers = new Dictionary<string, string> { ["consul-0"] = answer },
+            LocalApiResponses = new Dictionary<string, string> { ["consul-0"] = answer },
             Certificates = [new("consul-0", Given.Now.AddYears(1)) { AsksForClient = text == "verify_incoming" }],
         };
 
@@ -184,13 +184,13 @@ public sealed class LastingTroubleTests
         CheckInput input = CheckInput.Healthy().See(static set => set.Outdated("consul-0"));
 
         CheckVerdict update = PetSetChecks
-            .Judge(input.Look, input.Surroundings)
+            .Evaluate(input.Look, input.Surroundings)
             .Single(static check => check.Name == "Update")
             .Verdict;
 
         Assert.Equal(
             (null, "Wait-ConsulPetSet consul -For Updated is not suggested, because nothing advances"),
-            (update.Fix, update.Withheld)
+            (update.Fix, update.WithheldFixReason)
         );
     }
 

@@ -48,7 +48,7 @@ public sealed class LogParserTests
         LogPosition position = default;
         foreach (int second in (int[])[1, 2, 2, 1, 3])
         {
-            LogPosition next = position.After(DateTimeOffset.UnixEpoch.AddSeconds(second));
+            LogPosition next = position.Advance(DateTimeOffset.UnixEpoch.AddSeconds(second));
             Assert.Equal((true, false, false), (next.IsAfter(position), position.IsAfter(next), next.IsAfter(next)));
             position = next;
         }

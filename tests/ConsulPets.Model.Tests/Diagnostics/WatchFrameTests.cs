@@ -38,7 +38,7 @@ public sealed class WatchFrameTests
     public void Lines_fit_every_window_and_cannot_control_the_terminal() =>
         Assert.All(Enumerable.Range(1, 220), static width =>
         {
-            IReadOnlyList<FrameLine> lines = new WatchFrame([State], Sequences).Lines(width, width % 30);
+            IReadOnlyList<FrameLine> lines = new WatchFrame([State], Sequences).Render(width, width % 30);
             Assert.InRange(lines.Count, 0, width % 30);
             Assert.All(lines, line => Assert.Matches($@"\A\P{{C}}{{0,{width}}}\z", line.Text));
         });
@@ -50,7 +50,7 @@ public sealed class WatchFrameTests
         {
             Servers = [Server with { Reason = null }, State.Servers[1] with { LogLag = 5 }],
         };
-        FrameLine changed = Assert.Single(new WatchFrame([before, State], null).Lines(79, 6), static line =>
+        FrameLine changed = Assert.Single(new WatchFrame([before, State], null).Render(79, 6), static line =>
             line.IsChanged
         );
         Assert.Matches(@"^\* .*server-0 .*10-0-1-23 +CrashLoopBackOff$", changed.Text);
@@ -61,13 +61,13 @@ public sealed class WatchFrameTests
     {
         ConsulPetSetEvent first = new() { Time = State.Time, Message = "exceeded quota" };
         ConsulPetSetEvent again = first with { Time = State.Time.AddSeconds(1) };
-        Assert.Equal([again], State.After(State.After(null, [first]), [again]).Events);
+        Assert.Equal([again], State.WithHistory(State.WithHistory(null, [first]), [again]).Events);
     }
 
     [Fact]
     public void Voters_are_not_called_healthy_without_a_leader() =>
         Assert.DoesNotContain(
-            new WatchFrame([State with { Status = PetSetStatus.NoLeader, Voters = 2, HealthyVoters = 2 }], null).Lines(
+            new WatchFrame([State with { Status = PetSetStatus.NoLeader, Voters = 2, HealthyVoters = 2 }], null).Render(
                 79,
                 24
             ),

@@ -131,7 +131,7 @@ public class EmptyReturnTests
             Claims = [Given.Claim("data-consul-0", 0) with { Created = Given.Now.AddHours(-hours) }],
         };
 
-        Assert.Equal(isNoted, VolumeChecks.YoungData(set) is not null);
+        Assert.Equal(isNoted, VolumeChecks.DescribePossibleWipe(set) is not null);
     }
 
     [Fact]

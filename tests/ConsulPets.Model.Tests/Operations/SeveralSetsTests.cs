@@ -81,7 +81,7 @@ public class SeveralSetsTests
     public void Size_is_counted_over_the_cluster()
     {
         var subject = new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings);
-        Assert.Equal("3 servers in consul, other.", SizeChecks.Size(subject).Detail);
+        Assert.Equal("3 servers in consul, other.", SizeChecks.CheckSize(subject).Detail);
         Assert.Null(Decide(Given.Request(OperationKind.Resize) with { Replicas = 4 }, Zones()).Refusal);
         Assert.Equal(
             ErrorId.EvenReplicas,
@@ -93,7 +93,7 @@ public class SeveralSetsTests
     public void One_budget_replaces_those_of_the_sets()
     {
         var own = new ObservedBudget("consul", new LabelSelector(Labels, []), null, "1");
-        CheckVerdict verdict = BudgetChecks.Budget(
+        CheckVerdict verdict = BudgetChecks.CheckBudget(
             new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own]) })
         );
         string fix = verdict.Fix!.ToCommandText(Zones().Workload);
@@ -105,7 +105,7 @@ public class SeveralSetsTests
             null,
             "1"
         );
-        verdict = BudgetChecks.Budget(
+        verdict = BudgetChecks.CheckBudget(
             new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own, shared]) })
         );
         Assert.Contains(

@@ -217,7 +217,7 @@ public class UpgradeRulesTests
     [Fact]
     public void Trial_reports_errors_that_a_lone_server_does_not_explain()
     {
-        var trial = new UpgradeTrial(VersionChange.Of(Running("1.21.4"), "consul:1.22.7")!)
+        var trial = new UpgradeDryRun(VersionChange.Of(Running("1.21.4"), "consul:1.22.7")!)
         {
             Log =
             [
@@ -229,7 +229,7 @@ public class UpgradeRulesTests
 
         Assert.Equal(
             "The new version logged 1 error:\nagent.server: bad token",
-            UpgradeChecks.Judge(trial).Single(static check => check.Name == "Log").Verdict.Detail
+            UpgradeChecks.Evaluate(trial).Single(static check => check.Name == "Log").Verdict.Detail
         );
     }
 

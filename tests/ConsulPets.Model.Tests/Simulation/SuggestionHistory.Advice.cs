@@ -138,7 +138,7 @@ internal sealed partial class SuggestionHistory
             [
                 .. from pod in cluster.Pods
                 where IsCrashing(pod.Name)
-                select new LogEnd(
+                select new LogTail(
                     pod.Name,
                     "consul",
                     [new(ConsulLogLevel.Error, "Failed to start Raft: invalid database")]

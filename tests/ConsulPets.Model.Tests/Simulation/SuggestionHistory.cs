@@ -439,7 +439,7 @@ internal sealed partial class SuggestionHistory(
             .Bootstrap([cluster.BootstrapExpect], null)
             .MinQuorum(cluster.MinQuorum)
             .Diagnosed(CollectEvidence());
-        return PetSetChecks.Judge(
+        return PetSetChecks.Evaluate(
             input.Look,
             input.Strategy(cluster.OnDelete ? "OnDelete" : "RollingUpdate", set.Workload.UpdateRevision).Surroundings
         );

@@ -19,7 +19,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         CancellationToken cancellationToken
     )
     {
-        Task<LogEnd[]?> logs = ReadElectionLogsAsync(cancellationToken);
+        Task<LogTail[]?> logs = ReadElectionLogsAsync(cancellationToken);
         var activity = new ObservedActivity
         {
             Peerings = await ReadPeeringsAsync(cancellationToken),
@@ -114,30 +114,30 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         }
     }
 
-    private async Task<LogEnd[]?> ReadElectionLogsAsync(CancellationToken cancellationToken)
+    private async Task<LogTail[]?> ReadElectionLogsAsync(CancellationToken cancellationToken)
     {
-        if (!ElectionsCheck.CanHaveRepeated(set))
+        if (!ElectionsCheck.CanHaveRepeatedElections(set))
         {
             return [];
         }
 
         IEnumerable<ObservedPod> pods = set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name));
-        LogEnd?[] logs = await Task.WhenAll(
+        LogTail?[] logs = await Task.WhenAll(
             pods.Select(pod =>
                 cluster.ReadOptionalAsync(timeoutToken => ReadLogAsync(pod, timeoutToken), cancellationToken)
             )
         );
-        LogEnd[] readableLogs = [.. logs.OfType<LogEnd>()];
+        LogTail[] readableLogs = [.. logs.OfType<LogTail>()];
         return readableLogs.Length > 0 ? readableLogs : null;
 
-        Task<LogEnd> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
-            LogStreams.RecentAsync(
+        Task<LogTail> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
+            LogStreams.ReadRecentAsync(
                 cluster.Api,
                 set.Workload.Namespace,
                 pod,
                 ElectionsCheck.Window,
                 MaxLines,
-                ElectionsCheck.Matters,
+                ElectionsCheck.IsElectionLine,
                 cancellationToken
             );
     }

@@ -17,7 +17,7 @@ internal static class ApplicationPod
         PetSetObservation set,
         string name,
         JsonElement template,
-        IReadOnlyList<Entrance> ports,
+        IReadOnlyList<ClientEndpoint> ports,
         bool hasAssignedUser
     )
     {
@@ -41,8 +41,8 @@ internal static class ApplicationPod
         CredentialReference? ca = workload.Credentials.CACertificate;
         JsonNode container = pod["spec"]!["containers"]![0]!;
         container["env"] = new JsonArray(
-            HelperPod.CreateVariable("QUESTION", Entrances.Question(set)),
-            HelperPod.CreateVariable("ACLS", $"{Entrances.HasAcls(set)}"),
+            HelperPod.CreateVariable("QUESTION", ClientEndpoints.GetDnsQueryName(set)),
+            HelperPod.CreateVariable("ACLS", $"{ClientEndpoints.HasAcls(set)}"),
             HelperPod.CreateVariable("TRUST", ca is null ? "-k" : $"--cacert {Folder}/ca.crt"),
             ca is null ? HelperPod.CreateVariable("CA", string.Empty) : CreateVariableFromKey("CA", ca)
         );
@@ -76,14 +76,14 @@ internal static class ApplicationPod
     }
 
     /// <summary>Returns the result for each Service port. Null if the output of the Pod lacks one.</summary>
-    public static IReadOnlyList<EntranceResult>? Results(string output, IReadOnlyList<Entrance> ports)
+    public static IReadOnlyList<EndpointResult>? ParseResults(string output, IReadOnlyList<ClientEndpoint> ports)
     {
         ILookup<string, string[]> lines = output
             .Split('\n')
             .Select(static line => line.TrimEnd().Split(' '))
             .ToLookup(static words => words[0]);
-        var results = new List<EntranceResult>();
-        foreach (Entrance port in ports)
+        var results = new List<EndpointResult>();
+        foreach (ClientEndpoint port in ports)
         {
             // A line has the index of the port, the result of checking the certificate's name, and the response.
             string index = results.Count.ToString(CultureInfo.InvariantCulture);
@@ -93,19 +93,19 @@ internal static class ApplicationPod
                 return null;
             }
 
-            (EntranceOutcome outcome, string text) =
-                port.Kind == EntranceKind.Dns ? ParseDnsResult(words[2..]) : ParseCurlResult(words[2..]);
-            results.Add(new EntranceResult(port, outcome, text) { LacksName = words[1] == "other" });
+            (EndpointOutcome outcome, string text) =
+                port.Kind == EndpointKind.Dns ? ParseDnsResult(words[2..]) : ParseCurlResult(words[2..]);
+            results.Add(new EndpointResult(port, outcome, text) { LacksName = words[1] == "other" });
         }
 
         return results;
     }
 
-    private static string ToScriptArguments(EntranceKind kind) =>
+    private static string ToScriptArguments(EndpointKind kind) =>
         kind switch
         {
-            EntranceKind.Http => "api http",
-            EntranceKind.Https => "api https",
+            EndpointKind.Http => "api http",
+            EndpointKind.Https => "api https",
             _ => "dns udp",
         };
 
@@ -126,39 +126,39 @@ internal static class ApplicationPod
             },
         };
 
-    private static (EntranceOutcome, string) ParseDnsResult(string[] words) =>
+    private static (EndpointOutcome, string) ParseDnsResult(string[] words) =>
         words switch
         {
-            ["answered"] => (EntranceOutcome.Answered, string.Empty),
-            ["unasked"] => (EntranceOutcome.NotAsked, string.Empty),
-            ["unresolved"] => (EntranceOutcome.NotResolved, string.Empty),
-            ["nxdomain"] => (EntranceOutcome.NotFound, string.Empty),
-            ["error", var code] => (EntranceOutcome.Rejected, code),
-            _ => (EntranceOutcome.NotConnected, string.Empty),
+            ["answered"] => (EndpointOutcome.Answered, string.Empty),
+            ["unasked"] => (EndpointOutcome.NotAsked, string.Empty),
+            ["unresolved"] => (EndpointOutcome.NotResolved, string.Empty),
+            ["nxdomain"] => (EndpointOutcome.NotFound, string.Empty),
+            ["error", var code] => (EndpointOutcome.Rejected, code),
+            _ => (EndpointOutcome.NotConnected, string.Empty),
         };
 
     // The exit code, the verification result, the HTTP status, the seconds until the connection was open, and the first
     // line of the body or the error.
-    private static (EntranceOutcome, string) ParseCurlResult(string[] words)
+    private static (EndpointOutcome, string) ParseCurlResult(string[] words)
     {
         string text = string.Join(' ', words.Skip(4));
         string error = text.Split(") ", 2)[^1];
         return words switch
         {
             // ACLs can deny the read of a Pod without a token, which shows that Consul is there.
-            ["0", _, "403", ..] => (EntranceOutcome.Answered, string.Empty),
-            ["0", _, "200", ..] when text.StartsWith('[') => (EntranceOutcome.Answered, string.Empty),
-            ["0", _, "429", ..] => (EntranceOutcome.Throttled, DescribeStatus()),
-            ["0", _, _, ..] => (EntranceOutcome.Rejected, DescribeStatus()),
-            ["6", ..] => (EntranceOutcome.NotResolved, string.Empty),
-            ["7", ..] => (EntranceOutcome.NotConnected, "connection refused"),
+            ["0", _, "403", ..] => (EndpointOutcome.Answered, string.Empty),
+            ["0", _, "200", ..] when text.StartsWith('[') => (EndpointOutcome.Answered, string.Empty),
+            ["0", _, "429", ..] => (EndpointOutcome.Throttled, DescribeStatus()),
+            ["0", _, _, ..] => (EndpointOutcome.Rejected, DescribeStatus()),
+            ["6", ..] => (EndpointOutcome.NotResolved, string.Empty),
+            ["7", ..] => (EndpointOutcome.NotConnected, "connection refused"),
             ["28", _, _, var seconds, ..] when !seconds.AsSpan().ContainsAnyInRange('1', '9') => (
-                EntranceOutcome.NotConnected,
+                EndpointOutcome.NotConnected,
                 "timeout"
             ),
-            ["77", ..] => (EntranceOutcome.NoCA, string.Empty),
-            ["60", ..] => (EntranceOutcome.NotTrusted, error),
-            _ => (EntranceOutcome.Broken, error),
+            ["77", ..] => (EndpointOutcome.NoCA, string.Empty),
+            ["60", ..] => (EndpointOutcome.NotTrusted, error),
+            _ => (EndpointOutcome.Broken, error),
         };
 
         string DescribeStatus() => $"status {words[2]}, {text}".TrimEnd(' ', ',');

@@ -29,7 +29,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             set.Consul?.Leader is { } leader && ServerMatcher.MemberFor(pod, set.Consul.Members)?.NodeId == leader.Id
         );
 
-    public ObservedLimits Limits(JsonElement workload)
+    public ObservedLimits GetLimits(JsonElement workload)
     {
         JsonElement resources = ConsulContainer.Find(workload.PodSpec()).Find("resources") ?? default;
         JsonElement claim = workload
@@ -49,7 +49,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     /// <summary>
     /// Runs one script in each Consul container, once. It needs no leader, but the permission for <c>pods/exec</c>.
     /// </summary>
-    public Task<Fact<IReadOnlyList<ContainerUsage>>> UsageAsync(CancellationToken cancellationToken) =>
+    public Task<Fact<IReadOnlyList<ContainerUsage>>> ReadUsageAsync(CancellationToken cancellationToken) =>
         usage ??= ReadFromPodsAsync<ContainerUsage>(
             set.Pods.Where(static pod => pod.Running),
             ReadPodUsageAsync,
@@ -77,17 +77,21 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         return [new ContainerUsage(pod, output)];
     }
 
-    public async Task<Fact<IReadOnlyList<ObservedDisk>>> DisksAsync(CancellationToken cancellationToken)
+    public async Task<Fact<IReadOnlyList<ObservedDisk>>> ReadDisksAsync(CancellationToken cancellationToken)
     {
-        Fact<IReadOnlyList<ContainerUsage>> usages = await UsageAsync(cancellationToken);
+        Fact<IReadOnlyList<ContainerUsage>> usages = await ReadUsageAsync(cancellationToken);
         return new(
-            [.. usages.Value!.SelectMany(static usage => Disks(usage.Pod.Name, usage.Pod.DataFolder, usage.Output))],
+            [
+                .. usages.Value!.SelectMany(static usage =>
+                    ParseDisks(usage.Pod.Name, usage.Pod.DataFolder, usage.Output)
+                ),
+            ],
             usages.Failure
         );
     }
 
     /// <summary>Measures for two seconds how the servers that can be at their CPU limit are throttled.</summary>
-    public async Task<IReadOnlyList<ObservedThrottling>> ThrottlingAsync(
+    public async Task<IReadOnlyList<ObservedThrottling>> MeasureThrottlingAsync(
         ObservedLimits limits,
         CancellationToken cancellationToken
     )
@@ -97,7 +101,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             return [];
         }
 
-        Fact<IReadOnlyList<ContainerUsage>> usages = await UsageAsync(cancellationToken);
+        Fact<IReadOnlyList<ContainerUsage>> usages = await ReadUsageAsync(cancellationToken);
         if (usages.Failure is { IsDenied: true } || usages.Value is null)
         {
             return [];
@@ -121,7 +125,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     /// Returns the file systems in the output of df. The first one has the data folder. BusyBox can name any mount of
     /// the same device.
     /// </summary>
-    public static IEnumerable<ObservedDisk> Disks(string pod, string folder, string output) =>
+    public static IEnumerable<ObservedDisk> ParseDisks(string pod, string folder, string output) =>
         DfLine()
             .Matches(output)
             .DistinctBy(static line => line.Groups["mount"].Value)
@@ -145,7 +149,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     /// Returns the warning of the check 'CatchUp' if an operation restarts servers. It takes one round trip to the
     /// leader.
     /// </summary>
-    public async Task<string[]> WarningsAsync(OperationKind operation, CancellationToken cancellationToken)
+    public async Task<string[]> ReadWarningsAsync(OperationKind operation, CancellationToken cancellationToken)
     {
         bool restartsServers =
             operation is OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo;
@@ -155,11 +159,11 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         }
 
         Fact<IReadOnlyList<ObservedLoad>> loads = await ReadLoadsAsync([Leader], cancellationToken);
-        CheckVerdict? verdict = CapacityChecks.CatchUp(set, loads);
+        CheckVerdict? verdict = CapacityChecks.CheckCatchUp(set, loads);
         return verdict is { Result: CheckResult.Warning } ? [verdict.Detail] : [];
     }
 
-    public async Task<Fact<ObservedMeshCA>> MeshCAAsync(CancellationToken cancellationToken)
+    public async Task<Fact<ObservedMeshCA>> ReadMeshCAAsync(CancellationToken cancellationToken)
     {
         // Without a leader, Consul holds the request for 7 s.
         Fact<ObservedMeshCA> firstAttempt = set.Consul is { HasLeader: true } ? await ReadAsync() : new(null, null);

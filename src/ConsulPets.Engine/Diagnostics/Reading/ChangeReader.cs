@@ -99,7 +99,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
                     !change.StartsWith($"{SetupKey.Checksum}", StringComparison.Ordinal)
                 ),
             ],
-            Earlier = isFirstUse ? RevisionHistory.LastHealthy(revisions)?.Revision : null,
+            PreviousRevision = isFirstUse ? RevisionHistory.LastHealthy(revisions)?.Revision : null,
         };
     }
 
@@ -126,13 +126,13 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
             ];
             if (revisions is not [.., var previousRevision, var newRevision])
             {
-                return change with { Earlier = null };
+                return change with { PreviousRevision = null };
             }
 
             IEnumerable<string> differences = SetupDifference
                 .Between(GetValues(previousRevision), GetValues(newRevision))
                 .Select(static difference => $"{difference}");
-            return change with { Differences = [.. differences], Earlier = previousRevision.Number };
+            return change with { Differences = [.. differences], PreviousRevision = previousRevision.Number };
         }
 
         static ServerSetup GetValues(HelmRevision revision) =>

@@ -80,13 +80,13 @@ internal sealed partial class DiagnosisReader
             from container in pod.Containers
             where ShouldReadLog(pod, container)
             select (pod, container);
-        Task<LogEnd[]> logs = ReadEachAsync(
+        Task<LogTail[]> logs = ReadEachAsync(
             logSources,
             (source, timeoutToken) => ReadLogAsync(source.Pod, source.Container, timeoutToken),
             cancellationToken
         );
         Task<IReadOnlyList<ObservedCertificate>> serverCertificates = ReadOrEmptyAsync(
-            CertificatesAsync,
+            ReadCertificatesAsync,
             cancellationToken
         );
         await Task.WhenAll(warnings, podNodes, logs, serverCertificates);
@@ -109,7 +109,7 @@ internal sealed partial class DiagnosisReader
     private async Task<Evidence> AddCapacityAsync(Evidence evidence, CancellationToken cancellationToken)
     {
         Task<ObservedLimits?> limitsTask = cluster.ReadOptionalAsync(
-            async timeoutToken => capacity.Limits(await ReadWorkloadAsync(timeoutToken)),
+            async timeoutToken => capacity.GetLimits(await ReadWorkloadAsync(timeoutToken)),
             cancellationToken
         );
         IReadOnlyList<JsonElement> storageClasses = await ReadOrEmptyAsync(
@@ -120,8 +120,8 @@ internal sealed partial class DiagnosisReader
         return evidence with
         {
             Limits = resourceLimits,
-            Disks = (await capacity.DisksAsync(cancellationToken)).Value ?? [],
-            Throttling = await capacity.ThrottlingAsync(resourceLimits, cancellationToken),
+            Disks = (await capacity.ReadDisksAsync(cancellationToken)).Value ?? [],
+            Throttling = await capacity.MeasureThrottlingAsync(resourceLimits, cancellationToken),
             CannotExpand = storageClasses.Any(storageClass =>
                 !storageClass.Is("allowVolumeExpansion")
                 && set.Claims.Any(claim => claim.StorageClass == storageClass.Name())
@@ -136,7 +136,10 @@ internal sealed partial class DiagnosisReader
     )
     {
         Task<Dictionary<string, string>> keys = DescribeGossipKeysAsync(observation, cancellationToken);
-        IEnumerable<ObservedPod> unreachablePods = new Clues(observation, new Evidence()).Troubled.Where(pod =>
+        IEnumerable<ObservedPod> unreachablePods = new Clues(
+            observation,
+            new Evidence()
+        ).PersistentlyUnhealthyPods.Where(pod =>
             set.ConsulRefusal is null && observation.Servers.All(server => server.Pod != pod.Name)
         );
         Task<(string Pod, string Answer)[]> answers = ReadEachAsync(
@@ -152,7 +155,7 @@ internal sealed partial class DiagnosisReader
                 ? []
                 : await new ChangeReader(cluster, observation, template).ReadAsync(cancellationToken),
             GossipKeys = await keys,
-            InsideAnswers = (await answers).ToDictionary(),
+            LocalApiResponses = (await answers).ToDictionary(),
         };
     }
 
@@ -181,7 +184,9 @@ internal sealed partial class DiagnosisReader
     {
         if (
             workload.Protection is not null
-            || !new Clues(observation, new()).Troubled.Any(pod => Causes.HasNotJoined(observation, pod))
+            || !new Clues(observation, new()).PersistentlyUnhealthyPods.Any(pod =>
+                Causes.HasNotJoined(observation, pod)
+            )
         )
         {
             return [];
@@ -223,7 +228,7 @@ internal sealed partial class DiagnosisReader
         }
     }
 
-    private async Task<IReadOnlyList<LogEnd>> ReadLogAsync(
+    private async Task<IReadOnlyList<LogTail>> ReadLogAsync(
         ObservedPod pod,
         ObservedContainer container,
         CancellationToken cancellationToken
@@ -235,11 +240,11 @@ internal sealed partial class DiagnosisReader
         {
             runOption = pod.IsFailing(container, set.Taken)
                 ? ("previous", "true")
-                : ("sinceSeconds", FormattableString.Invariant($"{LogEnd.Recent.TotalSeconds}"));
+                : ("sinceSeconds", FormattableString.Invariant($"{LogTail.RecentWindow.TotalSeconds}"));
         }
 
         IReadOnlyList<LogLine> lastLines = await ReadAsync(runOption, ("tailLines", "400"), ("limitBytes", "400000"));
-        var log = new LogEnd(pod.Name, container.Name, lastLines);
+        var log = new LogTail(pod.Name, container.Name, lastLines);
         if (container.Name == pod.Container && Causes.HasNotJoined(set, pod))
         {
             log = log with { Start = await ReadAsync(("limitBytes", "16000")) };
@@ -264,7 +269,7 @@ internal sealed partial class DiagnosisReader
                 lines.Add(line);
             }
 
-            return LogEnd.Parse(lines);
+            return LogTail.Parse(lines);
         }
     }
 

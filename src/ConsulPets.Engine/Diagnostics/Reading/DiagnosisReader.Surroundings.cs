@@ -14,13 +14,13 @@ namespace ConsulPets.Engine.Diagnostics;
 /// read.</content>
 internal sealed partial class DiagnosisReader
 {
-    public async Task<PetSetSurroundings> SurroundingsAsync(CancellationToken cancellationToken)
+    public async Task<PetSetSurroundings> ReadSurroundingsAsync(CancellationToken cancellationToken)
     {
         Task<JsonElement> workloadTask = ReadWorkloadAsync(cancellationToken);
         Task<Fact<IReadOnlyList<ObservedNode>>> allNodes = TryReadAsync(() =>
             nodes ??= ReadNodesAsync(null, cancellationToken)
         );
-        Task<Fact<IReadOnlyList<ObservedDisk>>> disks = capacity.DisksAsync(cancellationToken);
+        Task<Fact<IReadOnlyList<ObservedDisk>>> disks = capacity.ReadDisksAsync(cancellationToken);
         Task<ObservedServing> serving = new ServingSurvey(cluster, set, capacity).ReadAsync(
             workloadTask,
             cancellationToken
@@ -31,7 +31,7 @@ internal sealed partial class DiagnosisReader
             loads,
             cancellationToken
         );
-        Task<Fact<ObservedMeshCA>> meshCA = capacity.MeshCAAsync(cancellationToken);
+        Task<Fact<ObservedMeshCA>> meshCA = capacity.ReadMeshCAAsync(cancellationToken);
         bool budgetsAreBeta = false;
         Task<Fact<IReadOnlyList<ObservedBudget>>> budgets = TryReadAsync(async () =>
         {
@@ -45,10 +45,10 @@ internal sealed partial class DiagnosisReader
         Task<Fact<AutopilotConfiguration>> autopilot = ReadAutopilotAsync(cancellationToken);
         Task<Fact<IReadOnlyList<ObservedBackups>>> backups = TryReadAsync(() => ReadBackupsAsync(cancellationToken));
         Task<Fact<IReadOnlyList<ObservedCertificate>>> serverCertificates = TryReadAsync(() =>
-            CertificatesAsync(cancellationToken)
+            ReadCertificatesAsync(cancellationToken)
         );
         Task<Fact<IReadOnlyList<ObservedCertificate>>> caCertificates = TryReadAsync(() =>
-            CACertificatesAsync(cancellationToken)
+            ReadCACertificatesAsync(cancellationToken)
         );
         Task<Fact<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(set, cancellationToken);
         Task<UnfinishedRotations> rotations = new RotationReader(cluster, workload).ReadAsync(cancellationToken);
@@ -107,7 +107,7 @@ internal sealed partial class DiagnosisReader
             Replication = await replication,
             Serving = await serving,
             ProbeAccess = await probeAccess,
-            Limits = capacity.Limits(workloadJson),
+            Limits = capacity.GetLimits(workloadJson),
             Disks = await disks,
             Loads = await loads,
             Activity = await activity,

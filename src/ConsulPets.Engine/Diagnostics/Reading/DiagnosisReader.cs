@@ -16,10 +16,10 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     private Task<TemplateSources>? sources;
 
     /// <summary>Returns the certificates that the servers use.</summary>
-    public Task<IReadOnlyList<ObservedCertificate>> CertificatesAsync(CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<ObservedCertificate>> ReadCertificatesAsync(CancellationToken cancellationToken) =>
         certificates ??= CertificateReader.InUseAsync(cluster, set, cancellationToken);
 
-    public async Task<IReadOnlyList<ObservedCertificate>> CACertificatesAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedCertificate>> ReadCACertificatesAsync(CancellationToken cancellationToken)
     {
         var caCertificates = new X509Certificate2Collection();
         caCertificates.ImportFromPem(
@@ -35,7 +35,7 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     }
 
     /// <summary>Returns what a new Pod depends on, and tries it with short-lived Pods.</summary>
-    public async Task<ObservedStart> ColdStartAsync(CancellationToken cancellationToken)
+    public async Task<ObservedStart> ProbeColdStartAsync(CancellationToken cancellationToken)
     {
         ReadAhead.End();
 
@@ -49,7 +49,7 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
         ObservedStart start = StartReader.Read(set, template);
         return start with
         {
-            Trial = await new ColdStartTrial(cluster, set, template.Workload).RunAsync(start, cancellationToken),
+            Trial = await new ColdStartProbe(cluster, set, template.Workload).RunAsync(start, cancellationToken),
         };
     }
 

@@ -29,7 +29,7 @@ internal static partial class EntryChecker
                 .SelectMany(static container => container.Items("env"))
         )
         {
-            if (sources.OfVariable(variable) is not { Content: [_, ..] content } entry)
+            if (sources.FindVariableEntry(variable) is not { Content: [_, ..] content } entry)
             {
                 continue;
             }
@@ -52,7 +52,10 @@ internal static partial class EntryChecker
     {
         ILookup<string, SourceEntry?> files = TlsFile()
             .Matches(settings)
-            .ToLookup(static match => match.Groups["use"].Value, match => sources.OfFile(match.Groups["path"].Value));
+            .ToLookup(
+                static match => match.Groups["use"].Value,
+                match => sources.FindFileEntry(match.Groups["path"].Value)
+            );
         SourceEntry[] knownEntries = [.. files.SelectMany(static entries => entries).OfType<SourceEntry>()];
         if (knownEntries.FirstOrDefault(static entry => entry.Content is null) is { } missingEntry)
         {

@@ -18,7 +18,7 @@ internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservati
     /// <summary>Returns null if little is written, or if the search would cost too much.</summary>
     public async Task<string?> ReadAsync(IEnumerable<ObservedLoad> loads, CancellationToken cancellationToken)
     {
-        if (WritesCheck.LeaderIn(loads) is not { } leader || !WritesCheck.HasFrequentKind(leader))
+        if (WritesCheck.FindLeader(loads) is not { } leader || !WritesCheck.HasFrequentKind(leader))
         {
             return null;
         }

@@ -19,7 +19,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     public async Task<ObservedServing> ReadAsync(Task<JsonElement> workloadTask, CancellationToken cancellationToken)
     {
         Task<Dictionary<string, ObservedReads>> reads = ProbeServersAsync(cancellationToken);
-        Task<LogEnd?[]> logs = Task.WhenAll(
+        Task<LogTail?[]> logs = Task.WhenAll(
             set.Pods.Where(static pod => pod is { Running: true, Deleting: false })
                 .Select(pod =>
                     cluster.ReadOptionalAsync(timeoutToken => ReadLogAsync(pod, timeoutToken), cancellationToken)
@@ -30,8 +30,8 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             timeoutToken => ServiceLister.ReadAsync(cluster, workload, timeoutToken),
             cancellationToken
         );
-        IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(
-            capacity.Limits(await workloadTask),
+        IReadOnlyList<ObservedThrottling> throttling = await capacity.MeasureThrottlingAsync(
+            capacity.GetLimits(await workloadTask),
             cancellationToken
         );
         Dictionary<string, ObservedReads> answers = await reads;
@@ -48,19 +48,19 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
                 ? PetSetManifest.ClientServiceName(workload.Name)
                 : null,
             LimitedClients = await clients,
-            LacksUsage = (await capacity.UsageAsync(cancellationToken)).Failure is not null,
+            LacksUsage = (await capacity.ReadUsageAsync(cancellationToken)).Failure is not null,
             Throttling = throttling,
             Logs =
             [
                 .. (await logs)
-                    .OfType<LogEnd>()
+                    .OfType<LogTail>()
                     .Select(log => WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)),
             ],
         };
         return serving with { Pods = await FindClientPodsAsync(serving, cancellationToken) };
     }
 
-    private static LogEnd WithLocalTimes(LogEnd log, TimeSpan offset) =>
+    private static LogTail WithLocalTimes(LogTail log, TimeSpan offset) =>
         log with
         {
             Lines = [.. log.Lines.Select(line => line with { Time = line.Time - offset })],
@@ -68,7 +68,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
 
     private async Task<Dictionary<string, ObservedReads>> ProbeServersAsync(CancellationToken cancellationToken)
     {
-        PetSetObservation pendingSet = set with { Pods = [.. ServingCheck.Expected(set)] };
+        PetSetObservation pendingSet = set with { Pods = [.. ServingCheck.GetServingPods(set)] };
         var results = new Dictionary<string, ObservedReads>();
         for (int attempt = 1; attempt <= MaxAttempts && pendingSet.Pods.Count > 0; attempt++)
         {
@@ -100,25 +100,25 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             new AbandonedSelector(cluster, workload).ExistsInServiceAsync(selector.Service, cancellationToken)
         );
 
-    private Task<LogEnd> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
-        LogStreams.RecentAsync(
+    private Task<LogTail> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
+        LogStreams.ReadRecentAsync(
             cluster.Api,
             workload.Namespace,
             pod,
             RepeatedLine.Window,
-            RepeatedLine.MostLines,
-            RepeatedLine.Matters,
+            RepeatedLine.MaxLines,
+            RepeatedLine.IsWorthParsing,
             cancellationToken
         );
 
     private async Task<ObservedClient[]> FindLimitedClientsAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<ContainerUsage> usages = (await capacity.UsageAsync(cancellationToken)).Value ?? [];
+        IReadOnlyList<ContainerUsage> usages = (await capacity.ReadUsageAsync(cancellationToken)).Value ?? [];
         return [.. usages.SelectMany(static usage => usage.Clients).Where(IsAtConnectionLimit)];
     }
 
     private bool IsAtConnectionLimit(ObservedClient client) =>
-        LimitRules.ConnectionLimit(set, client) is { } limit && client.Connections >= limit.Value;
+        LimitRules.FindConnectionLimit(set, client) is { } limit && client.Connections >= limit.Value;
 
     private async Task<Dictionary<string, string>> FindClientPodsAsync(
         ObservedServing serving,
@@ -126,8 +126,8 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     )
     {
         IEnumerable<string?> senders = RepeatedLine
-            .In(serving.Logs, set.Taken)
-            .Take(ServingCheck.MostQuotations)
+            .FindAll(serving.Logs, set.Taken)
+            .Take(ServingCheck.MaxQuotations)
             .Select(static line => line.Sender);
         string[] addresses =
         [

@@ -17,7 +17,7 @@ internal static partial class StartReader
         string[] files =
         [
             .. sources
-                .Mounted()
+                .ListMountedEntries()
                 .Where(static entry => Path.GetExtension(entry.Key) is ".json" or ".hcl")
                 .Select(static entry => entry.Text),
             .. server
@@ -30,7 +30,7 @@ internal static partial class StartReader
         return new ObservedStart
         {
             Probes = [.. ReadProbes(sources)],
-            Joins = FindJoinAddresses(set.Workload, sources, settings),
+            JoinAddresses = FindJoinAddresses(set.Workload, sources, settings),
             Services = sources.Services?.Select(service => ParseService(service, labels)).ToArray(),
             Required =
             [
@@ -73,7 +73,7 @@ internal static partial class StartReader
             string command = string.Join(' ', probe.Texts("exec", "command"));
             IEnumerable<string?> scripts = FilePath()
                 .Matches(command)
-                .Select(path => sources.OfFile(path.Value) is { Kind: "ConfigMap" } file ? file.Text : null);
+                .Select(path => sources.FindFileEntry(path.Value) is { Kind: "ConfigMap" } file ? file.Text : null);
             long period = probe.Number("periodSeconds") ?? 10;
             long failureThreshold = probe.Number("failureThreshold") ?? 3;
             double seconds = probe.Count("initialDelaySeconds") + (period * failureThreshold);

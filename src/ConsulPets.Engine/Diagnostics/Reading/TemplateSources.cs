@@ -55,7 +55,7 @@ internal sealed record TemplateSources(
     /// <summary>
     /// Returns the entry that a variable of a container gets. Null if it has another source, or if that is unknown.
     /// </summary>
-    public SourceEntry? OfVariable(JsonElement variable) =>
+    public SourceEntry? FindVariableEntry(JsonElement variable) =>
         variable.Find("valueFrom", "secretKeyRef") is { } secret
             ? FindEntry("Secret", secret.Text("name"), secret.Text("key"))
             : FindEntry(
@@ -68,7 +68,7 @@ internal sealed record TemplateSources(
     /// Returns the entry behind a file of the Consul container. Null if it comes from another kind of volume, or if
     /// that is unknown.
     /// </summary>
-    public SourceEntry? OfFile(string path)
+    public SourceEntry? FindFileEntry(string path)
     {
         if (DataFolder.Mount(Server, path) is not { } mount)
         {
@@ -94,7 +94,7 @@ internal sealed record TemplateSources(
     }
 
     /// <summary>Returns the entries of the ConfigMaps and Secrets that the Consul container mounts.</summary>
-    public IEnumerable<SourceEntry> Mounted()
+    public IEnumerable<SourceEntry> ListMountedEntries()
     {
         HashSet<string> volumes = [.. Server.Items("volumeMounts").Select(static mount => mount.Text("name"))];
         return from volume in Workload.PodSpec().Items("volumes")

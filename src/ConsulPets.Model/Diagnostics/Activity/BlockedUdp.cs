@@ -38,7 +38,10 @@ internal static partial class BlockedUdp
             from probe in serverProbes
             select new[] { probe.From, probe.To },
         ];
-        if (pairs.Length == 0 || LimitRules.Cpu(set, serving.Throttling, subject.Surroundings.Limits) is not null)
+        if (
+            pairs.Length == 0
+            || LimitRules.FindCpuThrottling(set, serving.Throttling, subject.Surroundings.Limits) is not null
+        )
         {
             return null;
         }

@@ -21,7 +21,7 @@ internal static class ElectionsCheck
     /// <summary>
     /// Returns whether the logs are worth reading. Each election raises the term, and Autopilot notices a lost contact.
     /// </summary>
-    public static bool CanHaveRepeated(PetSetObservation set)
+    public static bool CanHaveRepeatedElections(PetSetObservation set)
     {
         bool canHaveEnoughTerms = set.Servers.Any(static server =>
             server.Log is null || server.Log.Value.Term >= RaftLog.FirstTerm + MinElections
@@ -33,7 +33,7 @@ internal static class ElectionsCheck
             health.StableSince is { } stableSince && set.Taken - stableSince > Window;
     }
 
-    public static bool Matters(string line) =>
+    public static bool IsElectionLine(string line) =>
         ElectionMessages.Any(text => line.Contains(text, StringComparison.OrdinalIgnoreCase));
 
     public static CheckVerdict Run(CheckSubject subject)
@@ -97,7 +97,7 @@ internal static class ElectionsCheck
 
     // The timeout names the address of the previous leader. A leader outside the set is ignored, because it can have
     // restarted.
-    private static IEnumerable<LostLeadership> FindReplacedLeaders(CheckSubject subject, LogEnd log)
+    private static IEnumerable<LostLeadership> FindReplacedLeaders(CheckSubject subject, LogTail log)
     {
         foreach ((LogLine line, LogLine nextLine) in log.Lines.Zip(log.Lines.Skip(1)))
         {

@@ -10,7 +10,7 @@ internal sealed record ObservedActivity
     /// The lines of the last hour that concern elections. Empty if the servers report that there were too few. Null if
     /// no log can be read.
     /// </summary>
-    public IReadOnlyList<LogEnd>? ElectionLogs { get; init; } = [];
+    public IReadOnlyList<LogTail>? ElectionLogs { get; init; } = [];
 
     /// <summary>Only read if peering is on.</summary>
     public Fact<IReadOnlyList<ObservedPeering>> Peerings { get; init; } = new(null, null);

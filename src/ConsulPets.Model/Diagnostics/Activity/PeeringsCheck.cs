@@ -70,7 +70,7 @@ internal static class PeeringsCheck
             )
             .MaxBy(static logLine => logLine.Time);
         string? error = lastErrorLine?.Text.Split(["error=", "desc = "], StringSplitOptions.None)[^1].Trim('"', '\\');
-        string? quotation = error is null ? null : $"The leader logs: {LogEnd.Quote(error)} ";
+        string? quotation = error is null ? null : $"The leader logs: {LogTail.Quote(error)} ";
         return $"{quotation}Check that the servers reach {Phrases.List(peering.Addresses)}. "
             + "If the peer has changed, establish the peering with a new token.";
     }

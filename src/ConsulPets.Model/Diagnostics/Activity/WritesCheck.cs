@@ -16,9 +16,9 @@ internal static class WritesCheck
     // A disk that is slow below this rate does not recover with fewer writes.
     private const double HighRate = 50;
 
-    public static bool IsSlow(IEnumerable<ObservedLoad> loads) => LeaderIn(loads) is { Writes.Commit: >= SlowCommit };
+    public static bool IsSlow(IEnumerable<ObservedLoad> loads) => FindLeader(loads) is { Writes.Commit: >= SlowCommit };
 
-    public static ObservedLoad? LeaderIn(IEnumerable<ObservedLoad> loads) =>
+    public static ObservedLoad? FindLeader(IEnumerable<ObservedLoad> loads) =>
         loads.FirstOrDefault(static load => load.Log is not null);
 
     /// <summary>
@@ -35,7 +35,7 @@ internal static class WritesCheck
         }
 
         IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
-        return LeaderIn(loads) switch
+        return FindLeader(loads) switch
         {
             null => CheckVerdict.Skipped("Cannot read the Raft metrics of a leader."),
             { Writes.Commit: null } => CheckVerdict.Passed("Nothing was written in the last ten seconds."),
@@ -54,7 +54,7 @@ internal static class WritesCheck
 
     private static CheckVerdict ReportSlowWrites(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
     {
-        ObservedLoad leader = LeaderIn(loads)!;
+        ObservedLoad leader = FindLeader(loads)!;
         string measurements = DescribeMeasurements(subject, leader);
 
         // A write waits only for a majority, so a single slow follower does not explain it.

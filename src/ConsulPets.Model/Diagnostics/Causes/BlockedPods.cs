@@ -10,16 +10,18 @@ internal static partial class BlockedPods
     /// <summary>
     /// Finds a Pod whose deletion is overdue. Kubernetes waits first for the containers, and then for the finalizers.
     /// </summary>
-    public static Cause? Deletion(Clues clues)
+    public static Cause? FindOverdueDeletion(Clues clues)
     {
-        ObservedPod? pod = clues.Set.Pods.FirstOrDefault(pod => pod.Deleting && clues.IsOld(pod.DeletionDue));
+        ObservedPod? pod = clues.Set.Pods.FirstOrDefault(pod =>
+            pod.Deleting && clues.IsAtLeastAMinuteAgo(pod.DeletionDue)
+        );
         if (pod is null)
         {
             return null;
         }
 
         TimeSpan delay = clues.Now - pod.DeletionDue!.Value;
-        string dueTime = delay.TotalMinutes < 2 ? "a minute ago" : Progress.Ago(delay);
+        string dueTime = delay.TotalMinutes < 2 ? "a minute ago" : Progress.FormatAge(delay);
         string problem = $"The Pod {pod.Name} has not ended, although its deletion was due {dueTime}.";
         bool hasRunningContainer = pod.Running || pod.Containers.Any(static container => container.Running);
         if (!hasRunningContainer && pod.Finalizers.Count > 0)
@@ -41,13 +43,13 @@ internal static partial class BlockedPods
             };
         }
 
-        ObservedWarning? warning = clues.WarningOf(pod.Name, static warning =>
+        ObservedWarning? warning = clues.FindWarning(pod.Name, static warning =>
             warning.Reason is "FailedKillPod" or "FailedPreStopHook"
         );
         string pendingStep = hasRunningContainer ? "stopped its containers" : "released its volumes and its network";
         string reason = warning is null
             ? $"The kubelet has not {pendingStep}."
-            : $"The kubelet reports: {LogEnd.Quote(warning.Message)}";
+            : $"The kubelet reports: {LogTail.Quote(warning.Message)}";
         return new Cause(CauseKind.PodCannotEnd, "Pods", $"{problem} {reason}", [pod.Name])
         {
             Remedy =
@@ -61,12 +63,12 @@ internal static partial class BlockedPods
     /// Finds a Secret, a ConfigMap, or a key that a Pod needs. The kubelet names it, also to an account that cannot
     /// read Secrets.
     /// </summary>
-    public static Cause? MissingFile(Clues clues)
+    public static Cause? FindMissingFile(Clues clues)
     {
         (ObservedPod Pod, Match Match)[] reports =
         [
             .. from pod in clues.Set.Pods
-            where pod is { Ready: false, Deleting: false } && PodCauses.IsLate(clues, pod)
+            where pod is { Ready: false, Deleting: false } && PodCauses.IsOverdue(clues, pod)
             from message in GetKubeletMessages(clues, pod)
             from match in MissingObjectPattern().Matches(message)
             select (pod, match),
@@ -138,7 +140,7 @@ internal static partial class BlockedPods
         );
         bool hasNeverRun =
             !pod.Running && pod.Containers.All(static container => container is { Running: false, End: null });
-        bool waitsForVolumes = clues.IsOld(pod.Created) && isInitializing && hasNeverRun;
+        bool waitsForVolumes = clues.IsAtLeastAMinuteAgo(pod.Created) && isInitializing && hasNeverRun;
         IEnumerable<ObservedWarning> events = clues.Evidence.Warnings.Where(warning =>
             waitsForVolumes && warning.Subject == pod.Name && warning.Reason == "FailedMount"
         );

@@ -7,39 +7,39 @@ internal static class Causes
     private static readonly Func<Clues, Cause?>[] Rules =
     [
         static clues => MergedClusters.Of(clues.Workload, clues.Evidence.Catalogs),
-        static clues => ConsulCauses.Leaderless(clues, LeaderLoss.TwoClusters, CauseKind.TwoClusters),
-        ConsulCauses.SameName,
-        ConsulCauses.SameId,
-        ConsulCauses.ExpiredCertificate,
-        static clues => ConsulCauses.Leaderless(clues, LeaderLoss.MajorityLost, CauseKind.MajorityLost),
-        PodCauses.NodeNotReady,
-        BlockedPods.Deletion,
-        PodCauses.Rejected,
-        PodCauses.Unschedulable,
-        PodCauses.Image,
-        BlockedPods.MissingFile,
+        static clues => ConsulCauses.FindLeaderLoss(clues, LeaderLoss.TwoClusters, CauseKind.TwoClusters),
+        ConsulCauses.FindDuplicateName,
+        ConsulCauses.FindDuplicateId,
+        ConsulCauses.FindExpiredCertificate,
+        static clues => ConsulCauses.FindLeaderLoss(clues, LeaderLoss.MajorityLost, CauseKind.MajorityLost),
+        PodCauses.FindUnreadyNode,
+        BlockedPods.FindOverdueDeletion,
+        PodCauses.FindRejectedPod,
+        PodCauses.FindUnschedulablePods,
+        PodCauses.FindMissingImage,
+        BlockedPods.FindMissingFile,
         ContainerCauses.FindOutOfMemory,
-        ConsulCauses.Shutdown,
-        ConsulCauses.FullDisk,
-        LogCauses.OldData,
-        StartCauses.Order,
-        StartCauses.Join,
-        LogCauses.KnownLine,
-        LimitRules.Cpu,
+        ConsulCauses.FindHangingShutdown,
+        ConsulCauses.FindFullDisk,
+        LogCauses.FindTooOldData,
+        StartCauses.FindOrderedStartDeadlock,
+        StartCauses.FindJoinFailure,
+        LogCauses.FindKnownLine,
+        LimitRules.FindCpuThrottling,
         ContainerCauses.FindCrash,
-        PodCauses.CannotStart,
-        ConsulCauses.Api,
-        RaftCauses.Port,
-        static clues => ConsulCauses.Leaderless(clues, LeaderLoss.NotJoined, CauseKind.NotConnected),
-        ConsulCauses.Bootstrap,
-        ConsulCauses.NeverConnected,
-        ConsulCauses.Alone,
-        ConsulCauses.Leaving,
-        RaftCauses.FallsBehind,
-        PodCauses.Probe,
-        UnknownCause.OfServers,
-        RaftCauses.StalePeers,
-        UnknownCause.OfSet,
+        PodCauses.FindPodThatCannotStart,
+        ConsulCauses.FindUnreachableApi,
+        RaftCauses.FindBlockedPort,
+        static clues => ConsulCauses.FindLeaderLoss(clues, LeaderLoss.NotJoined, CauseKind.NotConnected),
+        ConsulCauses.FindIncompleteBootstrap,
+        ConsulCauses.FindNeverConnectedServers,
+        ConsulCauses.FindIsolatedServers,
+        ConsulCauses.FindServersReportedAsLeaving,
+        RaftCauses.FindLaggingFollowers,
+        PodCauses.FindFailingProbe,
+        UnknownCause.FindForServers,
+        RaftCauses.FindStalePeers,
+        UnknownCause.FindForSet,
     ];
 
     /// <summary>Returns whether the servers show a problem, so that their logs and Events are worth reading.</summary>
@@ -99,7 +99,7 @@ internal static class Causes
         {
             return set.Workload.HasOperation
                 ? null
-                : ConsulCauses.Leaderless(clues, LeaderLoss.ServersCanReturn, CauseKind.VotersScaledAway);
+                : ConsulCauses.FindLeaderLoss(clues, LeaderLoss.ServersCanReturn, CauseKind.VotersScaledAway);
         }
 
         Cause? cause = Rules.Select(rule => rule(clues)).FirstOrDefault(static cause => cause is not null);
@@ -112,7 +112,7 @@ internal static class Causes
         if (cause.IsVague)
         {
             var comparison = new ServerComparison(clues, cause);
-            cause = cause with { Facts = [.. cause.Facts, .. comparison.Facts()] };
+            cause = cause with { Facts = [.. cause.Facts, .. comparison.DescribeFindings()] };
         }
 
         if (cause.CanFollowChange)
@@ -124,6 +124,6 @@ internal static class Causes
             }
         }
 
-        return Cures.OwnVolume(clues, cause) ?? cause;
+        return Remedies.SuggestResetAfterCrashes(clues, cause) ?? cause;
     }
 }

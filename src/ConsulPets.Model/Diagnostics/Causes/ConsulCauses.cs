@@ -6,14 +6,14 @@ namespace ConsulPets.Diagnostics;
 internal static class ConsulCauses
 {
     // Just after a start, some servers have no data or no connection yet.
-    public static Cause? Leaderless(Clues clues, LeaderLoss loss, CauseKind kind)
+    public static Cause? FindLeaderLoss(Clues clues, LeaderLoss loss, CauseKind kind)
     {
         if (LeaderDiagnosis.Of(clues.Set) is not { } diagnosis || diagnosis.Loss != loss)
         {
             return null;
         }
 
-        if (loss != LeaderLoss.TwoClusters && clues.Troubled.Length == 0)
+        if (loss != LeaderLoss.TwoClusters && clues.PersistentlyUnhealthyPods.Length == 0)
         {
             return null;
         }
@@ -29,7 +29,7 @@ internal static class ConsulCauses
     }
 
     /// <summary>A server that has joined itself counts that as a success, and does not try again.</summary>
-    public static Cause? NeverConnected(Clues clues)
+    public static Cause? FindNeverConnectedServers(Clues clues)
     {
         if (!LeaderDiagnosis.HasLasted(clues.Set) || !BootstrapRules.CanBeConnected(clues.Set))
         {
@@ -47,7 +47,7 @@ internal static class ConsulCauses
     /// <summary>
     /// The first election needs as many servers as <c>bootstrap_expect</c> says, and all must have the same value.
     /// </summary>
-    public static Cause? Bootstrap(Clues clues)
+    public static Cause? FindIncompleteBootstrap(Clues clues)
     {
         // Servers that are meant to join another cluster must not start their own.
         if (
@@ -91,15 +91,18 @@ internal static class ConsulCauses
     }
 
     /// <summary>Finds why no server responds, although all run.</summary>
-    public static Cause? Api(Clues clues)
+    public static Cause? FindUnreachableApi(Clues clues)
     {
-        if (clues.Set is not { Consul: null, ConsulRefusal: null } || clues.Troubled is not [var firstPod, ..] pods)
+        if (
+            clues.Set is not { Consul: null, ConsulRefusal: null }
+            || clues.PersistentlyUnhealthyPods is not [var firstPod, ..] pods
+        )
         {
             return null;
         }
 
         // A successful response is a JSON string.
-        if (clues.Evidence.InsideAnswers.GetValueOrDefault(firstPod.Name) is ['"', ..])
+        if (clues.Evidence.LocalApiResponses.GetValueOrDefault(firstPod.Name) is ['"', ..])
         {
             return CreateCause(
                 "responds inside the Pod, but not from outside",
@@ -118,7 +121,12 @@ internal static class ConsulCauses
             : null;
 
         Cause CreateCause(string problem, string remedy) =>
-            new(CauseKind.ApiNotReachable, "Consul", $"The API of {Clues.List(pods)} {problem}.", Clues.Names(pods))
+            new(
+                CauseKind.ApiNotReachable,
+                "Consul",
+                $"The API of {Clues.FormatNames(pods)} {problem}.",
+                Clues.GetNames(pods)
+            )
             {
                 Remedy = remedy,
 
@@ -128,9 +136,9 @@ internal static class ConsulCauses
             };
     }
 
-    public static Cause? Alone(Clues clues)
+    public static Cause? FindIsolatedServers(Clues clues)
     {
-        if (MemberChecks.NotConnected(clues.Set) is not { } verdict)
+        if (MemberChecks.CheckIsolatedServers(clues.Set) is not { } verdict)
         {
             return null;
         }
@@ -146,27 +154,27 @@ internal static class ConsulCauses
     /// <summary>
     /// Finds servers that Autopilot counts as unhealthy because of a wrong status in gossip, which can last forever.
     /// </summary>
-    public static Cause? Leaving(Clues clues)
+    public static Cause? FindServersReportedAsLeaving(Clues clues)
     {
         var matcher = new ServerMatcher(clues.Set);
         ObservedPod[] pods =
         [
-            .. clues.Troubled.Where(pod => PetSetHealth.IsReportedAsLeaving(pod, clues.Set, matcher)),
+            .. clues.PersistentlyUnhealthyPods.Where(pod => PetSetHealth.IsReportedAsLeaving(pod, clues.Set, matcher)),
         ];
         if (!clues.HasLeader || pods.Length == 0)
         {
             return null;
         }
 
-        string detail = $"Gossip reports {Clues.List(pods)} as leaving, although Consul still runs.";
-        return new Cause(CauseKind.ReportedAsLeaving, "Members", detail, Clues.Names(pods))
+        string detail = $"Gossip reports {Clues.FormatNames(pods)} as leaving, although Consul still runs.";
+        return new Cause(CauseKind.ReportedAsLeaving, "Members", detail, Clues.GetNames(pods))
         {
             Remedy = "A repair corrects this status without a restart.",
             Fix = new Suggestion.Repair(),
         };
     }
 
-    public static Cause? Shutdown(Clues clues)
+    public static Cause? FindHangingShutdown(Clues clues)
     {
         ObservedPod? pod = clues.Set.Pods.FirstOrDefault(pod =>
             pod.HasNotStopped(clues.Now) && !pod.Ready && !pod.Deleting
@@ -188,15 +196,15 @@ internal static class ConsulCauses
         };
     }
 
-    public static Cause? SameName(Clues clues) =>
-        MemberChecks.SameName(clues.Set) is { } verdict
+    public static Cause? FindDuplicateName(Clues clues) =>
+        MemberChecks.FindDuplicateName(clues.Set) is { } verdict
             ? new Cause(CauseKind.DuplicateNodeName, "NodeNames", verdict.Detail, verdict.Target)
             {
                 Occurrence = clues.Now,
             }
             : null;
 
-    public static Cause? SameId(Clues clues)
+    public static Cause? FindDuplicateId(Clues clues)
     {
         IGrouping<string?, ObservedServer>? duplicates = clues
             .Set.Servers.Where(static server => server.NodeId is not null)
@@ -217,7 +225,7 @@ internal static class ConsulCauses
             ),
             [] => ("Find out which server has a copy of the other's data, and replace its volume.", null),
             [{ DataClaim: null } copy, ..] => ($"Specify a separate data folder and node ID for {copy.Name}.", null),
-            _ => Cures.EmptyVolume(
+            _ => Remedies.SuggestEmptyVolume(
                 clues,
                 copies,
                 $"{copies[0].Name} has a copy of another server's data, and needs an empty volume."
@@ -237,14 +245,14 @@ internal static class ConsulCauses
         };
     }
 
-    public static Cause? ExpiredCertificate(Clues clues)
+    public static Cause? FindExpiredCertificate(Clues clues)
     {
         if (!clues.Evidence.Certificates.Any(certificate => certificate.NotAfter <= clues.Set.Taken))
         {
             return null;
         }
 
-        CheckVerdict verdict = CertificateChecks.Servers(clues.Set, clues.Evidence.Certificates);
+        CheckVerdict verdict = CertificateChecks.CheckServerCertificates(clues.Set, clues.Evidence.Certificates);
         string detail = $"The servers refuse new connections to each other. {verdict.Detail}";
         return new Cause(CauseKind.CertificateExpired, "Certificates", detail, [])
         {
@@ -254,7 +262,7 @@ internal static class ConsulCauses
     }
 
     /// <summary>Only a server that tries to write logs an error, and without a leader, that is rare.</summary>
-    public static Cause? FullDisk(Clues clues)
+    public static Cause? FindFullDisk(Clues clues)
     {
         ObservedPod[] pods =
         [
@@ -265,17 +273,17 @@ internal static class ConsulCauses
             return null;
         }
 
-        (string remedy, Suggestion? fix) = Cures.MoreSpace(clues, pods);
+        (string remedy, Suggestion? fix) = Remedies.SuggestMoreSpace(clues, pods);
         return new Cause(
             CauseKind.VolumeFull,
             "Disk",
-            $"{Clues.List(pods)} cannot write, because the volume is full: no space left on device.",
-            Clues.Names(pods)
+            $"{Clues.FormatNames(pods)} cannot write, because the volume is full: no space left on device.",
+            Clues.GetNames(pods)
         )
         {
             Remedy = remedy,
             Fix = fix,
-            Occurrence = clues.IsGrowing ? null : clues.Now,
+            Occurrence = clues.IsVolumeExpanding ? null : clues.Now,
         };
     }
 }

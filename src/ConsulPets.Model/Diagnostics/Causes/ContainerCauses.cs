@@ -43,13 +43,14 @@ internal static partial class ContainerCauses
             ? $"at the memory limit of {Phrases.Memory(bytes)}"
             : "because the node was out of memory";
         string detail = $"{DescribeContainers(pod, container, names)} {verb} killed {reason} (OOMKilled).";
-        (string remedy, Suggestion? fix) = Cures.MoreMemory(clues, pod, container);
+        (string remedy, Suggestion? fix) = Remedies.SuggestMoreMemory(clues, pod, container);
         bool isRepeated = kills.Any(kill =>
             kill.Pod.IsFailing(kill.Container, clues.Now) && kill.Container.Restarts >= 2
         );
         return new Cause(CauseKind.OutOfMemory, "Memory", detail, names)
         {
-            Remedy = container.Name == pod.Container ? $"{CapacityChecks.WhatFills} {remedy}".TrimEnd() : remedy,
+            Remedy =
+                container.Name == pod.Container ? $"{CapacityChecks.MeasureDataAdvice} {remedy}".TrimEnd() : remedy,
             Fix = fix,
             Occurrence = isRepeated ? GetLastExitTime(kills) : null,
             CanFollowChange = !isStable && fix is not null,
@@ -87,7 +88,7 @@ internal static partial class ContainerCauses
                 .Where(crash => crash.Container.Name == container.Name && crash.Container.End!.Code == exitCode)
                 .Select(static crash => crash.Pod.Name),
         ];
-        IReadOnlyList<LogLine> lines = clues.LogOf(pod, container.Name).Lines;
+        IReadOnlyList<LogLine> lines = clues.GetLog(pod, container.Name).Lines;
         ObservedWarning? probeFailure = FindFatalProbeFailure(clues, pod, exitCode, lines);
         string? signal = probeFailure is null ? DescribeSignal(exitCode, lines) : null;
         string problem;
@@ -113,7 +114,7 @@ internal static partial class ContainerCauses
         return new Cause(CauseKind.Crash, "Pods", $"{DescribeContainers(pod, container, names)} {problem}", names)
         {
             Remedy = remedy,
-            Fix = PodChecks.Logs(clues.Workload, pod, container.Name),
+            Fix = PodChecks.SuggestLogs(clues.Workload, pod, container.Name),
             // Other containers often wait for something by exiting.
             Occurrence = container.Name == pod.Container && isRepeated ? GetLastExitTime(crashes) : null,
             IsVague = signal is null && probeFailure is null,
@@ -136,7 +137,7 @@ internal static partial class ContainerCauses
             return null;
         }
 
-        return clues.WarningOf(pod.Name, static warning =>
+        return clues.FindWarning(pod.Name, static warning =>
             warning.Reason == "Unhealthy" && !warning.Message.StartsWith("Readiness", StringComparison.Ordinal)
         );
     }
@@ -161,17 +162,17 @@ internal static partial class ContainerCauses
     {
         if (probeFailure is not null)
         {
-            return $" Kubernetes stops the container because a probe fails: {LogEnd.Quote(probeFailure.Message)}";
+            return $" Kubernetes stops the container because a probe fails: {LogTail.Quote(probeFailure.Message)}";
         }
 
         LogLine? lastError = lines.LastOrDefault(static line => line.Level == ConsulLogLevel.Error)
             ?? lines.LastOrDefault();
         if (lastError is not null)
         {
-            return $" Its last error is: {LogEnd.Quote(lastError.Text)}";
+            return $" Its last error is: {LogTail.Quote(lastError.Text)}";
         }
 
-        return container.End!.Message is { } message ? $" {LogEnd.Quote(message)}" : string.Empty;
+        return container.End!.Message is { } message ? $" {LogTail.Quote(message)}" : string.Empty;
     }
 
     // A Pod that is changed while it runs still shows the kill at its previous limit.

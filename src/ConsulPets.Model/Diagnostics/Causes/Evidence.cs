@@ -6,7 +6,7 @@ namespace ConsulPets.Diagnostics;
 /// </summary>
 internal sealed record Evidence
 {
-    public IReadOnlyList<LogEnd> Logs { get; init; } = [];
+    public IReadOnlyList<LogTail> Logs { get; init; } = [];
 
     /// <summary>
     /// The Events of the workload, and of Pods and claims that are not ready. Warnings come first, and the newest of
@@ -38,7 +38,7 @@ internal sealed record Evidence
     /// <summary>
     /// What a request to its own API returns inside a Pod. Only read for servers that run and do not respond.
     /// </summary>
-    public IReadOnlyDictionary<string, string> InsideAnswers { get; init; } = new Dictionary<string, string>();
+    public IReadOnlyDictionary<string, string> LocalApiResponses { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The last change of each object that the servers depend on.</summary>
     public IReadOnlyList<ObservedChange> Changes { get; init; } = [];
@@ -58,7 +58,7 @@ internal sealed record ObservedChange(string? Kind, string Name, DateTimeOffset 
     /// The revision to return to: of the Helm release if Helm made the change, otherwise of the set. Null if there is
     /// none.
     /// </summary>
-    public long? Earlier { get; init; }
+    public long? PreviousRevision { get; init; }
 
     /// <summary>Whether a server reads it only when it starts.</summary>
     public bool IsFile => Kind is "ConfigMap" or "Secret";
@@ -99,19 +99,19 @@ internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset
     /// <summary>
     /// The text without the digits of times, addresses, and IDs, which is the same for all lines of a kind.
     /// </summary>
-    public string Form => FormOf(Text);
+    public string NormalizedText => Normalize(Text);
 
-    public static string FormOf(string text) =>
+    public static string Normalize(string text) =>
         string.Concat(text.Where(static character => !char.IsAsciiHexDigit(character)));
 }
 
 /// <summary>The last lines of a container: of the run that has failed, or else of the last seconds.</summary>
-internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLine> Lines)
+internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLine> Lines)
 {
     /// <summary>
     /// How far back the log of a running container counts. By default, a server repeats a failed join after 30 seconds.
     /// </summary>
-    public static readonly TimeSpan Recent = TimeSpan.FromSeconds(45);
+    public static readonly TimeSpan RecentWindow = TimeSpan.FromSeconds(45);
 
     private const int MaxLineLength = 300;
     private const ConsulLogLevel NoLevel = (ConsulLogLevel)(-1);

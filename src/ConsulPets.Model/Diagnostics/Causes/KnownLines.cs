@@ -5,34 +5,34 @@ namespace ConsulPets.Diagnostics;
 /// <summary>A line of Consul's log that names a cause.</summary>
 /// <param name="SeenIn">The versions that are known to write it.</param>
 /// <param name="Problem">Completes a sentence that starts with the servers.</param>
-/// <param name="Cure">Returns what helps. The command is null if a person must act.</param>
+/// <param name="SuggestRemedy">Returns what helps. The command is null if a person must act.</param>
 internal sealed record KnownLine(
     CauseKind Kind,
     string Check,
     string Pattern,
     string SeenIn,
     string Problem,
-    Func<Clues, ObservedPod[], (string Remedy, Suggestion? Fix)> Cure
+    Func<Clues, ObservedPod[], (string Remedy, Suggestion? Fix)> SuggestRemedy
 )
 {
     /// <summary>
     /// Whether a server that is just starting can write it too. Then it counts only after a minute of trouble.
     /// </summary>
-    public bool CanPass { get; init; }
+    public bool CanBeTransient { get; init; }
 
     /// <summary>
     /// What the servers report themselves. A difference in it proves the cause, whatever the log says.
     /// </summary>
-    public SetupKey? Fact { get; init; }
+    public SetupKey? ComparedSetting { get; init; }
 
     public bool CanFollowChange { get; init; } = true;
 
     /// <summary>Returns the last line that matches. A problem with another datacenter stops no server.</summary>
-    public LogLine? LastIn(LogEnd log)
+    public LogLine? FindLastMatch(LogTail log)
     {
         const RegexOptions Options =
             RegexOptions.NonBacktracking | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant;
-        IEnumerable<LogLine> lines = CanPass ? log.Lines : log.Start.Concat(log.Lines);
+        IEnumerable<LogLine> lines = CanBeTransient ? log.Lines : log.Start.Concat(log.Lines);
         return lines.LastOrDefault(line =>
             line.Level >= ConsulLogLevel.Warning
             && !line.Text.Contains("WAN", StringComparison.Ordinal)
@@ -55,7 +55,7 @@ internal static class KnownLines
             @"(node-id|raft|serf|server_metadata)\S*: no space left on device",
             "1.8.7, 2.1",
             "cannot write, because the volume is full",
-            Cures.MoreSpace
+            Remedies.SuggestMoreSpace
         )
         {
             CanFollowChange = false,
@@ -97,7 +97,7 @@ internal static class KnownLines
                 + "[^/]*(freelist|page)[^/]* goroutine .*bolt",
             "1.8.7, 1.22, 2.1",
             "cannot start, because files on the volume are damaged",
-            static (clues, pods) => Cures.EmptyVolume(clues, pods, "The server needs an empty volume.")
+            static (clues, pods) => Remedies.SuggestEmptyVolume(clues, pods, "The server needs an empty volume.")
         ),
         new(
             CauseKind.GossipKeyDiffers,
@@ -106,10 +106,10 @@ internal static class KnownLines
                 + "state is not encrypted)",
             "1.8.7, 2.1",
             "cannot join, because the gossip key differs from that of the other servers",
-            Cures.OtherKeyring
+            Remedies.SuggestKeyringReset
         )
         {
-            Fact = ServerComparison.GossipKey,
+            ComparedSetting = ServerComparison.GossipKey,
         },
         new(
             CauseKind.DatacenterDiffers,
@@ -120,7 +120,7 @@ internal static class KnownLines
             CreateManualRemedy("Correct the setting 'datacenter', then restart the server.")
         )
         {
-            Fact = ServerComparison.Datacenter,
+            ComparedSetting = ServerComparison.Datacenter,
         },
         new(
             CauseKind.CertificateNotTrusted,
@@ -134,7 +134,7 @@ internal static class KnownLines
             )
         )
         {
-            CanPass = true,
+            CanBeTransient = true,
         },
         new(
             CauseKind.JoinFails,
@@ -145,11 +145,11 @@ internal static class KnownLines
             static (clues, _) =>
                 (
                     "Check 'retry_join', DNS, and the gossip port between the servers, for TCP and UDP.",
-                    Cures.Connect(clues)
+                    Remedies.SuggestReconnect(clues)
                 )
         )
         {
-            CanPass = true,
+            CanBeTransient = true,
         },
     ];
 

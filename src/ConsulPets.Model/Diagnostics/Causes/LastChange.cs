@@ -15,9 +15,9 @@ internal sealed class LastChange(Clues clues, Cause cause)
 
     private static readonly TimeSpan SuspectWindow = TimeSpan.FromHours(1);
 
-    private readonly ObservedPod[] healthyPods = clues.Healthy(cause);
-    private readonly ObservedPod[] affectedPods = [.. clues.Affected(cause).Except(clues.Healthy(cause))];
-    private readonly IReadOnlyList<ObservedPod> outdatedPods = UpdateChecks.Outdated(clues.Set);
+    private readonly ObservedPod[] healthyPods = clues.GetHealthyPods(cause);
+    private readonly ObservedPod[] affectedPods = [.. clues.GetAffectedPods(cause).Except(clues.GetHealthyPods(cause))];
+    private readonly IReadOnlyList<ObservedPod> outdatedPods = UpdateChecks.FindOutdatedPods(clues.Set);
 
     // A rollback is safer than a reset. Other fixes are more exact than a return to the previous state.
     private bool HasBetterFixThanRollback =>
@@ -47,7 +47,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
             string verb = affectedPods.Length == 1 ? "has" : "have";
             return SuggestRestart(
                 "The Pod template has changed in the meantime, "
-                    + $"but {Clues.List(affectedPods)} still {verb} an older revision."
+                    + $"but {Clues.FormatNames(affectedPods)} still {verb} an older revision."
             );
         }
 
@@ -89,11 +89,11 @@ internal sealed class LastChange(Clues clues, Cause cause)
 
         // The user of Helm changes values, and not the objects that they lead to.
         bool showsValues = changes.All(static change =>
-            change is { IsByHelm: true, Earlier: not null, Differences.Count: > 0 }
+            change is { IsByHelm: true, PreviousRevision: not null, Differences.Count: > 0 }
         );
         string objects = showsValues ? "the release" : string.Join(" and ", changes.Take(3).Select(DescribeObject));
         return $"{DescribeAuthor(mainChange)} changed {objects} "
-            + $"{Progress.Ago(clues.Now - changes[0].Time)}{differenceList}";
+            + $"{Progress.FormatAge(clues.Now - changes[0].Time)}{differenceList}";
     }
 
     private DateTimeOffset GetProblemStartTime(ObservedPod pod)
@@ -103,7 +103,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
             return pod.ReadyChanged ?? pod.Created;
         }
 
-        return clues.HealthOf(pod)?.StableSince ?? pod.RunningSince ?? pod.Created;
+        return clues.FindHealth(pod)?.StableSince ?? pod.RunningSince ?? pod.Created;
     }
 
     // Raft and gossip use the addresses of Pods, so the servers need a Service only to find each other. A file matters
@@ -185,8 +185,10 @@ internal sealed class LastChange(Clues clues, Cause cause)
         cause with
         {
             Facts = [.. cause.Facts, fact],
-            Remedy = $"If that change corrects the problem, {Clues.List(affectedPods)} must restart to get the change.",
-            Fix = Cures.StartAgain(clues, affectedPods),
+            Remedy =
+                $"If that change corrects the problem, {Clues.FormatNames(affectedPods)} must "
+                + "restart to get the change.",
+            Fix = Remedies.SuggestNewPods(clues, affectedPods),
             Occurrence = null,
         };
 
@@ -200,11 +202,11 @@ internal sealed class LastChange(Clues clues, Cause cause)
             && (isCloseInTime || healthyPods.Length > 0)
             && affectedPods.Any(pod => GetLastStartTime(pod) >= suspects[0].Time);
         ObservedChange? templateChange = suspects.FirstOrDefault(static change => change.Kind is null);
-        Suggestion? rollback = PodChecks.Rollback(clues.Set, affectedPods[0]);
+        Suggestion? rollback = PodChecks.SuggestRollback(clues.Set, affectedPods[0]);
         if (
             rollback is null
             && isCloseInTime
-            && templateChange?.Earlier is { } previousRevision
+            && templateChange?.PreviousRevision is { } previousRevision
             && affectedPods.All(OperationView.IsStuck)
         )
         {
@@ -247,7 +249,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
         ObservedPod[] otherRunningPods = [.. clues.Set.Pods.Where(static pod => pod.Running).Except(affectedPods)];
         string? restartWarning =
             isInFiles && otherRunningPods.Length > 0
-                ? $" Until then, do not restart {Clues.List(otherRunningPods)}, "
+                ? $" Until then, do not restart {Clues.FormatNames(otherRunningPods)}, "
                     + "because each server that starts reads the same files."
                 : null;
         return explainedCause with
@@ -296,7 +298,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
         {
             string? partitionAdvice = clues.Workload.IsOfChart ? " and with server.updatePartition=99" : null;
             int? previousRevision = (int?)
-                suspects.Where(static change => change.IsByHelm).Min(static change => change.Earlier);
+                suspects.Where(static change => change.IsByHelm).Min(static change => change.PreviousRevision);
             string firstStep = previousRevision is null
                 ? "Find the previous values of the Helm release in its history"
                 : "Get the previous values of the Helm release";

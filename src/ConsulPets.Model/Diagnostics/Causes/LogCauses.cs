@@ -9,7 +9,7 @@ internal static class LogCauses
     /// Finds servers that refuse data that is too old. Without a log, the time after which a server exits shows this
     /// cause.
     /// </summary>
-    public static Cause? OldData(Clues clues)
+    public static Cause? FindTooOldData(Clues clues)
     {
         ObservedPod[] pods =
         [
@@ -22,27 +22,27 @@ internal static class LogCauses
             return null;
         }
 
-        var restart = new Suggestion.Restart(Clues.Names(pods));
-        bool canRestartNow = SuggestionRules.Refusal(restart, clues.Set) is null;
+        var restart = new Suggestion.Restart(Clues.GetNames(pods));
+        bool canRestartNow = SuggestionRules.FindRefusal(restart, clues.Set) is null;
         string detail =
-            $"{Clues.List(pods)} cannot start, because the data is older than 'server_rejoin_age_max', "
+            $"{Clues.FormatNames(pods)} cannot start, because the data is older than 'server_rejoin_age_max', "
             + "which is 7 days by default.";
         string? laterStep = canRestartNow
             ? null
             : $" When Consul has exited, which takes a minute, run: {restart.ToCommandText(clues.Workload)}";
-        return new Cause(CauseKind.DataTooOld, "Pods", detail, Clues.Names(pods))
+        return new Cause(CauseKind.DataTooOld, "Pods", detail, Clues.GetNames(pods))
         {
             Remedy =
                 "Do not delete the data, although the log advises it. "
                 + "Restart-ConsulPet makes Consul accept the old data. A restart by Kubernetes does not."
                 + laterStep,
             Fix = canRestartNow ? restart : null,
-            Occurrence = pods.Max(pod => clues.LogOf(pod).Lines.LastOrDefault()?.Time),
+            Occurrence = pods.Max(pod => clues.GetLog(pod).Lines.LastOrDefault()?.Time),
         };
 
         bool RefusesOldData(ObservedPod pod)
         {
-            LogEnd log = clues.LogOf(pod);
+            LogTail log = clues.GetLog(pod);
             if (log.Count("refusing to rejoin cluster") > 0)
             {
                 return true;
@@ -50,24 +50,31 @@ internal static class LogCauses
 
             // A server that has just started again has logged no error yet.
             bool hasNoErrors = log.Lines.All(static line => line.Level < ConsulLogLevel.Error);
-            return StoppedVolumes.AreRefused(pod) && hasNoErrors && clues.ServerOf(pod) is null;
+            return StoppedVolumes.AreRefused(pod) && hasNoErrors && clues.FindServer(pod) is null;
         }
     }
 
-    public static Cause? KnownLine(Clues clues) =>
+    public static Cause? FindKnownLine(Clues clues) =>
         KnownLines
             .All.Select(knownLine => FindByComparison(clues, knownLine) ?? FindInLogs(clues, knownLine))
             .FirstOrDefault(static cause => cause is not null);
 
     private static Cause? FindByComparison(Clues clues, KnownLine knownLine)
     {
-        if (knownLine.Fact is null || clues.Troubled.Length == 0)
+        if (knownLine.ComparedSetting is null || clues.PersistentlyUnhealthyPods.Length == 0)
         {
             return null;
         }
 
-        var suspectedCause = new Cause(knownLine.Kind, knownLine.Check, string.Empty, Clues.Names(clues.Troubled));
-        SetupDifference? difference = new ServerComparison(clues, suspectedCause).Of(knownLine.Fact);
+        var suspectedCause = new Cause(
+            knownLine.Kind,
+            knownLine.Check,
+            string.Empty,
+            Clues.GetNames(clues.PersistentlyUnhealthyPods)
+        );
+        SetupDifference? difference = new ServerComparison(clues, suspectedCause).FindDifference(
+            knownLine.ComparedSetting
+        );
         if (difference is null)
         {
             return null;
@@ -75,7 +82,7 @@ internal static class LogCauses
 
         ObservedPod[] pods = [.. clues.Set.Pods.Where(pod => difference.Servers.Contains(pod.Name))];
         string proof =
-            knownLine.Fact == ServerComparison.GossipKey
+            knownLine.ComparedSetting == ServerComparison.GossipKey
                 ? "A comparison of the keyrings confirms this."
                 : $"{pods[0].Name} reports that its {difference.Contrast()}.";
         return CreateCause(clues, knownLine, pods, proof) with { Occurrence = clues.Now };
@@ -84,12 +91,12 @@ internal static class LogCauses
     private static Cause? FindInLogs(Clues clues, KnownLine knownLine)
     {
         // With full volumes, leaders come and go, and each server looks healthy at times.
-        IEnumerable<ObservedPod> suspects = knownLine.CanPass
-            ? clues.Troubled
+        IEnumerable<ObservedPod> suspects = knownLine.CanBeTransient
+            ? clues.PersistentlyUnhealthyPods
             : clues.Set.Pods.Where(pod =>
                 !pod.Deleting && (!pod.Ready || clues.IsUnhealthy(pod) || knownLine.Kind == CauseKind.VolumeFull)
             );
-        ObservedPod[] pods = [.. suspects.Where(pod => knownLine.LastIn(clues.LogOf(pod)) is not null)];
+        ObservedPod[] pods = [.. suspects.Where(pod => knownLine.FindLastMatch(clues.GetLog(pod)) is not null)];
         if (pods is not [var firstPod, ..])
         {
             return null;
@@ -98,28 +105,29 @@ internal static class LogCauses
         DateTimeOffset lastOccurrence =
             knownLine.Kind == CauseKind.DataDamaged
                 ? clues.Now
-                : pods.Max(pod => knownLine.LastIn(clues.LogOf(pod))!.Time);
-        LogLine line = knownLine.LastIn(clues.LogOf(firstPod))!;
-        bool canResolveItself = knownLine.CanPass || (clues.IsGrowing && knownLine.Kind != CauseKind.DataDamaged);
-        return CreateCause(clues, knownLine, pods, $"{firstPod.Name} logs: {LogEnd.Quote(line.Text)}") with
+                : pods.Max(pod => knownLine.FindLastMatch(clues.GetLog(pod))!.Time);
+        LogLine line = knownLine.FindLastMatch(clues.GetLog(firstPod))!;
+        bool canResolveItself =
+            knownLine.CanBeTransient || (clues.IsVolumeExpanding && knownLine.Kind != CauseKind.DataDamaged);
+        return CreateCause(clues, knownLine, pods, $"{firstPod.Name} logs: {LogTail.Quote(line.Text)}") with
         {
             Occurrence = canResolveItself ? null : lastOccurrence,
-            IsVague = knownLine.CanPass,
+            IsVague = knownLine.CanBeTransient,
         };
     }
 
     private static Cause CreateCause(Clues clues, KnownLine knownLine, ObservedPod[] pods, string proof)
     {
-        (string remedy, Suggestion? fix) = knownLine.Cure(clues, pods);
+        (string remedy, Suggestion? fix) = knownLine.SuggestRemedy(clues, pods);
         return new(
             knownLine.Kind,
             knownLine.Check,
-            $"{Clues.List(pods)} {knownLine.Problem}. {proof}",
-            Clues.Names(pods)
+            $"{Clues.FormatNames(pods)} {knownLine.Problem}. {proof}",
+            Clues.GetNames(pods)
         )
         {
             Remedy = remedy,
-            Fix = fix ?? PodChecks.Logs(clues.Workload, pods[0]),
+            Fix = fix ?? PodChecks.SuggestLogs(clues.Workload, pods[0]),
             CanFollowChange = knownLine.CanFollowChange,
         };
     }

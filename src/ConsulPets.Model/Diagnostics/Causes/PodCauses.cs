@@ -11,7 +11,7 @@ internal static partial class PodCauses
     private static readonly TimeSpan MaxProvisioningTime = TimeSpan.FromSeconds(20);
 
     /// <summary>Finds a Pod whose node is not ready.</summary>
-    public static Cause? NodeNotReady(Clues clues)
+    public static Cause? FindUnreadyNode(Clues clues)
     {
         ObservedPod? pod = clues.Set.Pods.FirstOrDefault(pod => IsOnUnreadyNode(clues, pod));
         if (pod is null)
@@ -30,10 +30,12 @@ internal static partial class PodCauses
         };
     }
 
-    public static Cause? Rejected(Clues clues)
+    public static Cause? FindRejectedPod(Clues clues)
     {
         ObservedWorkload workload = clues.Workload;
-        ObservedWarning? rejection = clues.WarningOf(workload.Name, static warning => warning.Reason == "FailedCreate");
+        ObservedWarning? rejection = clues.FindWarning(workload.Name, static warning =>
+            warning.Reason == "FailedCreate"
+        );
         if (clues.Set.Pods.Count >= workload.Replicas || rejection is null)
         {
             return null;
@@ -55,14 +57,14 @@ internal static partial class PodCauses
         };
     }
 
-    public static Cause? Unschedulable(Clues clues)
+    public static Cause? FindUnschedulablePods(Clues clues)
     {
         // While the scheduler waits for a volume, the Pod shows no reason.
         ObservedPod[] pods =
         [
             .. clues.Set.Pods.Where(pod =>
                 pod is { Node: null, Deleting: false }
-                && (pod.PhaseDetail is null ? WaitsForVolume(pod) : IsLate(clues, pod))
+                && (pod.PhaseDetail is null ? WaitsForVolume(pod) : IsOverdue(clues, pod))
             ),
         ];
         if (pods is not [var pod, ..])
@@ -71,10 +73,10 @@ internal static partial class PodCauses
         }
 
         string detail = pod.PhaseDetail ?? pod.Phase;
-        string reason = LogEnd.Quote(detail.Split(" preemption:")[0].TrimEnd(','));
+        string reason = LogTail.Quote(detail.Split(" preemption:")[0].TrimEnd(','));
         if (VolumeConflictPattern().IsMatch(detail) && !TemporaryObstaclePattern().IsMatch(detail))
         {
-            (string remedy, Suggestion? fix) = Cures.EmptyVolume(
+            (string remedy, Suggestion? fix) = Remedies.SuggestEmptyVolume(
                 clues,
                 [pod],
                 "If that node or zone does not return, the server needs a new volume."
@@ -93,21 +95,21 @@ internal static partial class PodCauses
         }
 
         // A claim can wait for its Pod to get a node, and then it is not the reason.
-        ObservedWarning? claimEvent = clues.EventOf(pod.DataClaim);
+        ObservedWarning? claimEvent = clues.FindEvent(pod.DataClaim);
         if (claimEvent is { Reason: "WaitForFirstConsumer" or "WaitForPodScheduled" })
         {
             claimEvent = null;
         }
         string volumeNote = claimEvent is null
             ? string.Empty
-            : $" The claim {claimEvent.Subject} has no volume: {LogEnd.Quote(claimEvent.Message)}";
+            : $" The claim {claimEvent.Subject} has no volume: {LogTail.Quote(claimEvent.Message)}";
         string resetAdvice = VolumeConflictPattern().IsMatch(detail)
             ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume."
             : string.Empty;
         string state = pod.PhaseDetail is null
-            ? $"Kubernetes has not scheduled {Clues.List(pods)}."
-            : $"No node accepts {Clues.List(pods)}: {reason}";
-        return new Cause(CauseKind.Unschedulable, "Pods", state + volumeNote, Clues.Names(pods))
+            ? $"Kubernetes has not scheduled {Clues.FormatNames(pods)}."
+            : $"No node accepts {Clues.FormatNames(pods)}: {reason}";
+        return new Cause(CauseKind.Unschedulable, "Pods", state + volumeNote, Clues.GetNames(pods))
         {
             Remedy = claimEvent is null
                 ? "Add or uncordon a node that fits, or change the requests and the scheduling rules "
@@ -120,13 +122,13 @@ internal static partial class PodCauses
         };
 
         bool WaitsForVolume(ObservedPod pod) =>
-            clues.IsOld(pod.Created)
+            clues.IsAtLeastAMinuteAgo(pod.Created)
             && clues.Set.Claims.Any(pvc => pod.Claims.Contains(pvc.Name) && pvc.Phase == "Pending");
     }
 
-    public static Cause? Image(Clues clues)
+    public static Cause? FindMissingImage(Clues clues)
     {
-        CheckVerdict verdict = PodChecks.Image(clues.Set);
+        CheckVerdict verdict = PodChecks.CheckImage(clues.Set);
         if (verdict.Result != CheckResult.Failed)
         {
             return null;
@@ -144,10 +146,10 @@ internal static partial class PodCauses
     /// <summary>
     /// Finds Pods that have a node, and wait for a volume, a Secret, an address, or an init container.
     /// </summary>
-    public static Cause? CannotStart(Clues clues)
+    public static Cause? FindPodThatCannotStart(Clues clues)
     {
         IEnumerable<ObservedPod> waitingPods = clues.Set.Pods.Where(pod =>
-            pod is { Node: not null, Running: false, Deleting: false, Restarts: 0 } && IsLate(clues, pod)
+            pod is { Node: not null, Running: false, Deleting: false, Restarts: 0 } && IsOverdue(clues, pod)
         );
         foreach (ObservedPod pod in waitingPods)
         {
@@ -156,7 +158,7 @@ internal static partial class PodCauses
                 return new Cause(
                     CauseKind.PodCannotStart,
                     "Pods",
-                    $"{pod.Name} cannot start: {LogEnd.Quote(reason)}",
+                    $"{pod.Name} cannot start: {LogTail.Quote(reason)}",
                     [pod.Name]
                 )
                 {
@@ -172,23 +174,23 @@ internal static partial class PodCauses
     }
 
     /// <summary>Finds Pods that are not ready, although their servers are healthy.</summary>
-    public static Cause? Probe(Clues clues)
+    public static Cause? FindFailingProbe(Clues clues)
     {
         if (clues.Set.Consul?.Health is null)
         {
             return null;
         }
 
-        ObservedPod[] pods = [.. clues.Troubled.Where(pod => !clues.IsUnhealthy(pod))];
+        ObservedPod[] pods = [.. clues.PersistentlyUnhealthyPods.Where(pod => !clues.IsUnhealthy(pod))];
         if (pods.Length == 0)
         {
             return null;
         }
 
-        ObservedWarning? probeEvent = clues.WarningOf(pods[0].Name, static warning => warning.Reason == "Unhealthy");
+        ObservedWarning? probeEvent = clues.FindWarning(pods[0].Name, static warning => warning.Reason == "Unhealthy");
         string detail =
-            $"Consul is healthy, but a readiness probe of {Clues.List(pods)} fails." + QuoteEvent(probeEvent);
-        return new Cause(CauseKind.ProbeFails, "Pods", detail, Clues.Names(pods))
+            $"Consul is healthy, but a readiness probe of {Clues.FormatNames(pods)} fails." + QuoteEvent(probeEvent);
+        return new Cause(CauseKind.ProbeFails, "Pods", detail, Clues.GetNames(pods))
         {
             Remedy = "Correct the probe in the Pod template.",
             Fix = new Suggestion.Show($"kubectl describe pod {pods[0].Name}"),
@@ -201,12 +203,12 @@ internal static partial class PodCauses
     /// Returns whether a Pod has had the time to get its volumes. A conflict with an existing volume counts at once,
     /// because waiting does not resolve it.
     /// </summary>
-    public static bool IsLate(Clues clues, ObservedPod pod) =>
+    public static bool IsOverdue(Clues clues, ObservedPod pod) =>
         clues.Set.Taken - pod.Created >= MaxProvisioningTime
         || VolumeConflictPattern().IsMatch(pod.PhaseDetail ?? string.Empty);
 
     private static string QuoteEvent(ObservedWarning? warning) =>
-        warning is null ? string.Empty : $" Kubernetes reports: {LogEnd.Quote(warning.Message)}";
+        warning is null ? string.Empty : $" Kubernetes reports: {LogTail.Quote(warning.Message)}";
 
     // The kubelet reports: Unable to retrieve some image pull secrets (a, b); attempting to pull the image may not
     // succeed.
@@ -227,7 +229,7 @@ internal static partial class PodCauses
     // resolve reference "a": not found.
     private static string DescribePullError(Clues clues, string pod)
     {
-        ObservedWarning? warning = clues.WarningOf(pod, static candidate =>
+        ObservedWarning? warning = clues.FindWarning(pod, static candidate =>
             candidate.Message.StartsWith("Failed to pull", StringComparison.Ordinal)
         );
         if (warning?.Message.Split('"') is not [_, var image, ..])
@@ -253,18 +255,18 @@ internal static partial class PodCauses
         // Without the permission to list nodes, the Pod shows it: its containers are still ready, but it is not.
         return !pod.Ready
             && pod.Containers.All(static container => container.Ready)
-            && clues.WarningOf(pod.Name, static warning => warning.Reason == "NodeNotReady") is not null;
+            && clues.FindWarning(pod.Name, static warning => warning.Reason == "NodeNotReady") is not null;
     }
 
     private static string? FindWaitReason(Clues clues, ObservedPod pod)
     {
-        bool isOverdue = clues.IsOld(pod.Created);
+        bool isOverdue = clues.IsAtLeastAMinuteAgo(pod.Created);
         ObservedContainer? initContainer = pod.Containers.FirstOrDefault(static container =>
             container is { Running: true, Ready: false }
         );
         if (initContainer is not null && isOverdue)
         {
-            LogLine? lastLine = clues.LogOf(pod, initContainer.Name).Lines.LastOrDefault();
+            LogLine? lastLine = clues.GetLog(pod, initContainer.Name).Lines.LastOrDefault();
             return $"{pod.Problem?.Message} {lastLine?.Text}".Trim();
         }
 
@@ -278,7 +280,7 @@ internal static partial class PodCauses
             return pod.PhaseDetail;
         }
 
-        ObservedWarning? warning = clues.WarningOf(pod.Name, static warning => warning.Reason != "FailedScheduling");
+        ObservedWarning? warning = clues.FindWarning(pod.Name, static warning => warning.Reason != "FailedScheduling");
         return isOverdue ? warning?.Message : null;
     }
 

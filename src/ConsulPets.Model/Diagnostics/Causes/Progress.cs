@@ -6,10 +6,10 @@ namespace ConsulPets.Diagnostics;
 internal static class Progress
 {
     /// <summary>Returns the latest advance, in a sentence. Null if there is none.</summary>
-    /// <param name="byConsul">
+    /// <param name="includeConsul">
     /// Whether elections and Autopilot's reports count. They also go on in a set that never recovers.
     /// </param>
-    public static string? Of(PetSetObservation set, bool byConsul = true)
+    public static string? DescribeLatest(PetSetObservation set, bool includeConsul = true)
     {
         ObservedPod? stoppingPod = set.Pods.FirstOrDefault(pod => pod.Deleting && !IsDeletionOverdue(pod, set.Taken));
         if (stoppingPod is not null)
@@ -17,11 +17,11 @@ internal static class Progress
             return $"{stoppingPod.Name} is stopping.";
         }
 
-        (DateTimeOffset? time, string description) = ListProgressEvents(set, byConsul)
+        (DateTimeOffset? time, string description) = ListProgressEvents(set, includeConsul)
             .MaxBy(static progress => progress.Time);
         if (set.Taken - time is { } age && age < PetSetHealth.LongestStart)
         {
-            return $"{description} {Ago(age)}.";
+            return $"{description} {FormatAge(age)}.";
         }
 
         if (set.Workload is { ControllerIsCurrent: false, Changed: null })
@@ -33,11 +33,11 @@ internal static class Progress
             set.Consul is { HasLeader: false }
             && !LeaderDiagnosis.HasLasted(set)
             && LeaderDiagnosis.Of(set)?.Loss is null or LeaderLoss.Election;
-        return byConsul && isElecting ? "The servers had a leader less than a minute ago." : null;
+        return includeConsul && isElecting ? "The servers had a leader less than a minute ago." : null;
     }
 
     /// <summary>Returns an age such as <c>12 seconds ago</c>.</summary>
-    public static string Ago(TimeSpan age) =>
+    public static string FormatAge(TimeSpan age) =>
         age switch
         {
             { TotalSeconds: < 120 } => Invariant($"{Phrases.Count(Math.Max(0, (int)age.TotalSeconds), "second")} ago"),

@@ -11,16 +11,18 @@ internal static partial class RaftCauses
     private const int MaxNormalLag = 250;
 
     /// <summary>Finds servers that are alive in gossip, and whose present Raft address fails again and again.</summary>
-    public static Cause? Port(Clues clues)
+    public static Cause? FindBlockedPort(Clues clues)
     {
         ObservedPod[] runningPods =
         [
-            .. clues.Set.Pods.Where(pod => pod is { Running: true, Deleting: false } && clues.IsOld(pod.RunningSince)),
+            .. clues.Set.Pods.Where(pod =>
+                pod is { Running: true, Deleting: false } && clues.IsAtLeastAMinuteAgo(pod.RunningSince)
+            ),
         ];
         var blockedServers = new List<(ObservedPod Pod, ObservedMember Member, LogLine Line)>();
         foreach (ObservedPod target in runningPods)
         {
-            if (clues.MemberOf(target) is not { Status: ConsulMemberStatus.Alive, RaftAddress: { } address } member)
+            if (clues.FindMember(target) is not { Status: ConsulMemberStatus.Alive, RaftAddress: { } address } member)
             {
                 continue;
             }
@@ -37,7 +39,7 @@ internal static partial class RaftCauses
             LogLine[] failures =
             [
                 .. sources
-                    .SelectMany(source => clues.LogOf(source).Lines)
+                    .SelectMany(source => clues.GetLog(source).Lines)
                     .Where(line => IsConnectionError(line, address)),
             ];
             if (failures.Length >= 3)
@@ -52,15 +54,18 @@ internal static partial class RaftCauses
 
         ObservedPod[] pods = [.. blockedServers.Select(static server => server.Pod)];
         string detail =
-            $"Gossip works, but connections to port {firstServer.Member.Tags["port"]} of {Clues.List(pods)} fail: "
-            + $"{LogEnd.Quote(firstServer.Line.Text)}";
+            $"Gossip works, but connections to port {firstServer.Member.Tags["port"]} of "
+            + $"{Clues.FormatNames(pods)} fail: {LogTail.Quote(firstServer.Line.Text)}";
         return new Cause(CauseKind.RaftPortBlocked, clues.HasLeader ? "Voters" : "Leader", detail, [])
         {
             Remedy =
                 "Allow this TCP port between the servers. Check NetworkPolicies, firewalls, "
                 + "and the sidecars of a service mesh.",
             Fix = new Suggestion.Show($"kubectl describe networkpolicies"),
-            Occurrence = clues.Troubled.Length > 0 ? blockedServers.Max(static server => server.Line.Time) : null,
+            Occurrence =
+                clues.PersistentlyUnhealthyPods.Length > 0
+                    ? blockedServers.Max(static server => server.Line.Time)
+                    : null,
             CanFollowChange = true,
         };
     }
@@ -69,12 +74,12 @@ internal static partial class RaftCauses
     /// Finds followers that hear the leader, and still do not get its log. A restart would only put them further
     /// behind.
     /// </summary>
-    public static Cause? FallsBehind(Clues clues)
+    public static Cause? FindLaggingFollowers(Clues clues)
     {
         ObservedPod[] pods =
         [
-            .. clues.Troubled.Where(pod =>
-                clues.ServerOf(pod) is { Leader: not null } && Lag(clues.Set, pod.Name) is not null
+            .. clues.PersistentlyUnhealthyPods.Where(pod =>
+                clues.FindServer(pod) is { Leader: not null } && DescribeLag(clues.Set, pod.Name) is not null
             ),
         ];
         if (pods is not [var firstServer, ..])
@@ -82,7 +87,12 @@ internal static partial class RaftCauses
             return null;
         }
 
-        return new Cause(CauseKind.FallsBehind, "CatchUp", Lag(clues.Set, firstServer.Name)!, Clues.Names(pods))
+        return new Cause(
+            CauseKind.FallsBehind,
+            "CatchUp",
+            DescribeLag(clues.Set, firstServer.Name)!,
+            Clues.GetNames(pods)
+        )
         {
             Remedy =
                 $"Reduce the writes, and check the network and the disk of {firstServer.Name}. "
@@ -96,7 +106,7 @@ internal static partial class RaftCauses
     /// <summary>
     /// Returns how far a server trails the leader, in a sentence. Null if it is not behind, or if that is unknown.
     /// </summary>
-    public static string? Lag(PetSetObservation set, string pod)
+    public static string? DescribeLag(PetSetObservation set, string pod)
     {
         ObservedServer? leader = set.Servers.FirstOrDefault(server =>
             server.NodeId is not null && server.NodeId == set.Consul?.Leader?.Id
@@ -127,14 +137,14 @@ internal static partial class RaftCauses
     /// <summary>
     /// Finds voters without a server that have been unhealthy for a minute. An operation removes its own.
     /// </summary>
-    public static Cause? StalePeers(Clues clues)
+    public static Cause? FindStalePeers(Clues clues)
     {
-        if (clues.Workload.HasOperation || !UnknownCause.LostVoters(clues).Any())
+        if (clues.Workload.HasOperation || !UnknownCause.FindLostVoters(clues).Any())
         {
             return null;
         }
 
-        if (MemberChecks.StalePeers(clues.Set) is not { } verdict)
+        if (MemberChecks.CheckStalePeers(clues.Set) is not { } verdict)
         {
             return null;
         }
@@ -153,7 +163,7 @@ internal static partial class RaftCauses
         ConnectionErrorPattern().Matches(line.Text).Any(error => error.Groups["to"].Value == address);
 
     private static bool IsRecovering(Clues clues, ObservedPod pod) =>
-        clues.IsUnhealthy(pod) && clues.ServerOf(pod) is { Leader: not null, SinceLeader.TotalSeconds: < 5 };
+        clues.IsUnhealthy(pod) && clues.FindServer(pod) is { Leader: not null, SinceLeader.TotalSeconds: < 5 };
 
     // dial tcp 10.244.3.2:0->10.244.2.2:8300: connect: connection refused
     [GeneratedRegex(

@@ -17,15 +17,15 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     private const int MaxDifferences = 4;
     private const int MaxLines = 2;
 
-    private readonly ObservedPod[] healthyPods = clues.Healthy(cause);
-    private readonly ObservedPod[] affectedPods = [.. clues.Affected(cause).Except(clues.Healthy(cause))];
+    private readonly ObservedPod[] healthyPods = clues.GetHealthyPods(cause);
+    private readonly ObservedPod[] affectedPods = [.. clues.GetAffectedPods(cause).Except(clues.GetHealthyPods(cause))];
     private readonly Dictionary<string, Dictionary<SetupKey, string>> valuesByPod = clues.Set.Pods.ToDictionary(
         static pod => pod.Name,
         pod => CollectValues(clues, pod)
     );
 
     /// <summary>Returns what sets the servers apart, in sentences.</summary>
-    public IEnumerable<string> Facts() =>
+    public IEnumerable<string> DescribeFindings() =>
         new[]
         {
             DescribeDifferences(),
@@ -39,7 +39,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     /// <summary>
     /// Returns the usual value, and the value of the first server that has another one. Null if no server stands out.
     /// </summary>
-    public SetupDifference? Of(SetupKey key)
+    public SetupDifference? FindDifference(SetupKey key)
     {
         ObservedPod[] podsWithValue = [.. clues.Set.Pods.Where(pod => valuesByPod[pod.Name].ContainsKey(key))];
         ILookup<string, ObservedPod> podsByValue = podsWithValue.ToLookup(pod => valuesByPod[pod.Name][key]);
@@ -63,7 +63,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             key.Group == SetupKey.Configuration && baseline.Count() < 2 && podsByValue[value].Count() < 2;
         return canBePerServerSetting
             ? null
-            : new SetupDifference(key, baseline.Key, value) { Servers = Clues.Names(podsByValue[value]) };
+            : new SetupDifference(key, baseline.Key, value) { Servers = Clues.GetNames(podsByValue[value]) };
 
         bool IsBaseline(IGrouping<string, ObservedPod> group)
         {
@@ -78,7 +78,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
 
     private static Dictionary<SetupKey, string> CollectValues(Clues clues, ObservedPod pod)
     {
-        ObservedServer? server = clues.ServerOf(pod);
+        ObservedServer? server = clues.FindServer(pod);
         IEnumerable<(SetupKey Key, string? Value)> facts =
         [
             // The last change says more about a template than its revision does.
@@ -116,7 +116,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             .Where(static entry =>
                 entry.Line.Level >= ConsulLogLevel.Warning && !SymptomPattern().IsMatch(entry.Line.Text)
             )
-            .GroupBy(static entry => entry.Line.Form)
+            .GroupBy(static entry => entry.Line.NormalizedText)
             .OrderByDescending(static group => (group.First().Line.Level, group.Count()))
             .Select(static group => group.Last());
 
@@ -127,7 +127,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             .. valuesByPod
                 .Values.SelectMany(static values => values.Keys)
                 .Distinct()
-                .Select(Of)
+                .Select(FindDifference)
                 .OfType<SetupDifference>(),
         ];
         if (differences is not [{ Servers: [var server, ..] }, ..])
@@ -155,16 +155,16 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
         cause.Kind == CauseKind.FallsBehind
             ? null
             : affectedPods
-                .Select(pod => RaftCauses.Lag(clues.Set, pod.Name))
+                .Select(pod => RaftCauses.DescribeLag(clues.Set, pod.Name))
                 .FirstOrDefault(static lag => lag is not null);
 
     private string? QuoteLocalResponse()
     {
         foreach (ObservedPod pod in affectedPods)
         {
-            if (clues.Evidence.InsideAnswers.TryGetValue(pod.Name, out string? response))
+            if (clues.Evidence.LocalApiResponses.TryGetValue(pod.Name, out string? response))
             {
-                return $"A request to the API inside {pod.Name} gets: {LogEnd.Quote(response)}";
+                return $"A request to the API inside {pod.Name} gets: {LogTail.Quote(response)}";
             }
         }
 
@@ -173,21 +173,26 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
 
     private string? QuoteAffectedLogs()
     {
-        HashSet<string> healthyServerLines = [.. GetLines(healthyPods).Select(static entry => entry.Line.Form)];
+        HashSet<string> healthyServerLines =
+        [
+            .. GetLines(healthyPods).Select(static entry => entry.Line.NormalizedText),
+        ];
         IEnumerable<(ObservedPod Pod, LogLine Line)> startupLines = affectedPods.SelectMany(pod =>
-            clues.LogOf(pod).Start.Select(line => (pod, line))
+            clues.GetLog(pod).Start.Select(line => (pod, line))
         );
         string? prefix = healthyPods.Length > 0 ? "Only " : null;
         string[] sentences =
         [
             .. RankLines(GetLines(affectedPods))
                 .Concat(RankLines(startupLines))
-                .DistinctBy(static entry => entry.Line.Form)
-                .Where(entry => !healthyServerLines.Contains(entry.Line.Form) && IsNotQuotedYet(entry.Line.Text))
+                .DistinctBy(static entry => entry.Line.NormalizedText)
+                .Where(entry =>
+                    !healthyServerLines.Contains(entry.Line.NormalizedText) && IsNotQuotedYet(entry.Line.Text)
+                )
                 // The healthy servers had the same warnings when they started.
                 .Where(entry => cause.Kind != CauseKind.Crash || entry.Line.Level >= ConsulLogLevel.Error)
                 .Take(MaxLines)
-                .Select(entry => $"{prefix}{entry.Pod.Name} logs: {LogEnd.Quote(entry.Line.Text)}"),
+                .Select(entry => $"{prefix}{entry.Pod.Name} logs: {LogTail.Quote(entry.Line.Text)}"),
         ];
         return sentences.Length > 0 ? string.Join(' ', sentences) : null;
     }
@@ -197,7 +202,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     {
         foreach (ObservedPod pod in affectedPods.Where(static pod => pod.Running))
         {
-            string?[] identifiers = [pod.Name, pod.PodIP, clues.MemberOf(pod)?.NodeId];
+            string?[] identifiers = [pod.Name, pod.PodIP, clues.FindMember(pod)?.NodeId];
             string alternatives = string.Join('|', identifiers.OfType<string>().Select(Regex.Escape));
             var pattern = new Regex($@"\b({alternatives})\b", RegexOptions.CultureInvariant);
             IEnumerable<ObservedPod> otherPods = clues.Set.Pods.Except(affectedPods);
@@ -206,7 +211,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             {
                 if (IsNotQuotedYet(line.Text))
                 {
-                    return $"{otherPod.Name} logs about {pod.Name}: {LogEnd.Quote(line.Text)}";
+                    return $"{otherPod.Name} logs about {pod.Name}: {LogTail.Quote(line.Text)}";
                 }
             }
         }
@@ -224,7 +229,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             );
             if (IsRelevant(warning, pod) && !IsRedundant(warning, pod))
             {
-                return $"Kubernetes reports for {warning.Subject}: {LogEnd.Quote(warning.Message)}";
+                return $"Kubernetes reports for {warning.Subject}: {LogTail.Quote(warning.Message)}";
             }
         }
 
@@ -274,10 +279,10 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     }
 
     private bool IsNotQuotedYet(string text) =>
-        !LogLine.FormOf(cause.Detail).Contains(LogLine.FormOf(LogEnd.Quote(text)), StringComparison.Ordinal);
+        !LogLine.Normalize(cause.Detail).Contains(LogLine.Normalize(LogTail.Quote(text)), StringComparison.Ordinal);
 
     private IEnumerable<(ObservedPod Pod, LogLine Line)> GetLines(IEnumerable<ObservedPod> pods) =>
-        pods.SelectMany(pod => clues.LogOf(pod).Lines.Select(line => (pod, line)));
+        pods.SelectMany(pod => clues.GetLog(pod).Lines.Select(line => (pod, line)));
 
     // What each server without a leader logs, and the notices of each start.
     [GeneratedRegex(

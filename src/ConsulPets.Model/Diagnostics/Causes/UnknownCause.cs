@@ -5,49 +5,52 @@ internal static class UnknownCause
 {
     private const string UnknownSuffix = "for more than a minute, and the cause is not known.";
 
-    public static Cause? OfServers(Clues clues)
+    public static Cause? FindForServers(Clues clues)
     {
-        ObservedPod[] pods = [.. clues.Troubled.Union(clues.Set.Pods.Where(pod => IsStuck(clues, pod)))];
+        ObservedPod[] pods =
+        [
+            .. clues.PersistentlyUnhealthyPods.Union(clues.Set.Pods.Where(pod => IsStuck(clues, pod))),
+        ];
         if (pods is not [var firstPod, ..])
         {
             return null;
         }
 
         Suggestion fix = firstPod.Running
-            ? PodChecks.Logs(clues.Workload, firstPod)
+            ? PodChecks.SuggestLogs(clues.Workload, firstPod)
             : new Suggestion.Show($"kubectl describe pod {firstPod.Name}");
         string verb = pods.Length == 1 ? "has" : "have";
-        string problem = $"{Clues.List(pods)} {verb} not been healthy {UnknownSuffix}";
+        string problem = $"{Clues.FormatNames(pods)} {verb} not been healthy {UnknownSuffix}";
         (string check, string detail) = clues.Set switch
         {
             _ when !firstPod.Running => ("Pods", $"{problem} {PetSetHealth.NotReady(firstPod)}."),
             { Consul: null, ConsulRefusal: null } => ("Consul", DescribeNoResponse(clues)),
             { Consul.HasLeader: false } => ("Leader", DescribeNoLeader(clues)),
-            { Consul: { Peers: not null } consul } when !consul.HasItsRole(clues.MemberOf(firstPod)?.NodeId) => (
+            { Consul: { Peers: not null } consul } when !consul.HasItsRole(clues.FindMember(firstPod)?.NodeId) => (
                 "Voters",
                 $"{problem} {firstPod.Name} is not a voter."
             ),
             _ => (pods.Any(clues.IsUnhealthy) ? "Voters" : "Pods", problem),
         };
-        return CreateCause(check, detail, Clues.Names(pods), fix);
+        return CreateCause(check, detail, Clues.GetNames(pods), fix);
     }
 
     /// <summary>Finds trouble that belongs to no Pod.</summary>
-    public static Cause? OfSet(Clues clues)
+    public static Cause? FindForSet(Clues clues)
     {
         ObservedWorkload workload = clues.Workload;
         var describeWorkload = new Suggestion.Show(
             $"kubectl describe {workload.Kind.ToString().ToLowerInvariant()}/{workload.Name}"
         );
         var showWarnings = Suggestion.ShowWarnings(workload.Name);
-        if (workload.Replicas == 0 || Progress.Of(clues.Set, byConsul: false) is not null)
+        if (workload.Replicas == 0 || Progress.DescribeLatest(clues.Set, includeConsul: false) is not null)
         {
             return null;
         }
 
         if (
             clues.Set.Pods.Count < workload.Replicas
-            && clues.IsOld(workload.Changed ?? workload.Created)
+            && clues.IsAtLeastAMinuteAgo(workload.Changed ?? workload.Created)
             && !WasPodJustDeleted(clues)
         )
         {
@@ -60,7 +63,7 @@ internal static class UnknownCause
         }
 
         // Each new leader starts Autopilot's times again.
-        if (clues.Set.Pods.Any(pod => clues.LogOf(pod).Count("New leader elected") >= 3))
+        if (clues.Set.Pods.Any(pod => clues.GetLog(pod).Count("New leader elected") >= 3))
         {
             return CreateCause(
                 "Leader",
@@ -71,7 +74,7 @@ internal static class UnknownCause
             );
         }
 
-        string[] lostVoters = [.. LostVoters(clues).Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
+        string[] lostVoters = [.. FindLostVoters(clues).Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
         if (lostVoters.Length == 0 || workload.HasOperation)
         {
             return null;
@@ -87,11 +90,11 @@ internal static class UnknownCause
     }
 
     /// <summary>Returns the voters that have no Pod in the set, and have not been healthy for a minute.</summary>
-    public static IEnumerable<ObservedPeer> LostVoters(Clues clues) =>
+    public static IEnumerable<ObservedPeer> FindLostVoters(Clues clues) =>
         from peer in clues.Set.Consul?.Peers ?? []
         join health in clues.Set.Consul?.Health ?? [] on peer.Id equals health.Id
-        where peer.IsVoter && !health.Healthy && clues.IsOld(health.StableSince)
-        where !clues.Set.Pods.Any(pod => pod.Name == peer.Name || clues.MemberOf(pod)?.NodeId == peer.Id)
+        where peer.IsVoter && !health.Healthy && clues.IsAtLeastAMinuteAgo(health.StableSince)
+        where !clues.Set.Pods.Any(pod => pod.Name == peer.Name || clues.FindMember(pod)?.NodeId == peer.Id)
         select peer;
 
     private static Cause CreateCause(string check, string detail, IReadOnlyList<string> servers, Suggestion fix) =>
@@ -105,7 +108,7 @@ internal static class UnknownCause
     private static string DescribeNoResponse(Clues clues)
     {
         string error = clues.Set.ConsulProblem?.TrimEnd('.') ?? "none";
-        return $"No server responds, although Consul has run {UnknownSuffix} The error is: {LogEnd.Quote(error)}";
+        return $"No server responds, although Consul has run {UnknownSuffix} The error is: {LogTail.Quote(error)}";
     }
 
     private static string DescribeNoLeader(Clues clues)
@@ -138,7 +141,7 @@ internal static class UnknownCause
         );
         bool hasRecentFailure =
             consul.Health is not null
-            && consul.Health.Any(server => !server.Healthy && !clues.IsOld(server.StableSince));
+            && consul.Health.Any(server => !server.Healthy && !clues.IsAtLeastAMinuteAgo(server.StableSince));
         return aliveCount > clues.Set.Pods.Count || hasRecentFailure;
     }
 
@@ -152,10 +155,10 @@ internal static class UnknownCause
 
         if (!pod.Running)
         {
-            return clues.IsOld(pod.ReadyChanged ?? pod.Created);
+            return clues.IsAtLeastAMinuteAgo(pod.ReadyChanged ?? pod.Created);
         }
 
-        if (clues.HealthOf(pod) is not { Healthy: true, StableSince: { } healthySince } health)
+        if (clues.FindHealth(pod) is not { Healthy: true, StableSince: { } healthySince } health)
         {
             return false;
         }

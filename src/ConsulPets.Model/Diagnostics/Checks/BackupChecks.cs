@@ -8,12 +8,12 @@ internal static class BackupChecks
     /// Checks whether the last backup succeeded. A set works without backups, so only a user who asked for a
     /// destination gets a failure.
     /// </summary>
-    public static CheckVerdict Backups(CheckSubject subject)
+    public static CheckVerdict CheckBackups(CheckSubject subject)
     {
         if (subject.Surroundings.Backups is { Failure: { } failure })
         {
             return failure.IsDenied
-                ? subject.Unreadable("the backups", failure)
+                ? subject.ReportUnreadable("the backups", failure)
                 : CheckVerdict.Warning($"Cannot read the backups. {Phrases.Sentence(failure.RecommendedAction)}", null);
         }
 

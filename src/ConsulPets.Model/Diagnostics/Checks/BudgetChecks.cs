@@ -8,7 +8,7 @@ internal static class BudgetChecks
         "ACLs prevent the readiness probe from seeing whether its server votes, so the probe only waits for a leader. "
         + "Add the setting 'acl.tokens.agent_recovery' to a JSON file in /consul/config or /consul/userconfig/*.";
 
-    public static CheckVerdict Budget(CheckSubject subject)
+    public static CheckVerdict CheckBudget(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
         if (workload.Kind == PetSetKind.DaemonSet)
@@ -18,7 +18,7 @@ internal static class BudgetChecks
 
         if (subject.Surroundings.Budgets.Value is not { } allBudgets)
         {
-            return subject.Unreadable("the disruption budgets", subject.Surroundings.Budgets.Failure);
+            return subject.ReportUnreadable("the disruption budgets", subject.Surroundings.Budgets.Failure);
         }
 
         ObservedBudget[] budgets =
@@ -135,7 +135,7 @@ internal static class BudgetChecks
             return $"{Warning} To change that, run: {change.ToCommandText(set)}";
         }
 
-        if (UpdateChecks.Outdated(subject.Observation).Count > 0)
+        if (UpdateChecks.FindOutdatedPods(subject.Observation).Count > 0)
         {
             return "Before a drain, complete the rollout.";
         }

@@ -16,13 +16,13 @@ internal static class CapacityChecks
     // seconds on a local disk.
     private const double RestoredBytesPerSecond = 100 * Mi;
 
-    public const string WhatFills = "Measure-ConsulSnapshot shows which data fills the servers.";
+    public const string MeasureDataAdvice = "Measure-ConsulSnapshot shows which data fills the servers.";
 
-    public static CheckVerdict Disk(CheckSubject subject)
+    public static CheckVerdict CheckDisk(CheckSubject subject)
     {
         if (subject.Surroundings.Disks.Value is not [_, ..] disks)
         {
-            return NotRead("the free space", subject.Surroundings.Disks.Failure);
+            return SkipAsUnreadable("the free space", subject.Surroundings.Disks.Failure);
         }
 
         // A tenth of a large or shared file system is still enough. A snapshot needs up to the size of the heap, and
@@ -48,8 +48,10 @@ internal static class CapacityChecks
         [
             .. lowDisks.Where(disk => disk.IsFull == fullestDisk.IsFull).Select(static disk => disk.Pod).Distinct(),
         ];
-        Suggestion? fix = MoreStorage(subject.Observation, subject.Surroundings.Limits, fullestDisk);
-        string advice = fix is null ? $" Free space on this file system, or enlarge it. {WhatFills}" : $" {WhatFills}";
+        Suggestion? fix = SuggestMoreStorage(subject.Observation, subject.Surroundings.Limits, fullestDisk);
+        string advice = fix is null
+            ? $" Free space on this file system, or enlarge it. {MeasureDataAdvice}"
+            : $" {MeasureDataAdvice}";
         return fullestDisk.IsFull
             ? CheckVerdict.Failed(
                 $"No space is left for {Phrases.List(servers)}, so Consul cannot write. {measurements}{advice}",
@@ -67,7 +69,7 @@ internal static class CapacityChecks
     /// Returns the command that doubles the volumes. Null if the file system is not that of a claim, or is much larger
     /// than it.
     /// </summary>
-    public static Suggestion? MoreStorage(PetSetObservation set, ObservedLimits limits, ObservedDisk disk)
+    public static Suggestion? SuggestMoreStorage(PetSetObservation set, ObservedLimits limits, ObservedDisk disk)
     {
         if (limits.Storage is not { } claimSize || !disk.IsDataFolder)
         {
@@ -79,11 +81,11 @@ internal static class CapacityChecks
         return matchesClaimSize && hasClaim ? new Suggestion.Change($" -StorageSize {FormatDoubled(claimSize)}") : null;
     }
 
-    public static CheckVerdict Memory(CheckSubject subject)
+    public static CheckVerdict CheckMemory(CheckSubject subject)
     {
         if (subject.Surroundings.Loads.Value is not [_, ..] loads)
         {
-            return NotRead("the metrics", subject.Surroundings.Loads.Failure);
+            return SkipAsUnreadable("the metrics", subject.Surroundings.Loads.Failure);
         }
 
         // A high peak alone can be garbage in the heap, and much reserved memory alone can be from the past.
@@ -121,8 +123,9 @@ internal static class CapacityChecks
         return servers.Length == 0
             ? CheckVerdict.Passed(measurements)
             : CheckVerdict.Warning(
-                $"Kubernetes may soon kill {Phrases.List(servers)} for lack of memory. {measurements} {WhatFills}",
-                HigherLimit(subject),
+                $"Kubernetes may soon kill {Phrases.List(servers)} for lack of memory. "
+                    + $"{measurements} {MeasureDataAdvice}",
+                SuggestHigherMemoryLimit(subject),
                 servers
             );
 
@@ -172,18 +175,18 @@ internal static class CapacityChecks
                 servers
             )
             : CheckVerdict.Warning(
-                $"{problem} The limit is {Phrases.Memory(limit.Bytes)}. {WhatFills}",
-                HigherLimit(subject),
+                $"{problem} The limit is {Phrases.Memory(limit.Bytes)}. {MeasureDataAdvice}",
+                SuggestHigherMemoryLimit(subject),
                 servers
             );
     }
 
     /// <summary>Returns the command that doubles the memory limit of the Pods.</summary>
-    public static Suggestion? HigherLimit(CheckSubject subject)
+    public static Suggestion? SuggestHigherMemoryLimit(CheckSubject subject)
     {
         ObservedLimits limits = subject.Surroundings.Limits;
         long? limit = subject.Observation.Pods.Max(static pod => pod.MemoryLimit?.Bytes) ?? limits.MemoryLimit;
-        JsonNode resources = MoreMemory(limits with { MemoryLimit = limit });
+        JsonNode resources = WithDoubledMemory(limits with { MemoryLimit = limit });
         return SuggestIfIdle(subject, new Suggestion.Change($" -Resources {resources}"));
     }
 
@@ -192,7 +195,7 @@ internal static class CapacityChecks
     /// them.
     /// </summary>
     /// <param name="minimumLimit">The smallest new limit.</param>
-    public static JsonNode MoreMemory(ObservedLimits limits, long minimumLimit = 0)
+    public static JsonNode WithDoubledMemory(ObservedLimits limits, long minimumLimit = 0)
     {
         JsonNode resources = limits.Resources?.DeepClone() ?? new JsonObject();
         DoubleMemory("requests", limits.MemoryRequest);
@@ -220,7 +223,7 @@ internal static class CapacityChecks
     /// Warns about a server that trails the leader, whatever the estimate from the metrics says. A server that has just
     /// started is exempt, because it is still receiving the data.
     /// </summary>
-    public static CheckVerdict CatchUp(CheckSubject subject)
+    public static CheckVerdict CheckCatchUp(CheckSubject subject)
     {
         foreach (ObservedPod pod in subject.Observation.Pods)
         {
@@ -229,13 +232,13 @@ internal static class CapacityChecks
                 continue;
             }
 
-            if (RaftCauses.Lag(subject.Observation, pod.Name) is { } lag)
+            if (RaftCauses.DescribeLag(subject.Observation, pod.Name) is { } lag)
             {
                 return CheckVerdict.Warning(lag, null, pod.Name);
             }
         }
 
-        return CatchUp(subject.Observation, subject.Surroundings.Loads);
+        return CheckCatchUp(subject.Observation, subject.Surroundings.Loads);
     }
 
     /// <summary>
@@ -243,7 +246,7 @@ internal static class CapacityChecks
     /// again (hashicorp/consul#9609). There is no command for this, because a new setting needs the restarts that are
     /// at risk.
     /// </summary>
-    public static CheckVerdict CatchUp(PetSetObservation set, Fact<IReadOnlyList<ObservedLoad>> loads)
+    public static CheckVerdict CheckCatchUp(PetSetObservation set, Fact<IReadOnlyList<ObservedLoad>> loads)
     {
         if (set.Consul?.Peers is [_])
         {
@@ -253,7 +256,7 @@ internal static class CapacityChecks
         ObservedLoad? leader = loads.Value?.FirstOrDefault(static load => load.Log is not null);
         if (leader?.Log is not { } log)
         {
-            return NotRead("the Raft metrics of a leader", loads.Failure);
+            return SkipAsUnreadable("the Raft metrics of a leader", loads.Failure);
         }
 
         // The age grows until the next snapshot, so only the share of the trailing entries counts. It covers more time
@@ -287,7 +290,7 @@ internal static class CapacityChecks
             );
     }
 
-    public static CheckVerdict NotRead(string dataName, ObservedFailure? failure)
+    public static CheckVerdict SkipAsUnreadable(string dataName, ObservedFailure? failure)
     {
         if (failure is null)
         {

@@ -4,7 +4,7 @@ namespace ConsulPets.Diagnostics;
 
 internal static class CertificateChecks
 {
-    public static CheckVerdict Servers(CheckSubject subject)
+    public static CheckVerdict CheckServerCertificates(CheckSubject subject)
     {
         Fact<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.Certificates;
         if (
@@ -15,16 +15,19 @@ internal static class CertificateChecks
             return unreadVerdict;
         }
 
-        CheckVerdict verdict = Servers(subject.Observation, certificates.Value!);
+        CheckVerdict verdict = CheckServerCertificates(subject.Observation, certificates.Value!);
         if (verdict.Result == CheckResult.Passed && subject.Surroundings.Rotations.Certificate)
         {
-            return Unfinished("certificate", $"Update-ConsulServerCertificate {subject.Name}");
+            return ReportUnfinishedRotation("certificate", $"Update-ConsulServerCertificate {subject.Name}");
         }
 
         return verdict;
     }
 
-    public static CheckVerdict Servers(PetSetObservation set, IReadOnlyList<ObservedCertificate> certificates)
+    public static CheckVerdict CheckServerCertificates(
+        PetSetObservation set,
+        IReadOnlyList<ObservedCertificate> certificates
+    )
     {
         var fix = new Suggestion.Configure($"Update-ConsulServerCertificate {set.Workload.Name}");
         CheckVerdict verdict = CheckExpiry(
@@ -55,7 +58,7 @@ internal static class CertificateChecks
         return verdict;
     }
 
-    public static CheckVerdict CA(CheckSubject subject)
+    public static CheckVerdict CheckCA(CheckSubject subject)
     {
         Fact<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.CACertificates;
         if (CheckReadable(subject, certificates, "no CA certificate was found") is { } unreadVerdict)
@@ -72,14 +75,14 @@ internal static class CertificateChecks
         );
         if (verdict.Result == CheckResult.Passed && subject.Surroundings.Rotations.CA)
         {
-            return Unfinished("CA", $"Update-ConsulCA {subject.Name}");
+            return ReportUnfinishedRotation("CA", $"Update-ConsulCA {subject.Name}");
         }
 
         return verdict;
     }
 
     /// <summary>Returns the result for a rotation that has started.</summary>
-    public static CheckVerdict Unfinished(string credentialName, ShellCommand command) =>
+    public static CheckVerdict ReportUnfinishedRotation(string credentialName, ShellCommand command) =>
         CheckVerdict.Warning(
             $"A rotation is in progress, or was interrupted. The previous {credentialName} can still be in use.",
             new Suggestion.Configure(command)
@@ -89,16 +92,16 @@ internal static class CertificateChecks
     /// Returns the result for an expired certificate. Servers then refuse new connections to each other, and cannot
     /// elect a leader.
     /// </summary>
-    public static CheckVerdict? Expired(CheckSubject subject)
+    public static CheckVerdict? FindExpired(CheckSubject subject)
     {
         IReadOnlyList<ObservedCertificate> serverCertificates = subject.Surroundings.Certificates.Value ?? [];
         if (serverCertificates.Any(IsExpired))
         {
-            return Servers(subject);
+            return CheckServerCertificates(subject);
         }
 
         IReadOnlyList<ObservedCertificate> caCertificates = subject.Surroundings.CACertificates.Value ?? [];
-        return caCertificates.Count > 0 && caCertificates.All(IsExpired) ? CA(subject) : null;
+        return caCertificates.Count > 0 && caCertificates.All(IsExpired) ? CheckCA(subject) : null;
 
         bool IsExpired(ObservedCertificate certificate) => certificate.NotAfter <= subject.Observation.Taken;
     }
@@ -121,7 +124,7 @@ internal static class CertificateChecks
 
         return certificates.Failure is null
             ? CheckVerdict.Warning($"The expiry date is unknown, because {reasonIfEmpty}.", null)
-            : subject.Unreadable("the certificates", certificates.Failure);
+            : subject.ReportUnreadable("the certificates", certificates.Failure);
     }
 
     private static CheckVerdict CheckExpiry(

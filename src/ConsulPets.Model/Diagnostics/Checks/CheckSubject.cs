@@ -21,13 +21,13 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             }
         );
 
-    public IReadOnlyList<StalePet> Stale { get; } = StaleRules.Find(observation);
+    public IReadOnlyList<StalePet> StaleEntries { get; } = StaleRules.Find(observation);
 
     /// <summary>Why there is no leader. Null if there is one, or if the reason is unknown.</summary>
     public LeaderDiagnosis? Diagnosis { get; } = LeaderDiagnosis.Of(observation);
 
     /// <summary>The servers that run, but are not connected to the others.</summary>
-    public IReadOnlyList<ObservedServer> Alone { get; } = GossipRejoin.Alone(observation);
+    public IReadOnlyList<ObservedServer> IsolatedServers { get; } = GossipRejoin.Alone(observation);
 
     public ObservedWorkload Workload => Observation.Workload;
 
@@ -38,19 +38,19 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>
     /// Whether a Pod cannot start without help. Then other commands than the one for this Pod do not help.
     /// </summary>
-    public bool HasFailedPod => PodChecks.Failed(this).Count > 0;
+    public bool HasFailedPod => PodChecks.FindFailedPods(this).Count > 0;
 
     /// <summary>
     /// Returns whether a server runs alone. The check 'Members' then suggests the command, and a restart does not help.
     /// </summary>
-    public bool IsAlone(ObservedPod pod) => Alone.Any(server => server.Pod == pod.Name);
+    public bool IsIsolated(ObservedPod pod) => IsolatedServers.Any(server => server.Pod == pod.Name);
 
     public bool IsStarting(ObservedPod pod) => Observation.Taken - pod.Started < PetSetHealth.LongestStart;
 
     public bool HasLeader => Observation.Consul is { HasLeader: true };
 
     /// <summary>Returns the command that waits until the pet set recovers, or null if waiting does not help.</summary>
-    public Suggestion? Wait()
+    public Suggestion? SuggestWait()
     {
         WaitCondition condition = PetSetHealth.IsUpdating(Observation) ? WaitCondition.Updated : WaitCondition.Stable;
         if (HasFailedPod || LeaderDiagnosis.HasLasted(Observation))
@@ -62,9 +62,9 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     }
 
     /// <summary>Returns the command for a server that Consul reports as unhealthy.</summary>
-    public Suggestion? Recover(ObservedPod pod)
+    public Suggestion? SuggestRecovery(ObservedPod pod)
     {
-        if (IsAlone(pod))
+        if (IsIsolated(pod))
         {
             return null;
         }
@@ -73,7 +73,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
         bool needsRestart = isUp && !IsStarting(pod) && !HasFailedPod;
         if (!needsRestart)
         {
-            return Wait();
+            return SuggestWait();
         }
 
         if (HasQuorumWithout(pod))
@@ -87,13 +87,13 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>
     /// Returns the command that scales the pet set up again. Without a recorded size, it needs the number of volumes.
     /// </summary>
-    public Suggestion Resume()
+    public Suggestion SuggestResume()
     {
         int volumes = Observation.Claims.Select(static claim => claim.Ordinal).OfType<int>().Distinct().Count();
         return new Suggestion.Resume(Workload.HasOperation || volumes == 0 ? null : volumes);
     }
 
-    public CheckVerdict Unreadable(string dataName, ObservedFailure? failure) =>
+    public CheckVerdict ReportUnreadable(string dataName, ObservedFailure? failure) =>
         failure?.ErrorId switch
         {
             null => CheckVerdict.Unknown($"Cannot read {dataName}."),
@@ -111,20 +111,22 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// Returns why a check cannot use Consul's data, or null if it can. The check 'Consul' or 'Leader' reports the
     /// cause and the command, so the text is short.
     /// </summary>
-    public CheckVerdict? ConsulUnknown(bool needsRaft = true) =>
+    public CheckVerdict? CheckConsulIsReadable(bool needsRaft = true) =>
         Observation.Consul switch
         {
-            null => NotRead(Observation.ConsulRefusal is null ? "No server responds." : "Cannot read Consul's state."),
-            { FilteredByAcls: true } => NotRead("ACLs hide some results."),
+            null => ReportMissingData(
+                Observation.ConsulRefusal is null ? "No server responds." : "Cannot read Consul's state."
+            ),
+            { FilteredByAcls: true } => ReportMissingData("ACLs hide some results."),
             { HasLeader: false } when needsRaft => CheckVerdict.Unknown("There is no leader."),
-            { Peers: null } when needsRaft => NotRead("The Raft configuration is unknown."),
+            { Peers: null } when needsRaft => ReportMissingData("The Raft configuration is unknown."),
             _ => null,
         };
 
     /// <summary>
     /// Returns the result of a check without Consul's data: Skipped if a permission is missing, otherwise Unknown.
     /// </summary>
-    public CheckVerdict NotRead(string detail)
+    public CheckVerdict ReportMissingData(string detail)
     {
         bool isAccessDenied = Observation.ConsulRefusal is { IsDenied: true };
         bool isRestrictedByAcls = Observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
@@ -160,6 +162,6 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
         }
 
         return Surroundings.Update.IsOnDelete
-            || UpdateChecks.Outdated(Observation).Any(pod => UpdateChecks.IsBelowPartition(Workload, pod));
+            || UpdateChecks.FindOutdatedPods(Observation).Any(pod => UpdateChecks.IsBelowPartition(Workload, pod));
     }
 }

@@ -4,7 +4,7 @@ namespace ConsulPets.Diagnostics;
 internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fix, IReadOnlyList<string> Target)
 {
     /// <summary>Why the command of the check is not suggested. Null if it is, or if the check has none.</summary>
-    public string? Withheld { get; init; }
+    public string? WithheldFixReason { get; init; }
 
     /// <summary>
     /// Whether the check passes with a detail that can explain why an application fails. It then comes before the
@@ -17,7 +17,7 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     /// </summary>
     public bool IsMinor { get; init; }
 
-    public static CheckVerdict Of(Cause cause) => new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers);
+    public static CheckVerdict FromCause(Cause cause) => new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers);
 
     public static CheckVerdict Passed(string detail) => new(CheckResult.Passed, detail, null, []);
 

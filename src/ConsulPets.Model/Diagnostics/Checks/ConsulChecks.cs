@@ -2,7 +2,7 @@ namespace ConsulPets.Diagnostics;
 
 internal static class ConsulChecks
 {
-    public static CheckVerdict Consul(CheckSubject subject)
+    public static CheckVerdict CheckConsul(CheckSubject subject)
     {
         PetSetObservation observation = subject.Observation;
         if (observation.Workload.Replicas == 0)
@@ -12,13 +12,13 @@ internal static class ConsulChecks
                     "No node accepts the Pods.",
                     new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true)
                 )
-                : CheckVerdict.Failed("The pet set is suspended.", subject.Resume());
+                : CheckVerdict.Failed("The pet set is suspended.", subject.SuggestResume());
         }
 
         // Unlike other checks, this one is never skipped. Otherwise, a gate would pass although nothing shows that the
         // set has a quorum.
         bool isRestrictedByAcls = observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
-        if (isRestrictedByAcls && WanChecks.Replication(subject) is { Error: not null })
+        if (isRestrictedByAcls && WanChecks.FindReplicationStatus(subject) is { Error: not null })
         {
             return CheckVerdict.Unknown(
                 "Cannot read Consul's state, because the servers cannot verify the tokens of "
@@ -72,7 +72,7 @@ internal static class ConsulChecks
     {
         if (subject.Observation.ConsulRefusal is { } refusal)
         {
-            return subject.Unreadable("Consul's state", refusal) with
+            return subject.ReportUnreadable("Consul's state", refusal) with
             {
                 Result = CheckResult.Unknown,
                 Fix = refusal.ErrorId == ErrorId.KubernetesForbidden ? null : subject.RetryWithToken,
@@ -83,13 +83,13 @@ internal static class ConsulChecks
         return CheckVerdict.Failed($"No server responds: {problem.TrimEnd('.')}.", SuggestLogsOrWait(subject));
     }
 
-    public static CheckVerdict Leader(CheckSubject subject)
+    public static CheckVerdict CheckLeader(CheckSubject subject)
     {
         PetSetObservation observation = subject.Observation;
         bool isElecting =
             observation.Consul is not { HasLeader: true }
             && subject.Diagnosis?.Loss is null or LeaderLoss.Election or LeaderLoss.NotJoined;
-        if (isElecting && CertificateChecks.Expired(subject) is { } expiryVerdict)
+        if (isElecting && CertificateChecks.FindExpired(subject) is { } expiryVerdict)
         {
             return expiryVerdict with
             {
@@ -105,7 +105,7 @@ internal static class ConsulChecks
 
         if (observation.Consul is not { } consul)
         {
-            return subject.ConsulUnknown()!;
+            return subject.CheckConsulIsReadable()!;
         }
 
         if (consul.HasLeader)
@@ -121,18 +121,21 @@ internal static class ConsulChecks
             return CheckVerdict.Failed(
                 "The first election has not taken place. "
                     + $"{aliveCount} of {observation.Workload.Replicas} servers have joined.",
-                subject.Wait()
+                subject.SuggestWait()
             );
         }
 
         string reason = consul.Quorum is { HasQuorum: false } quorum
             ? $"Quorum is lost: {quorum.Summary}"
             : "The servers have not elected a leader yet.";
-        return CheckVerdict.Failed($"There is no leader, so Consul cannot accept writes. {reason}", subject.Wait());
+        return CheckVerdict.Failed(
+            $"There is no leader, so Consul cannot accept writes. {reason}",
+            subject.SuggestWait()
+        );
     }
 
     // The checks 'Voters' and 'Pods' suggest the command.
-    public static CheckVerdict Quorum(CheckSubject subject)
+    public static CheckVerdict CheckQuorum(CheckSubject subject)
     {
         RaftQuorum? quorum = subject.Observation.Consul?.Quorum;
         if (
@@ -142,11 +145,11 @@ internal static class ConsulChecks
         {
             return CheckVerdict.Failed(
                 $"Quorum is lost: {quorum.Summary}",
-                subject.Diagnosis is null ? subject.Wait() : null
+                subject.Diagnosis is null ? subject.SuggestWait() : null
             );
         }
 
-        if (subject.ConsulUnknown() is { } unreadVerdict)
+        if (subject.CheckConsulIsReadable() is { } unreadVerdict)
         {
             return unreadVerdict;
         }
@@ -164,7 +167,7 @@ internal static class ConsulChecks
             // slow as unhealthy.
             < 0 => CheckVerdict.Failed(
                 $"According to Autopilot, {quorum.Summary} There is still a leader, but writes can be slow or fail.",
-                subject.Wait()
+                subject.SuggestWait()
             ),
             _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict.Warning(
                 $"{quorum.Summary} If one fails, quorum is lost. Use at least 3 servers.",
@@ -174,9 +177,9 @@ internal static class ConsulChecks
         };
     }
 
-    public static CheckVerdict Voters(CheckSubject subject)
+    public static CheckVerdict CheckVoters(CheckSubject subject)
     {
-        if (subject.ConsulUnknown() is { } unreadVerdict)
+        if (subject.CheckConsulIsReadable() is { } unreadVerdict)
         {
             return unreadVerdict;
         }
@@ -206,7 +209,7 @@ internal static class ConsulChecks
             );
             return CheckVerdict.Failed(
                 $"Not healthy: {Phrases.List(names)}.",
-                pod is null ? null : subject.Recover(pod),
+                pod is null ? null : subject.SuggestRecovery(pod),
                 names
             );
         }
@@ -233,16 +236,20 @@ internal static class ConsulChecks
         ObservedPod? overduePod = pods.FirstOrDefault(pod => !subject.IsStarting(pod));
         if (overduePod is not null)
         {
-            return CheckVerdict.Failed($"Not a voter: {Phrases.List(names)}.", subject.Recover(overduePod), names);
+            return CheckVerdict.Failed(
+                $"Not a voter: {Phrases.List(names)}.",
+                subject.SuggestRecovery(overduePod),
+                names
+            );
         }
 
         bool areJoining = pods.All(pod => PetSetHealth.IsJoining(subject.Observation, pod));
         string problem = areJoining ? "Not a voter yet" : "Not a voter";
-        return CheckVerdict.Warning($"{problem}: {Phrases.List(names)}.", subject.Wait(), names);
+        return CheckVerdict.Warning($"{problem}: {Phrases.List(names)}.", subject.SuggestWait(), names);
     }
 
     private static CheckVerdict ReportUnknownHealth(CheckSubject subject) =>
-        subject.NotRead("The health of the servers is unknown.");
+        subject.ReportMissingData("The health of the servers is unknown.");
 
     // A server that refuses old data needs a minute to exit, and its log advises to delete the data.
     private static Suggestion? SuggestLogsOrWait(CheckSubject subject)
@@ -250,14 +257,14 @@ internal static class ConsulChecks
         bool areAllStarting = subject.Observation.Pods.Count > 0 && subject.Observation.Pods.All(subject.IsStarting);
         if (subject.HasFailedPod || areAllStarting)
         {
-            return subject.Wait();
+            return subject.SuggestWait();
         }
 
         ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(static pod => !pod.Ready)
             ?? subject.Observation.Pods.FirstOrDefault();
         return pod is null
             ? new Suggestion.Show($"kubectl describe {subject.KubectlName}")
-            : PodChecks.Logs(subject.Workload, pod);
+            : PodChecks.SuggestLogs(subject.Workload, pod);
     }
 
     private static string DescribeProblem(ObservedConsul consul) =>

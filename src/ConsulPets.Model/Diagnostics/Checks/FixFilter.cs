@@ -46,7 +46,7 @@ internal sealed class FixFilter(CheckSubject subject)
         verdict with
         {
             Fix = null,
-            Withheld = $"{verdict.Fix!.ToCommandText(set.Workload)} is not suggested, because {reason}",
+            WithheldFixReason = $"{verdict.Fix!.ToCommandText(set.Workload)} is not suggested, because {reason}",
         };
 
     // The symptoms of a cause keep their results, and suggest nothing. An unknown cause explains nothing.
@@ -99,7 +99,7 @@ internal sealed class FixFilter(CheckSubject subject)
             return null;
         }
 
-        if (set.Cause is null && Progress.Of(set) is { } progress)
+        if (set.Cause is null && Progress.DescribeLatest(set) is { } progress)
         {
             return verdict with { Detail = $"{verdict.Detail} {progress}" };
         }
@@ -113,14 +113,14 @@ internal sealed class FixFilter(CheckSubject subject)
     {
         bool isOnDelete = subject.Surroundings.Update.IsOnDelete;
         Suggestion fix = verdict.Fix!;
-        if (fix is Suggestion.Change || SuggestionRules.Refusal(fix, set, isOnDelete) is not { } refusal)
+        if (fix is Suggestion.Change || SuggestionRules.FindRefusal(fix, set, isOnDelete) is not { } refusal)
         {
             return null;
         }
 
         PlanRefusal? remainingRefusal =
             refusal.ErrorId == ErrorId.PetSetChanged
-                ? SuggestionRules.Refusal(fix, set, isOnDelete, force: true)
+                ? SuggestionRules.FindRefusal(fix, set, isOnDelete, force: true)
                 : refusal;
         return remainingRefusal?.ErrorId switch
         {

@@ -5,16 +5,16 @@ namespace ConsulPets.Diagnostics;
 
 internal static class MemberChecks
 {
-    public static CheckVerdict Members(CheckSubject subject)
+    public static CheckVerdict CheckMembers(CheckSubject subject)
     {
-        if (subject.ConsulUnknown(needsRaft: false) is { } unreadVerdict)
+        if (subject.CheckConsulIsReadable(needsRaft: false) is { } unreadVerdict)
         {
             return unreadVerdict;
         }
 
         ObservedMember[] servers = [.. subject.Observation.Consul!.Members.Where(static member => member.IsServer)];
         int aliveCount = servers.Count(static member => member.Status == ConsulMemberStatus.Alive);
-        return NotConnected(subject.Observation)
+        return CheckIsolatedServers(subject.Observation)
             ?? CheckFailedServers(subject, servers)
             ?? CheckLeavingServers(subject)
             ?? CheckMissingServers(subject, aliveCount)
@@ -64,7 +64,7 @@ internal static class MemberChecks
             subject.Matcher.Member(pod)!.Status == ConsulMemberStatus.Leaving ? set.Consul!.AnsweredBy : "the leader";
         return CheckVerdict.Failed(
             $"{pod.Name} runs, but {reporter} reports it as leaving.",
-            subject.Recover(pod),
+            subject.SuggestRecovery(pod),
             pod.Name
         );
     }
@@ -88,8 +88,8 @@ internal static class MemberChecks
             + $"Missing: {Phrases.List(names)}.";
         ObservedPod? overduePod = missingPods.FirstOrDefault(pod => !subject.IsStarting(pod));
         return overduePod is null
-            ? CheckVerdict.Warning(detail, subject.Wait(), names)
-            : CheckVerdict.Failed(detail, subject.Recover(overduePod), names);
+            ? CheckVerdict.Warning(detail, subject.SuggestWait(), names)
+            : CheckVerdict.Failed(detail, subject.SuggestRecovery(overduePod), names);
     }
 
     private static CheckVerdict CheckServerCount(CheckSubject subject, ObservedMember[] servers, int aliveCount)
@@ -134,7 +134,7 @@ internal static class MemberChecks
     /// <summary>
     /// Returns the result for servers that still run alone after their start. Null if there are none.
     /// </summary>
-    public static CheckVerdict? NotConnected(PetSetObservation set)
+    public static CheckVerdict? CheckIsolatedServers(PetSetObservation set)
     {
         ObservedServer[] isolatedServers = [.. GossipRejoin.Alone(set).Where(HadTimeToJoin)];
         if (isolatedServers is not [var firstServer, ..])
@@ -162,16 +162,16 @@ internal static class MemberChecks
         }
     }
 
-    public static CheckVerdict NodeNames(CheckSubject subject) =>
-        SameName(subject.Observation)
-        ?? subject.ConsulUnknown(needsRaft: false)
+    public static CheckVerdict CheckNodeNames(CheckSubject subject) =>
+        FindDuplicateName(subject.Observation)
+        ?? subject.CheckConsulIsReadable(needsRaft: false)
         ?? CheckVerdict.Passed("All node names are unique.");
 
     /// <summary>
     /// Returns the result for servers with the same node name. Gossip accepts only one of them. Null if all names are
     /// unique.
     /// </summary>
-    public static CheckVerdict? SameName(PetSetObservation set)
+    public static CheckVerdict? FindDuplicateName(PetSetObservation set)
     {
         IGrouping<string, string>? duplicate = set
             .Servers.Where(static server => server.Member is not null)
@@ -195,14 +195,14 @@ internal static class MemberChecks
         );
     }
 
-    public static CheckVerdict RaftPeers(CheckSubject subject)
+    public static CheckVerdict CheckRaftPeers(CheckSubject subject)
     {
-        if (subject.ConsulUnknown() is { } unreadVerdict)
+        if (subject.CheckConsulIsReadable() is { } unreadVerdict)
         {
             return unreadVerdict;
         }
 
-        if (StalePeers(subject.Observation) is { } staleVerdict)
+        if (CheckStalePeers(subject.Observation) is { } staleVerdict)
         {
             return staleVerdict;
         }
@@ -219,13 +219,13 @@ internal static class MemberChecks
             ? CheckVerdict.Unknown(
                 $"Not in gossip: {Phrases.List(unmatchedIds)}. "
                     + "Such a Raft peer might belong to a server that has not joined yet.",
-                subject.Wait()
+                subject.SuggestWait()
             )
             : CheckVerdict.Passed("All Raft peers are in gossip.");
     }
 
     /// <summary>Returns the result for Raft peers without a server. Null if there are none.</summary>
-    public static CheckVerdict? StalePeers(PetSetObservation set)
+    public static CheckVerdict? CheckStalePeers(PetSetObservation set)
     {
         IReadOnlyList<StalePet> staleEntries = StaleRules.Find(set);
         ObservedPeer[] stalePeers =
@@ -249,9 +249,9 @@ internal static class MemberChecks
     /// Raft takes two members with one node ID for one server. Members that left do not count, as in Consul
     /// (hashicorp/consul, agent/consul/merge.go).
     /// </summary>
-    public static CheckVerdict NodeIds(CheckSubject subject)
+    public static CheckVerdict CheckNodeIds(CheckSubject subject)
     {
-        if (subject.ConsulUnknown(needsRaft: false) is { } unreadVerdict)
+        if (subject.CheckConsulIsReadable(needsRaft: false) is { } unreadVerdict)
         {
             return unreadVerdict;
         }
@@ -314,12 +314,12 @@ internal static class MemberChecks
         );
         if (pod is not null)
         {
-            return subject.Recover(pod);
+            return subject.SuggestRecovery(pod);
         }
 
         // A server outside the set can return. Only its owner knows.
         return PetName.Ordinal(member.Name, subject.Name) is { } ordinal && subject.Workload.Wants(ordinal)
-            ? subject.Wait()
+            ? subject.SuggestWait()
             : SuggestShowMembers(subject, [member]);
     }
 
@@ -349,5 +349,5 @@ internal static class MemberChecks
     }
 
     private static bool IsStale(CheckSubject subject, ObservedMember member) =>
-        subject.Stale.Any(entry => entry.Kind == StalePetKind.Member && entry.Name == member.Name);
+        subject.StaleEntries.Any(entry => entry.Kind == StalePetKind.Member && entry.Name == member.Name);
 }

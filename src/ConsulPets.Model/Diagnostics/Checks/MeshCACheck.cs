@@ -14,7 +14,7 @@ internal static class MeshCACheck
                     $"No service can get a mesh certificate. {failure.Message}",
                     null
                 ),
-                var failure => CapacityChecks.NotRead("the mesh CA", failure),
+                var failure => CapacityChecks.SkipAsUnreadable("the mesh CA", failure),
             };
         }
 
@@ -68,17 +68,17 @@ internal static class MeshCACheck
     private static CheckVerdict ReportMissingRoot(CheckSubject subject)
     {
         LogLine? error = subject
-            .Surroundings.Serving.Logs.SelectMany(RepeatedLine.Current)
+            .Surroundings.Serving.Logs.SelectMany(RepeatedLine.GetCurrentWarnings)
             .Where(static line => line.Level >= ConsulLogLevel.Error)
             .Where(static line => line.Text.Contains("initialize Connect CA", StringComparison.OrdinalIgnoreCase))
             .MaxBy(static line => line.Time);
-        bool hasJustStarted = !subject.Observation.Pods.Any(pod => subject.Clues.IsOld(pod.RunningSince));
+        bool hasJustStarted = !subject.Observation.Pods.Any(pod => subject.Clues.IsAtLeastAMinuteAgo(pod.RunningSince));
         if (hasJustStarted && error is null)
         {
             return CheckVerdict.Skipped("The service mesh has no CA yet.");
         }
 
-        string? quotation = error is null ? null : $"The leader logs: {LogEnd.Quote(error.Text)} ";
+        string? quotation = error is null ? null : $"The leader logs: {LogTail.Quote(error.Text)} ";
         return CheckVerdict.Failed(
             "No service can get a mesh certificate, because the mesh has no CA. "
                 + quotation

@@ -6,7 +6,7 @@ internal static class NodeChecks
 {
     private const string Hostname = PlacementRules.Hostname;
 
-    public static CheckVerdict Nodes(CheckSubject subject)
+    public static CheckVerdict CheckNodes(CheckSubject subject)
     {
         int replicas = subject.Workload.Replicas;
         if (subject.Workload.Kind == PetSetKind.DaemonSet)
@@ -33,7 +33,7 @@ internal static class NodeChecks
 
             return usedNodeCount >= replicas && placement.Rules.All(static rule => rule.TopologyKey == Hostname)
                 ? CheckVerdict.Passed($"The servers run on {Phrases.Count(usedNodeCount, "node")}.")
-                : subject.Unreadable("the nodes", subject.Surroundings.Nodes.Failure);
+                : subject.ReportUnreadable("the nodes", subject.Surroundings.Nodes.Failure);
         }
 
         ObservedNode[] suitableNodes = [.. nodes.Where(node => PlacementRules.Suits(node, placement))];
@@ -72,7 +72,7 @@ internal static class NodeChecks
         return maxServersPerDomain <= new RaftQuorum(replicas, replicas).Tolerance;
     }
 
-    public static CheckVerdict Spread(CheckSubject subject)
+    public static CheckVerdict CheckSpread(CheckSubject subject)
     {
         ObservedPod[] scheduledPods = [.. subject.Observation.Pods.Where(static pod => pod.Node is not null)];
         IGrouping<string?, ObservedPod>? busiestNode = scheduledPods

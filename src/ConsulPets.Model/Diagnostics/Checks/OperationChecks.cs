@@ -8,7 +8,7 @@ internal static class OperationChecks
     /// Reports an operation that was interrupted, or that another command is running. Other checks can be wrong until
     /// it is complete.
     /// </summary>
-    public static CheckVerdict Operation(CheckSubject subject)
+    public static CheckVerdict CheckOperation(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
         if (workload.Repaired is { } repairedServer)
@@ -39,7 +39,7 @@ internal static class OperationChecks
             ? $"{operation} is paused after {canary}, as its command requested. "
                 + $"Continue it only if that server works as expected.{undoAdvice}"
             : $"{operation} is in progress, or was interrupted.";
-        if (!subject.HasLeader && ConsulChecks.Leader(subject).Fix is { MakesChanges: true } leaderFix)
+        if (!subject.HasLeader && ConsulChecks.CheckLeader(subject).Fix is { MakesChanges: true } leaderFix)
         {
             return CheckVerdict.Warning($"{detail} The operation cannot continue without a leader.", leaderFix);
         }
@@ -63,7 +63,7 @@ internal static class OperationChecks
         }
 
         bool isRollout = state.Kind is OperationKind.Update or OperationKind.Undo;
-        if (isRollout && PodChecks.Pods(subject).Fix is Suggestion.Update update)
+        if (isRollout && PodChecks.CheckPods(subject).Fix is Suggestion.Update update)
         {
             return update;
         }
@@ -90,5 +90,6 @@ internal static class OperationChecks
     }
 
     private static bool NeedsRollback(CheckSubject subject) =>
-        PodChecks.Pods(subject).Fix is Suggestion.Undo || PodChecks.Image(subject.Observation).Fix is Suggestion.Undo;
+        PodChecks.CheckPods(subject).Fix is Suggestion.Undo
+        || PodChecks.CheckImage(subject.Observation).Fix is Suggestion.Undo;
 }

@@ -12,39 +12,39 @@ internal static class PetSetChecks
 
     private static readonly Check[] Checks =
     [
-        new("Operation", OperationChecks.Operation),
+        new("Operation", OperationChecks.CheckOperation),
         new(ServingCheck.Name, ServingCheck.Run, ApplicationsFail),
-        new("Consul", ConsulChecks.Consul, QuorumAtRisk, IsSymptom: true),
-        new("NodeNames", MemberChecks.NodeNames, QuorumAtRisk + 1),
-        new("Leader", ConsulChecks.Leader, QuorumAtRisk + 2, IsSymptom: true),
-        new("Quorum", ConsulChecks.Quorum, QuorumAtRisk + 3, IsSymptom: true),
-        new("Voters", ConsulChecks.Voters, QuorumAtRisk + 4, IsSymptom: true),
-        new("Pods", PodChecks.Pods, QuorumAtRisk + 5, IsSymptom: true),
-        new("Image", static subject => PodChecks.Image(subject.Observation), QuorumAtRisk + 6),
-        new("Members", MemberChecks.Members, QuorumAtRisk + 7, IsSymptom: true),
-        new("RaftPeers", MemberChecks.RaftPeers, QuorumAtRisk + 8, IsSymptom: true),
-        new("NodeIds", MemberChecks.NodeIds, QuorumAtRisk + 9),
-        new("Wan", WanChecks.Wan, ApplicationsFail + 2),
-        new("Update", UpdateChecks.Update, QuorumAtRisk + 10, IsSymptom: true),
-        new("Versions", UpdateChecks.Versions, QuorumAtRisk + 11, IsSymptom: true),
-        new("Source", UpdateChecks.Source),
-        new("MinQuorum", SizeChecks.MinQuorum),
-        new("BootstrapExpect", SizeChecks.BootstrapExpect),
-        new("Size", SizeChecks.Size),
-        new("Nodes", NodeChecks.Nodes),
-        new("Spread", NodeChecks.Spread),
-        new("Budget", BudgetChecks.Budget),
-        new("Volumes", VolumeChecks.Volumes, DataAtRisk + 1),
-        new("Disk", CapacityChecks.Disk, BreaksLater, IsSymptom: true),
-        new("Memory", CapacityChecks.Memory, BreaksLater + 1, IsSymptom: true),
-        new("CatchUp", CapacityChecks.CatchUp, BreaksLater + 2),
+        new("Consul", ConsulChecks.CheckConsul, QuorumAtRisk, IsSymptom: true),
+        new("NodeNames", MemberChecks.CheckNodeNames, QuorumAtRisk + 1),
+        new("Leader", ConsulChecks.CheckLeader, QuorumAtRisk + 2, IsSymptom: true),
+        new("Quorum", ConsulChecks.CheckQuorum, QuorumAtRisk + 3, IsSymptom: true),
+        new("Voters", ConsulChecks.CheckVoters, QuorumAtRisk + 4, IsSymptom: true),
+        new("Pods", PodChecks.CheckPods, QuorumAtRisk + 5, IsSymptom: true),
+        new("Image", static subject => PodChecks.CheckImage(subject.Observation), QuorumAtRisk + 6),
+        new("Members", MemberChecks.CheckMembers, QuorumAtRisk + 7, IsSymptom: true),
+        new("RaftPeers", MemberChecks.CheckRaftPeers, QuorumAtRisk + 8, IsSymptom: true),
+        new("NodeIds", MemberChecks.CheckNodeIds, QuorumAtRisk + 9),
+        new("Wan", WanChecks.CheckWan, ApplicationsFail + 2),
+        new("Update", UpdateChecks.CheckUpdate, QuorumAtRisk + 10, IsSymptom: true),
+        new("Versions", UpdateChecks.CheckVersions, QuorumAtRisk + 11, IsSymptom: true),
+        new("Source", UpdateChecks.CheckSource),
+        new("MinQuorum", SizeChecks.CheckMinQuorum),
+        new("BootstrapExpect", SizeChecks.CheckBootstrapExpect),
+        new("Size", SizeChecks.CheckSize),
+        new("Nodes", NodeChecks.CheckNodes),
+        new("Spread", NodeChecks.CheckSpread),
+        new("Budget", BudgetChecks.CheckBudget),
+        new("Volumes", VolumeChecks.CheckVolumes, DataAtRisk + 1),
+        new("Disk", CapacityChecks.CheckDisk, BreaksLater, IsSymptom: true),
+        new("Memory", CapacityChecks.CheckMemory, BreaksLater + 1, IsSymptom: true),
+        new("CatchUp", CapacityChecks.CheckCatchUp, BreaksLater + 2),
         new("MeshCA", MeshCACheck.Run, BreaksLater + 6),
-        new("Backups", BackupChecks.Backups, BreaksLater + 8),
-        new("Certificates", CertificateChecks.Servers, BreaksLater + 4),
-        new("CA", CertificateChecks.CA, BreaksLater + 5),
-        new("Protection", SecretChecks.Protection, BreaksLater + 9),
-        new("GossipKey", SecretChecks.GossipKey, BreaksLater + 7),
-        new("AgentTokens", SecretChecks.AgentTokens, ApplicationsFail + 3),
+        new("Backups", BackupChecks.CheckBackups, BreaksLater + 8),
+        new("Certificates", CertificateChecks.CheckServerCertificates, BreaksLater + 4),
+        new("CA", CertificateChecks.CheckCA, BreaksLater + 5),
+        new("Protection", SecretChecks.CheckProtection, BreaksLater + 9),
+        new("GossipKey", SecretChecks.CheckGossipKey, BreaksLater + 7),
+        new("AgentTokens", SecretChecks.CheckAgentTokens, ApplicationsFail + 3),
         new("Writes", WritesCheck.Run, ApplicationsFail + 4),
         new("Elections", ElectionsCheck.Run, ApplicationsFail + 5, IsSymptom: true),
         // 'Serving' quotes the errors of a peering without its reason.
@@ -55,18 +55,18 @@ internal static class PetSetChecks
             ColdStartCheck.Name,
             static subject => ColdStartCheck.Run(subject, subject.Surroundings.ColdStart!),
             BreaksLater + 3,
-            Needs: static surroundings => surroundings.ColdStart
+            GetRequiredData: static surroundings => surroundings.ColdStart
         ),
         new(
             DataCheck.Name,
             static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data),
             DataAtRisk,
-            Needs: static surroundings => surroundings.Deep
+            GetRequiredData: static surroundings => surroundings.Deep
         ),
-        new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, Needs: static surroundings =>
+        new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, GetRequiredData: static surroundings =>
             surroundings.Deep
         ),
-        new(MeshCheck.Name, MeshCheck.Run, Needs: static surroundings => surroundings.Deep),
+        new(MeshCheck.Name, MeshCheck.Run, GetRequiredData: static surroundings => surroundings.Deep),
     ];
 
     /// <summary>Scripts rely on these names.</summary>
@@ -79,16 +79,18 @@ internal static class PetSetChecks
     public static IReadOnlyList<ConsulPetSetCheck> Run(
         PetSetObservation observation,
         PetSetSurroundings surroundings
-    ) => [.. Judge(observation, surroundings).Select(check => Result(check.Name, check.Verdict, observation))];
+    ) => [.. Evaluate(observation, surroundings).Select(check => CreateResult(check.Name, check.Verdict, observation))];
 
     /// <inheritdoc cref="Run"/>
-    public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Judge(
+    public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Evaluate(
         PetSetObservation observation,
         PetSetSurroundings surroundings
     )
     {
         var subject = new CheckSubject(observation, surroundings);
-        IEnumerable<Check> checks = Checks.Where(check => check.Needs is null || check.Needs(surroundings) is not null);
+        IEnumerable<Check> checks = Checks.Where(check =>
+            check.GetRequiredData is null || check.GetRequiredData(surroundings) is not null
+        );
         (Check Check, CheckVerdict Verdict)[] results = [.. checks.Select(check => (check, check.Run(subject)))];
         bool hasFailedCheck = results.Any(static result =>
             result.Verdict.Result is CheckResult.Failed or CheckResult.Unknown
@@ -115,7 +117,7 @@ internal static class PetSetChecks
     /// <summary>
     /// Returns whether a pet set works. Warnings and skipped checks do not count, except for the answer to -ColdStart.
     /// </summary>
-    public static bool AllWell(IEnumerable<ConsulPetSetCheck> checks) =>
+    public static bool IsSuccess(IEnumerable<ConsulPetSetCheck> checks) =>
         checks.All(static check =>
             check
                 is { Result: CheckResult.Passed or CheckResult.Skipped }
@@ -128,7 +130,7 @@ internal static class PetSetChecks
     public static bool IsUnanswered(ConsulPetSetCheck check) =>
         check is { Name: ColdStartCheck.Name, Result: CheckResult.Skipped };
 
-    public static ConsulPetSetCheck Result(string name, CheckVerdict verdict, PetSetObservation observation) =>
+    public static ConsulPetSetCheck CreateResult(string name, CheckVerdict verdict, PetSetObservation observation) =>
         new()
         {
             Name = name,
@@ -161,7 +163,7 @@ internal static class PetSetChecks
         bool checkHasBetterFix =
             cause is { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { MakesChanges: true } }
             && checkVerdict.Fix is { MakesChanges: true };
-        return CheckVerdict.Of(cause) with
+        return CheckVerdict.FromCause(cause) with
         {
             Result = isSetWorking ? CheckResult.Warning : CheckResult.Failed,
             Fix = checkHasBetterFix ? checkVerdict.Fix : cause.Fix,
@@ -194,7 +196,7 @@ internal static class PetSetChecks
     private static int RankByHarm(Check check, CheckVerdict verdict) =>
         verdict switch
         {
-            { Result: CheckResult.Warning, IsMinor: false } => check.Harm,
+            { Result: CheckResult.Warning, IsMinor: false } => check.WarningRank,
             { Result: CheckResult.Passed, IsNotable: true } => 0,
             _ => Minor,
         };
@@ -202,12 +204,14 @@ internal static class PetSetChecks
     /// <param name="IsSymptom">
     /// Whether the check fails for many causes. It then suggests nothing beside the cause.
     /// </param>
-    /// <param name="Needs">Returns what the command reads only on request. Without it, the check does not run.</param>
+    /// <param name="GetRequiredData">
+    /// Returns what the command reads only on request. Without it, the check does not run.
+    /// </param>
     private sealed record Check(
         string Name,
         Func<CheckSubject, CheckVerdict> Run,
-        int Harm = Minor,
+        int WarningRank = Minor,
         bool IsSymptom = false,
-        Func<PetSetSurroundings, object?>? Needs = null
+        Func<PetSetSurroundings, object?>? GetRequiredData = null
     );
 }

@@ -6,14 +6,14 @@ internal static class PodChecks
 {
     private const int ToleratedRestartsPerDay = 3;
 
-    public static CheckVerdict Pods(CheckSubject subject)
+    public static CheckVerdict CheckPods(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
         IReadOnlyList<ObservedPod> pods = subject.Observation.Pods;
-        Cause? cause = PodCauses.NodeNotReady(subject.Clues) ?? LogCauses.OldData(subject.Clues);
+        Cause? cause = PodCauses.FindUnreadyNode(subject.Clues) ?? LogCauses.FindTooOldData(subject.Clues);
         if (cause is not null)
         {
-            return CheckVerdict.Of(cause);
+            return CheckVerdict.FromCause(cause);
         }
 
         string[] missingPods =
@@ -22,15 +22,15 @@ internal static class PodChecks
                 .WantedOrdinals.Where(ordinal => !pods.Any(pod => pod.OrdinalIn(workload) == ordinal))
                 .Select(ordinal => $"{workload.Name}-{ordinal}"),
         ];
-        Cause? rejection = PodCauses.Rejected(subject.Clues);
-        ObservedPod[] failedPods = [.. Failed(subject).Where(static pod => FindImageProblem(pod) is null)];
+        Cause? rejection = PodCauses.FindRejectedPod(subject.Clues);
+        ObservedPod[] failedPods = [.. FindFailedPods(subject).Where(static pod => FindImageProblem(pod) is null)];
         if (failedPods.Length > 0 && rejection is null)
         {
             IEnumerable<string> problems = failedPods
                 .Take(3)
                 .Select(static pod => Phrases.Sentence(PetSetHealth.NotReady(pod)));
-            Suggestion? fix = subject.IsAlone(failedPods[0]) ? null : SuggestFix(subject.Observation, failedPods[0]);
-            return CheckVerdict.Failed(string.Join(" ", problems), fix, Clues.Names(failedPods));
+            Suggestion? fix = subject.IsIsolated(failedPods[0]) ? null : SuggestFix(subject.Observation, failedPods[0]);
+            return CheckVerdict.Failed(string.Join(" ", problems), fix, Clues.GetNames(failedPods));
         }
 
         if (pods.Count < workload.Replicas || missingPods.Length > 0)
@@ -57,8 +57,8 @@ internal static class PodChecks
             bool isTemporary = unreadyPods.All(pod => pod.Deleting || subject.IsStarting(pod));
             return CheckVerdict.Warning(
                 $"Not ready yet: {Phrases.List(states)}.",
-                isTemporary ? subject.Wait() : null,
-                Clues.Names(unreadyPods)
+                isTemporary ? subject.SuggestWait() : null,
+                Clues.GetNames(unreadyPods)
             );
         }
 
@@ -68,7 +68,7 @@ internal static class PodChecks
         {
             return CheckVerdict.Warning(
                 $"{restartingPod.Name} restarted {restartingPod.Restarts} times.{dataRiskNote}",
-                Logs(workload, restartingPod),
+                SuggestLogs(workload, restartingPod),
                 restartingPod.Name
             );
         }
@@ -118,7 +118,7 @@ internal static class PodChecks
         return Advice.Run(risk, $"Test-ConsulPetSet {subject.Name} -Deep").In(subject.Workload.Scope);
     }
 
-    public static CheckVerdict Image(PetSetObservation set)
+    public static CheckVerdict CheckImage(PetSetObservation set)
     {
         ObservedPod[] waitingPods = [.. set.Pods.Where(static pod => FindImageProblem(pod) is not null)];
         if (waitingPods.Length == 0)
@@ -131,14 +131,14 @@ internal static class PodChecks
 
         ObservedWaiting problem = FindImageProblem(waitingPods[0])!;
         return CheckVerdict.Failed(
-            $"{Phrases.List(Clues.Names(waitingPods))} cannot get the image {problem.Image} ({problem.Reason}).",
+            $"{Phrases.List(Clues.GetNames(waitingPods))} cannot get the image {problem.Image} ({problem.Reason}).",
             SuggestFix(set, waitingPods[0]),
-            Clues.Names(waitingPods)
+            Clues.GetNames(waitingPods)
         );
     }
 
     /// <summary>Returns the Pods that do not become ready without help.</summary>
-    public static IReadOnlyList<ObservedPod> Failed(CheckSubject subject) =>
+    public static IReadOnlyList<ObservedPod> FindFailedPods(CheckSubject subject) =>
         [.. subject.Observation.Pods.Where(pod => HasFailed(subject, pod))];
 
     private static bool HasFailed(CheckSubject subject, ObservedPod pod)
@@ -166,9 +166,9 @@ internal static class PodChecks
     /// <summary>
     /// Returns the command that ends a rollout whose Pod does not work. Null if the Pod is not from a rollout.
     /// </summary>
-    public static Suggestion? Rollback(PetSetObservation set, ObservedPod pod)
+    public static Suggestion? SuggestRollback(PetSetObservation set, ObservedPod pod)
     {
-        IReadOnlyList<ObservedPod> outdatedPods = UpdateChecks.Outdated(set);
+        IReadOnlyList<ObservedPod> outdatedPods = UpdateChecks.FindOutdatedPods(set);
         if (outdatedPods.Contains(pod))
         {
             return null;
@@ -195,7 +195,7 @@ internal static class PodChecks
     /// <summary>
     /// Returns the command that shows the log of a container, or of its previous run if it has restarted.
     /// </summary>
-    public static Suggestion Logs(ObservedWorkload workload, ObservedPod pod, string? container = null)
+    public static Suggestion SuggestLogs(ObservedWorkload workload, ObservedPod pod, string? container = null)
     {
         string? otherContainer = container == pod.Container ? null : container;
         bool becameUnreadyInThisRun =
@@ -221,7 +221,7 @@ internal static class PodChecks
         bool isCrashing = pod is { Running: false, Restarts: > 0 };
         bool isUnschedulable = pod is { Node: null, PhaseDetail: not null };
         bool canBeTemplateFault = isConsulImage || isCrashing || isUnschedulable;
-        if (canBeTemplateFault && Rollback(set, pod) is { } rollback)
+        if (canBeTemplateFault && SuggestRollback(set, pod) is { } rollback)
         {
             return rollback;
         }
@@ -247,7 +247,7 @@ internal static class PodChecks
 
         return pod switch
         {
-            { Restarts: > 0 } or { Running: true } => Logs(set.Workload, pod),
+            { Restarts: > 0 } or { Running: true } => SuggestLogs(set.Workload, pod),
             { PhaseDetail: not null } => showStatus,
             _ => showEvents,
         };

@@ -10,7 +10,7 @@ internal static class SecretChecks
     /// Suggests only previews, because scripts run all suggestions, and only the user knows whether the clients are
     /// ready.
     /// </summary>
-    public static CheckVerdict Protection(CheckSubject subject)
+    public static CheckVerdict CheckProtection(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
         bool isBusy = UnfinishedOperation.Describe(workload) is not null;
@@ -84,7 +84,7 @@ internal static class SecretChecks
         return settings;
     }
 
-    public static CheckVerdict GossipKey(CheckSubject subject) =>
+    public static CheckVerdict CheckGossipKey(CheckSubject subject) =>
         subject.Surroundings.GossipKeys switch
         {
             null when subject.Workload.Protection is { Gossip: not ProtectionStage.Required } => CheckVerdict.Skipped(
@@ -94,7 +94,7 @@ internal static class SecretChecks
                 "Cannot read Consul's state."
             ),
             null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
-            { Failure: { IsDenied: true } denial } => subject.Unreadable("the gossip keys", denial),
+            { Failure: { IsDenied: true } denial } => subject.ReportUnreadable("the gossip keys", denial),
             { Failure: { } failure } => CheckVerdict.Warning(
                 $"The gossip keys cannot be compared. {Phrases.Sentence(failure.Message)}",
                 null
@@ -103,7 +103,7 @@ internal static class SecretChecks
                 $"New servers cannot join. {NewServerKey.Problem(subject.Workload, keys)}",
                 keys.Pools.Count == 0 ? null : new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
             ),
-            _ when subject.Surroundings.Rotations.GossipKey => CertificateChecks.Unfinished(
+            _ when subject.Surroundings.Rotations.GossipKey => CertificateChecks.ReportUnfinishedRotation(
                 "gossip key",
                 $"Update-ConsulGossipKey {subject.Name}"
             ),
@@ -116,7 +116,7 @@ internal static class SecretChecks
         };
 
     /// <summary>Without an agent token, ACLs prevent a server from completing its entry in the catalog.</summary>
-    public static CheckVerdict AgentTokens(CheckSubject subject)
+    public static CheckVerdict CheckAgentTokens(CheckSubject subject)
     {
         if (FindServersThatKeepLogging(subject, CatalogRules.IsUnknownToken) is [_, ..] serversWithUnknownToken)
         {
@@ -132,7 +132,7 @@ internal static class SecretChecks
         ];
         IEnumerable<string> serversRejectedOnce =
             from log in subject.Surroundings.Serving.Logs
-            where RepeatedLine.Current(log).Any(static line => CatalogRules.IsRejection(line.Text))
+            where RepeatedLine.GetCurrentWarnings(log).Any(static line => CatalogRules.IsRejection(line.Text))
             select log.Pod;
         string[] rejectedServers =
         [
@@ -186,16 +186,16 @@ internal static class SecretChecks
     {
         return [.. subject.Surroundings.Serving.Logs.Where(KeepsLogging).Select(static log => log.Pod)];
 
-        bool KeepsLogging(LogEnd log)
+        bool KeepsLogging(LogTail log)
         {
-            LogLine[] lines = [.. RepeatedLine.Current(log).Where(line => matches(line.Text))];
+            LogLine[] lines = [.. RepeatedLine.GetCurrentWarnings(log).Where(line => matches(line.Text))];
             if (lines is not [var firstLine, .., var lastLine])
             {
                 return false;
             }
 
             return lastLine.Time - firstLine.Time > TimeSpan.FromSeconds(10)
-                && subject.Observation.Taken - lastLine.Time < LogEnd.Recent;
+                && subject.Observation.Taken - lastLine.Time < LogTail.RecentWindow;
         }
     }
 

@@ -7,7 +7,7 @@ internal static class SizeChecks
     // Consul's documentation lists no larger deployment.
     private const int MaxServers = 7;
 
-    public static CheckVerdict Size(CheckSubject subject)
+    public static CheckVerdict CheckSize(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
         bool isStatefulSet = workload.Kind == PetSetKind.StatefulSet;
@@ -21,7 +21,7 @@ internal static class SizeChecks
         {
             return CheckVerdict.Warning(
                 isStatefulSet ? "The pet set is suspended." : "No node accepts the Pods.",
-                isStatefulSet ? subject.Resume() : null
+                isStatefulSet ? subject.SuggestResume() : null
             );
         }
 
@@ -63,14 +63,14 @@ internal static class SizeChecks
     /// other servers are down. The others then join as followers and lose their data, although Raft reports all servers
     /// as healthy.
     /// </summary>
-    public static CheckVerdict BootstrapExpect(CheckSubject subject)
+    public static CheckVerdict CheckBootstrapExpect(CheckSubject subject)
     {
         if (
             subject.Surroundings.Bootstrap is
             { Value: null, Failure: not { ErrorId: ErrorId.KubernetesForbidden } } failedRead
         )
         {
-            return subject.Unreadable("bootstrap_expect", failedRead.Failure);
+            return subject.ReportUnreadable("bootstrap_expect", failedRead.Failure);
         }
 
         ObservedBootstrap bootstrap = subject.Surroundings.Bootstrap.Value ?? new([], null);
@@ -83,10 +83,10 @@ internal static class SizeChecks
             if (
                 values.Length == 0
                 && subject.Surroundings.Bootstrap.Failure is { } denial
-                && subject.ConsulUnknown(needsRaft: false) is not null
+                && subject.CheckConsulIsReadable(needsRaft: false) is not null
             )
             {
-                return subject.Unreadable("bootstrap_expect", denial);
+                return subject.ReportUnreadable("bootstrap_expect", denial);
             }
         }
 
@@ -137,12 +137,12 @@ internal static class SizeChecks
     /// The server configuration sets MinQuorum only at bootstrap, so it stays the same when the size changes. If it is
     /// too low, Autopilot can remove so many failed servers that the others lose quorum (hashicorp/consul#5922).
     /// </summary>
-    public static CheckVerdict MinQuorum(CheckSubject subject)
+    public static CheckVerdict CheckMinQuorum(CheckSubject subject)
     {
         if (subject.Surroundings.Autopilot is not { Value: { } autopilot })
         {
-            return subject.ConsulUnknown()
-                ?? subject.Unreadable("Autopilot's configuration", subject.Surroundings.Autopilot.Failure);
+            return subject.CheckConsulIsReadable()
+                ?? subject.ReportUnreadable("Autopilot's configuration", subject.Surroundings.Autopilot.Failure);
         }
 
         if (!autopilot.HasMinQuorum)

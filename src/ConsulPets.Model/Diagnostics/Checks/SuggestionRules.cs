@@ -9,7 +9,7 @@ internal static class SuggestionRules
     /// Returns why an operation would be refused. The template counts as unchanged, and Kubernetes as willing to create
     /// a Pod.
     /// </summary>
-    public static PlanRefusal? Refusal(
+    public static PlanRefusal? FindRefusal(
         Suggestion suggestion,
         PetSetObservation set,
         bool isOnDelete = false,

@@ -2,16 +2,16 @@ namespace ConsulPets.Diagnostics;
 
 internal static class UpdateChecks
 {
-    public static CheckVerdict Update(CheckSubject subject)
+    public static CheckVerdict CheckUpdate(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
         if (!workload.ControllerIsCurrent)
         {
-            return CheckVerdict.Warning("Kubernetes has not processed the latest change yet.", subject.Wait());
+            return CheckVerdict.Warning("Kubernetes has not processed the latest change yet.", subject.SuggestWait());
         }
 
         bool isOnDelete = subject.Surroundings.Update.IsOnDelete;
-        IReadOnlyList<ObservedPod> outdatedPods = Outdated(subject.Observation);
+        IReadOnlyList<ObservedPod> outdatedPods = FindOutdatedPods(subject.Observation);
         if (outdatedPods.Count == 0)
         {
             return CheckPendingSettings(subject) ?? CheckFinishedRollout(subject, isOnDelete);
@@ -19,7 +19,7 @@ internal static class UpdateChecks
 
         string[] names = [.. outdatedPods.Select(static pod => pod.Name)];
         string outdatedNote = $"Still on the previous revision: {Phrases.List(names)}.";
-        ObservedPod? blockingPod = PodChecks.Failed(subject).FirstOrDefault(pod => !outdatedPods.Contains(pod));
+        ObservedPod? blockingPod = PodChecks.FindFailedPods(subject).FirstOrDefault(pod => !outdatedPods.Contains(pod));
         if (blockingPod is not null)
         {
             string? phase = blockingPod.Phase == "Running" ? null : $": {blockingPod.Phase}";
@@ -52,7 +52,7 @@ internal static class UpdateChecks
             );
         }
 
-        return CheckVerdict.Warning($"A rollout is in progress. {outdatedNote}", subject.Wait(), names);
+        return CheckVerdict.Warning($"A rollout is in progress. {outdatedNote}", subject.SuggestWait(), names);
     }
 
     /// <summary>Returns whether the partition keeps Kubernetes from updating a Pod.</summary>
@@ -81,7 +81,7 @@ internal static class UpdateChecks
     }
 
     // Many accounts cannot read the source, so this check is never unknown.
-    public static CheckVerdict Source(CheckSubject subject) =>
+    public static CheckVerdict CheckSource(CheckSubject subject) =>
         subject.Surroundings.Source switch
         {
             _ when subject.Surroundings.Controller.Value is { } controller => CheckGitOpsSource(subject, controller),
@@ -110,9 +110,9 @@ internal static class UpdateChecks
             ),
         };
 
-    public static CheckVerdict Versions(CheckSubject subject)
+    public static CheckVerdict CheckVersions(CheckSubject subject)
     {
-        if (subject.ConsulUnknown(needsRaft: false) is { } unreadVerdict)
+        if (subject.CheckConsulIsReadable(needsRaft: false) is { } unreadVerdict)
         {
             return unreadVerdict;
         }
@@ -151,7 +151,7 @@ internal static class UpdateChecks
     }
 
     /// <summary>Returns the Pods that do not run the newest revision.</summary>
-    public static IReadOnlyList<ObservedPod> Outdated(PetSetObservation observation)
+    public static IReadOnlyList<ObservedPod> FindOutdatedPods(PetSetObservation observation)
     {
         if (observation.Workload.Kind == PetSetKind.StatefulSet)
         {
@@ -253,7 +253,7 @@ internal static class UpdateChecks
                 .OfType<ObservedPod>()
                 .OrderByDescending(static pod => pod.Name, PetNameOrder.Instance),
         ];
-        if (pods.Length == 0 || Outdated(subject.Observation).Count > 0)
+        if (pods.Length == 0 || FindOutdatedPods(subject.Observation).Count > 0)
         {
             return null;
         }
@@ -261,6 +261,6 @@ internal static class UpdateChecks
         ObservedPod? follower = pods.FirstOrDefault(pod =>
             subject.Matcher.Role(subject.Matcher.IdOf(pod)) != RaftRole.Leader
         );
-        return subject.Recover(follower ?? pods[0]);
+        return subject.SuggestRecovery(follower ?? pods[0]);
     }
 }

@@ -7,17 +7,17 @@ namespace ConsulPets.Diagnostics;
 /// <summary>
 /// What happened when an image was tried. The dry run ends at the first obstacle, and later parts are null.
 /// </summary>
-internal sealed record UpgradeTrial(VersionChange Change)
+internal sealed record UpgradeDryRun(VersionChange Change)
 {
     public ObservedFailure? ImageFailure { get; init; }
 
     /// <summary>The parts of the image check that were not possible.</summary>
-    public IReadOnlyList<string> Unchecked { get; init; } = [];
+    public IReadOnlyList<string> SkippedChecks { get; init; } = [];
 
     public SnapshotContent? Data { get; init; }
 
     /// <summary>The result of the new version with the present data.</summary>
-    public SnapshotTest? Forward { get; init; }
+    public SnapshotTest? UpgradeResult { get; init; }
 
     public TimeSpan LoadTime { get; init; }
 
@@ -25,7 +25,7 @@ internal sealed record UpgradeTrial(VersionChange Change)
     public IReadOnlyList<string>? Log { get; init; }
 
     /// <summary>The result of the present version with the data of the new one.</summary>
-    public SnapshotTest? Back { get; init; }
+    public SnapshotTest? RollbackResult { get; init; }
 
     /// <summary>Why the dry run ended early.</summary>
     public string Obstacle { get; init; } = "Not tried, because another check failed.";
@@ -50,7 +50,7 @@ internal static class UpgradeChecks
         "CA is uninitialized",
     ];
 
-    public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Judge(UpgradeTrial dryRun) =>
+    public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Evaluate(UpgradeDryRun dryRun) =>
         [
             ("Steps", CheckUpgradePath(dryRun.Change)),
             ("Configuration", CheckConfiguration(dryRun)),
@@ -95,17 +95,17 @@ internal static class UpgradeChecks
         );
     }
 
-    private static CheckVerdict CheckConfiguration(UpgradeTrial dryRun) =>
+    private static CheckVerdict CheckConfiguration(UpgradeDryRun dryRun) =>
         dryRun switch
         {
             { ImageFailure: { ErrorId: ErrorId.ImageNotUsable } failure } => CheckVerdict.Failed(failure.Message, null),
             { ImageFailure: { } failure } => CheckVerdict.Unknown(failure.Message),
-            { Unchecked: [var firstReason, ..] } => CheckVerdict.Warning(firstReason, null),
+            { SkippedChecks: [var firstReason, ..] } => CheckVerdict.Warning(firstReason, null),
             _ => CheckVerdict.Passed("The image runs on the node of each server, and accepts the configuration files."),
         };
 
-    private static CheckVerdict CheckData(UpgradeTrial dryRun) =>
-        dryRun.Forward switch
+    private static CheckVerdict CheckData(UpgradeDryRun dryRun) =>
+        dryRun.UpgradeResult switch
         {
             null => CheckVerdict.Unknown(dryRun.Obstacle),
             { Problem: { } problem } => CheckVerdict.Failed(
@@ -121,11 +121,11 @@ internal static class UpgradeChecks
             ),
         };
 
-    private static CheckVerdict CheckLog(UpgradeTrial dryRun)
+    private static CheckVerdict CheckLog(UpgradeDryRun dryRun)
     {
         if (dryRun.Log is null)
         {
-            return dryRun.Forward is { Problem: null }
+            return dryRun.UpgradeResult is { Problem: null }
                 ? CheckVerdict.Warning("Cannot read the log. Your account needs the verb 'get' on 'pods/log'.", null)
                 : CheckVerdict.Unknown("The new version has not loaded the data.");
         }
@@ -147,10 +147,10 @@ internal static class UpgradeChecks
             );
     }
 
-    private static CheckVerdict CheckRollback(UpgradeTrial dryRun)
+    private static CheckVerdict CheckRollback(UpgradeDryRun dryRun)
     {
         ConsulBuild oldVersion = dryRun.Change.From;
-        string? problem = DescribeUnreadableRecords(dryRun) ?? dryRun.Back?.Problem;
+        string? problem = DescribeUnreadableRecords(dryRun) ?? dryRun.RollbackResult?.Problem;
         if (problem is not null)
         {
             return CheckVerdict.Warning(
@@ -160,7 +160,7 @@ internal static class UpgradeChecks
             );
         }
 
-        if (dryRun.Back is null)
+        if (dryRun.RollbackResult is null)
         {
             return CheckVerdict.Unknown(dryRun.Obstacle);
         }
@@ -186,9 +186,9 @@ internal static class UpgradeChecks
         );
     }
 
-    private static string? DescribeUnreadableRecords(UpgradeTrial dryRun)
+    private static string? DescribeUnreadableRecords(UpgradeDryRun dryRun)
     {
-        if (dryRun.Forward?.Restored is not { } restoredData)
+        if (dryRun.UpgradeResult?.Restored is not { } restoredData)
         {
             return null;
         }

@@ -6,7 +6,7 @@ internal static class VolumeChecks
 {
     private static readonly TimeSpan MaxFirstStartDelay = TimeSpan.FromMinutes(2);
 
-    public static CheckVerdict Volumes(CheckSubject subject)
+    public static CheckVerdict CheckVolumes(CheckSubject subject)
     {
         PetSetObservation observation = subject.Observation;
         if (observation.Workload.Kind == PetSetKind.DaemonSet)
@@ -26,7 +26,7 @@ internal static class VolumeChecks
 
         if (observation.ClaimsRefusal is { } refusal)
         {
-            return subject.Unreadable("the volume claims", refusal);
+            return subject.ReportUnreadable("the volume claims", refusal);
         }
 
         if (observation is { Workload.ClaimTemplates: [], Claims: [] })
@@ -63,7 +63,7 @@ internal static class VolumeChecks
             return new CheckVerdict(result, $"{podBoundData.Detail} {remedy}", fix, podBoundData.Claims);
         }
 
-        if (StartRules.Emptied(observation.Workload) is { } wipeProblem)
+        if (StartRules.FindVolumeWipe(observation.Workload) is { } wipeProblem)
         {
             return CheckVerdict.Warning($"{wipeProblem.Detail} {wipeProblem.Remedy}", null);
         }
@@ -78,11 +78,11 @@ internal static class VolumeChecks
             );
         }
 
-        string? dataAgeNote = YoungData(observation);
+        string? dataAgeNote = DescribePossibleWipe(observation);
         string[] unusedVolumes =
         [
             .. subject
-                .Stale.Where(static entry => entry.Kind == StalePetKind.Volume)
+                .StaleEntries.Where(static entry => entry.Kind == StalePetKind.Volume)
                 .Select(static entry => entry.Name),
         ];
         if (unusedVolumes.Length > 0)
@@ -110,7 +110,7 @@ internal static class VolumeChecks
     /// Returns the note for a cluster in its first term, although all servers have restarted. Pods that never ran look
     /// the same.
     /// </summary>
-    public static string? YoungData(PetSetObservation set)
+    public static string? DescribePossibleWipe(PetSetObservation set)
     {
         DateTimeOffset? newestClaimTime = set.Claims.Max(static claim => claim.Created);
         bool isFirstTerm = set.Servers.Max(static server => server.Log?.Term) == RaftLog.FirstTerm;

@@ -36,12 +36,12 @@ internal static partial class WanChecks
     /// Consul 1.8 starts the replication only after it has reached the primary, so until then only the log shows the
     /// problem.
     /// </summary>
-    public static ObservedReplication? Replication(CheckSubject subject)
+    public static ObservedReplication? FindReplicationStatus(CheckSubject subject)
     {
         IEnumerable<ObservedReplication> loggedFailures =
-            from line in subject.Surroundings.Serving.Logs.SelectMany(RepeatedLine.Current)
+            from line in subject.Surroundings.Serving.Logs.SelectMany(RepeatedLine.GetCurrentWarnings)
             where
-                subject.Observation.Taken - line.Time < LogEnd.Recent
+                subject.Observation.Taken - line.Time < LogTail.RecentWindow
                 && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
             let match = NoPathPattern().Match(line.Text)
             where match.Success
@@ -49,18 +49,18 @@ internal static partial class WanChecks
         return subject.Surroundings.Replication ?? loggedFailures.FirstOrDefault();
     }
 
-    public static CheckVerdict Wan(CheckSubject subject)
+    public static CheckVerdict CheckWan(CheckSubject subject)
     {
         CheckVerdict gossipVerdict = CheckWanGossip(subject);
         if (
             gossipVerdict.Result == CheckResult.Failed
-            || Replication(subject) is not { Error: { } error, Primary: var primary }
+            || FindReplicationStatus(subject) is not { Error: { } error, Primary: var primary }
         )
         {
             return gossipVerdict;
         }
 
-        string reason = error.Length > 0 ? $" The error is: {LogEnd.Quote(error)}" : string.Empty;
+        string reason = error.Length > 0 ? $" The error is: {LogTail.Quote(error)}" : string.Empty;
         return subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
             ? CheckVerdict.Failed(
                 $"The servers cannot get the ACLs of the primary datacenter {primary}, "
@@ -76,14 +76,14 @@ internal static partial class WanChecks
 
     private static CheckVerdict CheckWanGossip(CheckSubject subject)
     {
-        if (subject.ConsulUnknown(needsRaft: false) is { } unreadVerdict)
+        if (subject.CheckConsulIsReadable(needsRaft: false) is { } unreadVerdict)
         {
             return unreadVerdict;
         }
 
         if (subject.Surroundings.Wan.Failure is { } failure)
         {
-            return subject.Unreadable("the WAN pool", failure);
+            return subject.ReportUnreadable("the WAN pool", failure);
         }
 
         if (subject.Surroundings.Wan.Value is not { } wan || wan is { Others: [], Joins: [] })

@@ -9,7 +9,7 @@ internal static class ApplicationsCheck
     public const string Name = "Applications";
 
     /// <summary>Returns why no Pod needs to try. Other checks report the cause.</summary>
-    public static string? Pointless(PetSetObservation set) =>
+    public static string? FindReasonToSkip(PetSetObservation set) =>
         set switch
         {
             _ when !set.Pods.Any(static pod => pod.Running) => "No server runs.",
@@ -19,7 +19,7 @@ internal static class ApplicationsCheck
 
     public static CheckVerdict Run(CheckSubject subject)
     {
-        if (Pointless(subject.Observation) is { } reason)
+        if (FindReasonToSkip(subject.Observation) is { } reason)
         {
             return CheckVerdict.Unknown(reason);
         }
@@ -35,11 +35,11 @@ internal static class ApplicationsCheck
 
         // A user can have replaced the client Service with one of another name. Nothing replaces the chart's Service,
         // which has the name of the set.
-        bool serviceExists = observation.Services.Any(service => service.Name == observation.Published);
+        bool serviceExists = observation.Services.Any(service => service.Name == observation.PublishedService);
         bool isReplaced =
-            observation.Published != subject.Name
+            observation.PublishedService != subject.Name
             && observation.Services.Any(static service => service is { IsHeadless: false, Servers.Count: > 0 });
-        if (observation.Published is { } publishedService && !serviceExists && !isReplaced)
+        if (observation.PublishedService is { } publishedService && !serviceExists && !isReplaced)
         {
             return ReportMissingService(subject, publishedService);
         }
@@ -50,9 +50,10 @@ internal static class ApplicationsCheck
         }
 
         bool hasApiPort = observation.Results.Any(result =>
-            result.Entrance.Service.Name == observation.Published && result.Entrance.Kind != EntranceKind.Dns
+            result.ClientEndpoint.Service.Name == observation.PublishedService
+            && result.ClientEndpoint.Kind != EndpointKind.Dns
         );
-        if (observation.Published is { } name && serviceExists && !hasApiPort)
+        if (observation.PublishedService is { } name && serviceExists && !hasApiPort)
         {
             return ReportServiceFault(
                 name,
@@ -66,7 +67,7 @@ internal static class ApplicationsCheck
             return CheckVerdict.Skipped("No Service leads to the HTTP API or the DNS port of the servers.");
         }
 
-        foreach (EntranceResult result in observation.Results)
+        foreach (EndpointResult result in observation.Results)
         {
             if (CheckEndpoint(subject, observation, result) is { } problem)
             {
@@ -92,13 +93,17 @@ internal static class ApplicationsCheck
     private static CheckVerdict? CheckEndpoint(
         CheckSubject subject,
         ObservedApplications observation,
-        EntranceResult result
+        EndpointResult result
     )
     {
-        Entrance endpoint = result.Entrance;
+        ClientEndpoint endpoint = result.ClientEndpoint;
         string service = endpoint.Service.Name;
-        string quote = LogEnd.Quote(result.Text);
-        if (result.LacksName && service == observation.Published && ShouldCertificateNameService(subject.Workload))
+        string quote = LogTail.Quote(result.Text);
+        if (
+            result.LacksName
+            && service == observation.PublishedService
+            && ShouldCertificateNameService(subject.Workload)
+        )
         {
             return CheckVerdict.Failed(
                 $"Applications cannot verify {endpoint}, because the certificate of the servers lacks the name "
@@ -111,28 +116,29 @@ internal static class ApplicationsCheck
 
         return result.Outcome switch
         {
-            EntranceOutcome.Answered or EntranceOutcome.NotAsked => null,
-            EntranceOutcome.NotFound when Entrances.HasAcls(subject.Observation) => null,
-            EntranceOutcome.Broken when NeedsClientCertificate(subject, result) => null,
-            EntranceOutcome.NotFound => CheckVerdict.Warning(
-                $"DNS at {endpoint} does not find {Entrances.Question(subject.Observation)}, although ACLs are off. "
-                    + "The catalog lists no healthy server, or the Service leads to another DNS server.",
+            EndpointOutcome.Answered or EndpointOutcome.NotAsked => null,
+            EndpointOutcome.NotFound when ClientEndpoints.HasAcls(subject.Observation) => null,
+            EndpointOutcome.Broken when NeedsClientCertificate(subject, result) => null,
+            EndpointOutcome.NotFound => CheckVerdict.Warning(
+                $"DNS at {endpoint} does not find {ClientEndpoints.GetDnsQueryName(subject.Observation)}, "
+                    + "although ACLs are off. The catalog lists no healthy server, "
+                    + "or the Service leads to another DNS server.",
                 new Suggestion.Show($"Invoke-ConsulApi health/service/consul {subject.Name}"),
                 service
             ),
-            EntranceOutcome.NoCA => CheckVerdict.Failed(
+            EndpointOutcome.NoCA => CheckVerdict.Failed(
                 $"Applications cannot verify {endpoint}, because {DescribeCA(subject)} is missing or is not a "
                     + "certificate. Restore the CA certificate there.",
                 null,
                 service
             ),
-            EntranceOutcome.NotTrusted => CheckVerdict.Failed(
+            EndpointOutcome.NotTrusted => CheckVerdict.Failed(
                 $"Applications cannot verify {endpoint} with {DescribeCA(subject)}: {quote} "
                     + "Publish the CA that issued the servers' certificate there, or renew that certificate.",
                 new Suggestion.Show($"Get-ConsulServerCertificate {subject.Name}"),
                 service
             ),
-            EntranceOutcome.Throttled => CheckVerdict.Failed(
+            EndpointOutcome.Throttled => CheckVerdict.Failed(
                 $"Consul refuses a read through {endpoint} with {quote} Raise 'limits.request_limits', "
                     + "'limits.rpc_rate', or 'limits.http_max_conns_per_client', "
                     + "or find the client that uses up the limit.",
@@ -143,9 +149,9 @@ internal static class ApplicationsCheck
         };
     }
 
-    private static CheckVerdict? CheckServiceRouting(CheckSubject subject, EntranceResult result)
+    private static CheckVerdict? CheckServiceRouting(CheckSubject subject, EndpointResult result)
     {
-        (ListedService service, ListedPort port, EntranceKind kind, int? listeningPort) = result.Entrance;
+        (ListedService service, ListedPort port, EndpointKind kind, int? listeningPort) = result.ClientEndpoint;
         if (service.Servers.Count == 0)
         {
             return ReportServiceFault(
@@ -191,12 +197,12 @@ internal static class ApplicationsCheck
     private static CheckVerdict ReportUnreachable(
         CheckSubject subject,
         ObservedApplications observation,
-        EntranceResult result
+        EndpointResult result
     )
     {
-        string service = result.Entrance.Service.Name;
+        string service = result.ClientEndpoint.Service.Name;
         if (
-            result.Outcome is EntranceOutcome.NotResolved or EntranceOutcome.NotConnected
+            result.Outcome is EndpointOutcome.NotResolved or EndpointOutcome.NotConnected
             && observation.Policies is [_, ..] policies
         )
         {
@@ -214,8 +220,8 @@ internal static class ApplicationsCheck
 
         string advice = result.Outcome switch
         {
-            EntranceOutcome.NotResolved => "The Service exists, so check the DNS of the cluster.",
-            EntranceOutcome.NotConnected => "The Service is correct. Check that 'client_addr' is 0.0.0.0, "
+            EndpointOutcome.NotResolved => "The Service exists, so check the DNS of the cluster.",
+            EndpointOutcome.NotConnected => "The Service is correct. Check that 'client_addr' is 0.0.0.0, "
                 + "and that no firewall or network plugin blocks the port.",
             _ => "Read the servers' logs with Get-ConsulPetLog. "
                 + $"If they show nothing, check that the Service selects only the Pods of '{subject.Name}'.",
@@ -224,38 +230,38 @@ internal static class ApplicationsCheck
             service,
             result.Text.Length == 0
                 ? $"{DescribeFailedStep(result)}. {advice}"
-                : $"{DescribeFailedStep(result)}: {LogEnd.Quote(result.Text)} {advice}"
+                : $"{DescribeFailedStep(result)}: {LogTail.Quote(result.Text)} {advice}"
         );
     }
 
     private static CheckVerdict ReportSuccess(CheckSubject subject, ObservedApplications observation)
     {
-        EntranceResult[] apiResults =
+        EndpointResult[] apiResults =
         [
-            .. observation.Results.Where(static result => result.Entrance.Kind != EntranceKind.Dns),
+            .. observation.Results.Where(static result => result.ClientEndpoint.Kind != EndpointKind.Dns),
         ];
-        EntranceResult[] dnsResults =
+        EndpointResult[] dnsResults =
         [
-            .. observation.Results.Where(static result => result.Entrance.Kind == EntranceKind.Dns),
+            .. observation.Results.Where(static result => result.ClientEndpoint.Kind == EndpointKind.Dns),
         ];
         bool hasCA = subject.Workload.Credentials.CACertificate is not null;
         string?[] sentences =
         [
             DescribeMatches(
                 apiResults,
-                static result => result.Outcome == EntranceOutcome.Answered,
+                static result => result.Outcome == EndpointOutcome.Answered,
                 static addresses => $"A Pod without a token reached Consul at {addresses}."
             ),
             DescribeMatches(
                 apiResults,
-                static result => result.Outcome == EntranceOutcome.Broken,
+                static result => result.Outcome == EndpointOutcome.Broken,
                 static addresses =>
                     $"A Pod connected to {addresses}, but did not read, "
                     + "because the servers require a client certificate."
             ),
             DescribeMatches(
                 apiResults,
-                result => result.Entrance.Kind == EntranceKind.Https && !hasCA,
+                result => result.ClientEndpoint.Kind == EndpointKind.Https && !hasCA,
                 static addresses => $"The certificate at {addresses} was not verified, because the set publishes no CA."
             ),
             DescribeMatches(
@@ -266,24 +272,24 @@ internal static class ApplicationsCheck
             ),
             DescribeMatches(
                 dnsResults,
-                static result => result.Outcome == EntranceOutcome.Answered,
+                static result => result.Outcome == EndpointOutcome.Answered,
                 static addresses => $"DNS answers at {addresses}."
             ),
             DescribeMatches(
                 dnsResults,
-                static result => result.Outcome == EntranceOutcome.NotAsked,
+                static result => result.Outcome == EndpointOutcome.NotAsked,
                 static _ => "DNS was not asked, because the image lacks nslookup."
             ),
             DescribeMatches(
                 dnsResults,
-                static result => result.Outcome == EntranceOutcome.NotFound,
+                static result => result.Outcome == EndpointOutcome.NotFound,
                 addresses =>
-                    $"DNS at {addresses} answers NXDOMAIN for {Entrances.Question(subject.Observation)}, "
+                    $"DNS at {addresses} answers NXDOMAIN for {ClientEndpoints.GetDnsQueryName(subject.Observation)}, "
                     + "because ACLs hide it. To use DNS, let the anonymous token read nodes and services, "
                     + "as docs/runbooks/connect-applications.md shows."
             ),
         ];
-        bool isDenied = observation.Results.Any(static result => result.Outcome == EntranceOutcome.NotFound);
+        bool isDenied = observation.Results.Any(static result => result.Outcome == EndpointOutcome.NotFound);
         string[] notes = [.. subject.Surroundings.Deep!.Discovery.Describe(subject.Observation)];
         return CheckVerdict.Passed(string.Join(' ', notes.Concat(sentences.OfType<string>()))) with
         {
@@ -291,24 +297,24 @@ internal static class ApplicationsCheck
         };
 
         static string? DescribeMatches(
-            IEnumerable<EntranceResult> results,
-            Func<EntranceResult, bool> filter,
+            IEnumerable<EndpointResult> results,
+            Func<EndpointResult, bool> filter,
             Func<string, string> createSentence
         )
         {
-            string[] addresses = [.. results.Where(filter).Select(static result => $"{result.Entrance}")];
+            string[] addresses = [.. results.Where(filter).Select(static result => $"{result.ClientEndpoint}")];
             return addresses.Length > 0 ? createSentence(Phrases.List(addresses)) : null;
         }
     }
 
-    private static string DescribeFailedStep(EntranceResult result) =>
+    private static string DescribeFailedStep(EndpointResult result) =>
         result switch
         {
-            { Outcome: EntranceOutcome.NotResolved } =>
-                $"A Pod cannot resolve the Service '{result.Entrance.Service.Name}'",
-            { Entrance.Kind: EntranceKind.Dns } => $"A DNS query to {result.Entrance} (UDP) fails",
-            { Outcome: EntranceOutcome.NotConnected } => $"A Pod cannot connect to {result.Entrance}",
-            _ => $"A Pod cannot read from {result.Entrance}",
+            { Outcome: EndpointOutcome.NotResolved } =>
+                $"A Pod cannot resolve the Service '{result.ClientEndpoint.Service.Name}'",
+            { ClientEndpoint.Kind: EndpointKind.Dns } => $"A DNS query to {result.ClientEndpoint} (UDP) fails",
+            { Outcome: EndpointOutcome.NotConnected } => $"A Pod cannot connect to {result.ClientEndpoint}",
+            _ => $"A Pod cannot read from {result.ClientEndpoint}",
         };
 
     // With a certificate from elsewhere, clients often expect the name server.<datacenter>.consul.
@@ -316,9 +322,9 @@ internal static class ApplicationsCheck
         workload.Credentials is { ServerCertificate: not null } credentials
         && (credentials.IsIssuedByChart || workload.CAConfigMap is not null);
 
-    private static bool NeedsClientCertificate(CheckSubject subject, EntranceResult result) =>
-        result.Entrance is { Kind: EntranceKind.Https } endpoint
-        && endpoint.Port.Target == endpoint.Listening
+    private static bool NeedsClientCertificate(CheckSubject subject, EndpointResult result) =>
+        result.ClientEndpoint is { Kind: EndpointKind.Https } endpoint
+        && endpoint.Port.Target == endpoint.ListeningPort
         && subject.Surroundings.Certificates.Value is { } certificates
         && certificates.Any(static certificate => certificate.AsksForClient);
 

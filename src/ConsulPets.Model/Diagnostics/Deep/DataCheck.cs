@@ -10,7 +10,7 @@ internal static class DataCheck
 
     public static CheckVerdict Run(CheckSubject subject, DataSurvey survey)
     {
-        if (subject.ConsulUnknown() is { } unreadVerdict)
+        if (subject.CheckConsulIsReadable() is { } unreadVerdict)
         {
             return CheckVerdict.Unknown($"The data was not compared. {unreadVerdict.Detail}");
         }
@@ -54,7 +54,7 @@ internal static class DataCheck
             return CheckVerdict.Unknown(
                 "Not all data was compared. "
                     + $"{Phrases.Sentence(failure.Message)} {Phrases.Sentence(failure.RecommendedAction)}",
-                failure.ErrorId == ErrorId.ServerLacksMemory ? CapacityChecks.HigherLimit(subject) : null
+                failure.ErrorId == ErrorId.ServerLacksMemory ? CapacityChecks.SuggestHigherMemoryLimit(subject) : null
             );
         }
 

@@ -48,7 +48,7 @@ internal static class MeshCheck
         {
             if (failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory })
             {
-                return subject.Unreadable(part, failure);
+                return subject.ReportUnreadable(part, failure);
             }
         }
 

@@ -7,18 +7,18 @@ internal sealed record ObservedApplications(IReadOnlyList<ListedService> Service
     /// <summary>
     /// The Service that the set's creator publishes for applications. Null for a set from another manifest.
     /// </summary>
-    public string? Published { get; init; }
+    public string? PublishedService { get; init; }
 
     /// <summary>Why the Pod did not run to its end. Null if it did, or if there was nothing to try.</summary>
     public string? Obstacle { get; init; }
 
-    public IReadOnlyList<EntranceResult> Results { get; init; } = [];
+    public IReadOnlyList<EndpointResult> Results { get; init; } = [];
 
     /// <summary>The NetworkPolicies that apply to the servers or to the Pod. Only read if a step has failed.</summary>
     public IReadOnlyList<string> Policies { get; init; } = [];
 }
 
-internal enum EntranceKind
+internal enum EndpointKind
 {
     Http,
     Https,
@@ -26,8 +26,8 @@ internal enum EntranceKind
 }
 
 /// <summary>A port of a Service that applications use.</summary>
-/// <param name="Listening">The port at which the servers offer this protocol. Null if they do not.</param>
-internal sealed record Entrance(ListedService Service, ListedPort Port, EntranceKind Kind, int? Listening)
+/// <param name="ListeningPort">The port at which the servers offer this protocol. Null if they do not.</param>
+internal sealed record ClientEndpoint(ListedService Service, ListedPort Port, EndpointKind Kind, int? ListeningPort)
 {
     /// <summary>The port that a client uses. A headless Service translates no ports.</summary>
     public int Number => Service.IsHeadless ? Port.Target ?? Port.Number : Port.Number;
@@ -35,7 +35,7 @@ internal sealed record Entrance(ListedService Service, ListedPort Port, Entrance
     public override string ToString() => FormattableString.Invariant($"{Service.Name}:{Number}");
 }
 
-internal enum EntranceOutcome
+internal enum EndpointOutcome
 {
     Answered,
     NotResolved,
@@ -60,7 +60,7 @@ internal enum EntranceOutcome
 }
 
 /// <param name="Text">The error, as the program or Consul reports it.</param>
-internal sealed record EntranceResult(Entrance Entrance, EntranceOutcome Outcome, string Text = "")
+internal sealed record EndpointResult(ClientEndpoint ClientEndpoint, EndpointOutcome Outcome, string Text = "")
 {
     /// <summary>Whether the certificate is from the right CA, but lacks the name of the Service.</summary>
     public bool LacksName { get; init; }

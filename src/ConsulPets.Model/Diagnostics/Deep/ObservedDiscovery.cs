@@ -28,7 +28,7 @@ internal sealed record ObservedDiscovery
         {
             string names = Phrases.List([.. Unavailable.Select(static service => $"'{service.Name}'")]);
             string reason =
-                firstService.Output.Length == 0 ? "is critical." : $"reports: {LogEnd.Quote(firstService.Output)}";
+                firstService.Output.Length == 0 ? "is critical." : $"reports: {LogTail.Quote(firstService.Output)}";
             Advice testAdvice = Advice.Run(
                 "To find the cause",
                 $"Test-ConsulService {firstService.Name} -PetSet {set.Workload.Name}"

@@ -21,7 +21,7 @@ internal static class LimitRules
     /// <param name="sinceStart">Null if the server was too slow to report it.</param>
     public static bool CanBeThrottled(Clues clues, ObservedPod pod, ObservedThrottling? sinceStart)
     {
-        if (!clues.IsOld(pod.RunningSince))
+        if (!clues.IsAtLeastAMinuteAgo(pod.RunningSince))
         {
             return false;
         }
@@ -34,9 +34,10 @@ internal static class LimitRules
         return sinceStart.Throttled > 0 && (!pod.Ready || clues.IsUnhealthy(pod));
     }
 
-    public static Cause? Cpu(Clues clues) => Cpu(clues.Set, clues.Evidence.Throttling, clues.Evidence.Limits);
+    public static Cause? FindCpuThrottling(Clues clues) =>
+        FindCpuThrottling(clues.Set, clues.Evidence.Throttling, clues.Evidence.Limits);
 
-    public static Cause? Cpu(
+    public static Cause? FindCpuThrottling(
         PetSetObservation set,
         IReadOnlyList<ObservedThrottling> measurements,
         ObservedLimits limits
@@ -84,7 +85,7 @@ internal static class LimitRules
     /// <summary>
     /// Returns the setting that limits the connections of one client to a port, and its value. Null if there is none.
     /// </summary>
-    public static (string Setting, int Value)? ConnectionLimit(PetSetObservation set, ObservedClient client)
+    public static (string Setting, int Value)? FindConnectionLimit(PetSetObservation set, ObservedClient client)
     {
         ObservedServer? server = set.Servers.FirstOrDefault(server => server.Pod == client.Server);
         if (server is null)
@@ -107,10 +108,10 @@ internal static class LimitRules
         return null;
     }
 
-    public static CheckVerdict? Connections(PetSetObservation set, ObservedServing serving)
+    public static CheckVerdict? CheckConnections(PetSetObservation set, ObservedServing serving)
     {
         IReadOnlyList<ObservedClient> clients = serving.LimitedClients;
-        if (clients is not [var client, ..] || ConnectionLimit(set, client) is not (string setting, int limit))
+        if (clients is not [var client, ..] || FindConnectionLimit(set, client) is not (string setting, int limit))
         {
             return null;
         }
@@ -137,7 +138,7 @@ internal static class LimitRules
     }
 
     /// <summary>Finds rate limits that the ordinary reads do not show.</summary>
-    public static CheckVerdict? Rates(PetSetObservation set, IReadOnlyList<ObservedLoad> loads)
+    public static CheckVerdict? CheckRateLimits(PetSetObservation set, IReadOnlyList<ObservedLoad> loads)
     {
         string[] readOnlyServers =
         [
@@ -149,7 +150,7 @@ internal static class LimitRules
         {
             return CheckVerdict.Failed(
                 $"Consul refuses each write on {Phrases.List(readOnlyServers)}, because its rate limit is 0. "
-                    + $"{RateCure(set)}",
+                    + $"{DescribeRateLimitRemedy(set)}",
                 null,
                 readOnlyServers
             );
@@ -172,14 +173,15 @@ internal static class LimitRules
         string refusedRequests =
             writes >= MinRefusedWrites ? Invariant($"{writes} writes") : Invariant($"{reads} requests");
         return CheckVerdict.Warning(
-            $"A rate limit has refused {refusedRequests} on {Phrases.List(servers)} in ten seconds. {RateCure(set)}",
+            $"A rate limit has refused {refusedRequests} on {Phrases.List(servers)} in ten seconds. "
+                + $"{DescribeRateLimitRemedy(set)}",
             null,
             servers
         );
     }
 
     /// <summary>Returns which rate limit to raise, as a sentence.</summary>
-    public static string RateCure(PetSetObservation set)
+    public static string DescribeRateLimitRemedy(PetSetObservation set)
     {
         string setting = set.Servers.Any(IsEnforcing) ? "limits.request_limits" : "limits.rpc_rate";
         return $"Raise or remove {DescribeSetting(set, setting)}.";

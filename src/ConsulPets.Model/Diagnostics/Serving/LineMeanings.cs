@@ -2,14 +2,14 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
-/// <param name="IsHarm">
+/// <param name="IsHarmful">
 /// Whether the line shows that something is broken. Otherwise, it belongs in the detail of a check that passes.
 /// </param>
 /// <param name="Text">
 /// What it means and what helps, in full sentences. Null if the finding only quotes the line.
 /// </param>
 /// <param name="IsRoutine">Whether normal work causes the line, so that no finding quotes it.</param>
-internal sealed record LineMeaning(bool IsHarm, string? Text = null, bool IsRoutine = false);
+internal sealed record LineMeaning(bool IsHarmful, string? Text = null, bool IsRoutine = false);
 
 /// <summary>
 /// Decides whether a line that keeps repeating shows that something is broken. Any client can make a server log errors,
@@ -67,37 +67,37 @@ internal static class LineMeanings
         // The injector looks for optional entries, and each reload repeats Consul's remarks on the settings.
         (
             @"method=GET url=/v1/config/.*Config entry not found|^agent\.auto_config:",
-            new LineMeaning(IsHarm: false, IsRoutine: true)
+            new LineMeaning(IsHarmful: false, IsRoutine: true)
         ),
         // The members of another cluster cause these lines too, if one of them had the address of a server.
         (
             "No installed keys could decrypt|encryption is not configured|remote state is not encrypted",
             new LineMeaning(
-                IsHarm: false,
+                IsHarmful: false,
                 "If the sender is an agent of this cluster, it cannot join until it has the servers' gossip key."
             )
         ),
         (
             "part of wrong datacenter",
             new LineMeaning(
-                IsHarm: false,
+                IsHarmful: false,
                 "If the sender is an agent of this cluster, it cannot join until you correct its setting 'datacenter'."
             )
         ),
         (
             @"^(agent\.)?(http|dns|grpc|envoy|cache|proxycfg|leaf-certs|rpcclient|hcp)"
                 + @"|^agent\.server\.(rpc|memberlist|serf|grpc|cert-manager)",
-            new LineMeaning(IsHarm: false)
+            new LineMeaning(IsHarmful: false)
         ),
-        ("yamux|memberlist:|serf:|check for updates|statsd|statsite", new LineMeaning(IsHarm: false)),
+        ("yamux|memberlist:|serf:|check for updates|statsd|statsite", new LineMeaning(IsHarmful: false)),
         // Other checks report these.
         (
             @"ACL not found|blocked by ACLs|^connect\.ca|^agent\.server\.(connect|replication)",
-            new LineMeaning(IsHarm: false)
+            new LineMeaning(IsHarmful: false)
         ),
     ];
 
-    public static LineMeaning Of(RepeatedLine line)
+    public static LineMeaning Classify(RepeatedLine line)
     {
         foreach ((string pattern, LineMeaning meaning) in Rows)
         {
@@ -108,10 +108,10 @@ internal static class LineMeanings
         }
 
         return line.Last.Level >= ConsulLogLevel.Error
-            ? new LineMeaning(IsHarm: true, "Consul keeps failing at a part of its own work.")
-            : new LineMeaning(IsHarm: false);
+            ? new LineMeaning(IsHarmful: true, "Consul keeps failing at a part of its own work.")
+            : new LineMeaning(IsHarmful: false);
     }
 
     private static (string, LineMeaning) CreateHarmfulRow(string pattern, string text) =>
-        (pattern, new LineMeaning(IsHarm: true, text));
+        (pattern, new LineMeaning(IsHarmful: true, text));
 }

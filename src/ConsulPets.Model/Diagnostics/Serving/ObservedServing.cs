@@ -30,7 +30,7 @@ internal sealed record ObservedServing
     public IReadOnlyDictionary<string, string> Pods { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The warnings and errors of the last minutes, with times of this machine's clock.</summary>
-    public IReadOnlyList<LogEnd> Logs { get; init; } = [];
+    public IReadOnlyList<LogTail> Logs { get; init; } = [];
 }
 
 /// <param name="Servers">The servers whose Pods it selects.</param>

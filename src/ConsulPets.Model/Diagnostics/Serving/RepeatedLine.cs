@@ -10,7 +10,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
 
     /// <summary>The most lines that are read from each log.</summary>
-    public const int MostLines = 1000;
+    public const int MaxLines = 1000;
 
     private static readonly TimeSpan RecentWindow = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan MinSeriesDuration = TimeSpan.FromSeconds(20);
@@ -26,19 +26,19 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
 
     public string Text => Last.Component.Length > 0 ? $"{Last.Component}: {Last.Text}" : Last.Text;
 
-    public LineMeaning Meaning => LineMeanings.Of(this);
+    public LineMeaning Meaning => LineMeanings.Classify(this);
 
     /// <summary>The address of the client that has caused the newest line. Null if the line names none.</summary>
     public string? Sender =>
         NetworkAddress.Parse(SenderPattern().Match(Last.Text).Groups["address"].Value)?.Value.ToString();
 
     /// <summary>Returns whether a line of a log is worth parsing.</summary>
-    public static bool Matters(string line) =>
+    public static bool IsWorthParsing(string line) =>
         !RoutineLevelPattern().IsMatch(line)
         || RecoveryMessages.Any(text => line.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Returns the warnings and errors that are about the present state of a server.</summary>
-    public static LogLine[] Current(LogEnd log)
+    public static LogLine[] GetCurrentWarnings(LogTail log)
     {
         var lines = new List<LogLine>();
         foreach (LogLine line in log.Lines.Reverse())
@@ -62,7 +62,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     /// <summary>
     /// Returns the lines that repeat: those that show harm, then errors, then warnings, and the most frequent first.
     /// </summary>
-    public static IReadOnlyList<RepeatedLine> In(IEnumerable<LogEnd> logs, DateTimeOffset now)
+    public static IReadOnlyList<RepeatedLine> FindAll(IEnumerable<LogTail> logs, DateTimeOffset now)
     {
         RepeatedLine[] lines =
         [
@@ -79,7 +79,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
                 .ThenByDescending(static line => line.PerMinute),
         ];
 
-        static int RankHarmfulFirst(RepeatedLine line) => line.Meaning.IsHarm ? 0 : 1;
+        static int RankHarmfulFirst(RepeatedLine line) => line.Meaning.IsHarmful ? 0 : 1;
     }
 
     /// <summary>Returns the servers, the rate, the line, and what it means.</summary>
@@ -92,11 +92,11 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
                 ? $" The sender is the Pod '{pod}'."
                 : null;
         string verb = Servers.Count == 1 ? "logs" : "log";
-        return $"{Phrases.List(Servers)} {verb} {rate}: {LogEnd.Quote(Text)}{sender} {Meaning.Text}".TrimEnd();
+        return $"{Phrases.List(Servers)} {verb} {rate}: {LogTail.Quote(Text)}{sender} {Meaning.Text}".TrimEnd();
     }
 
-    private static IEnumerable<LineSeries> FindOngoingSeries(LogEnd log, DateTimeOffset now) =>
-        Current(log)
+    private static IEnumerable<LineSeries> FindOngoingSeries(LogTail log, DateTimeOffset now) =>
+        GetCurrentWarnings(log)
             .Where(line => now - line.Time < RecentWindow)
             .GroupBy(GetSignature)
             .Select(group => new LineSeries(log.Pod, group.Key, [.. group]))
@@ -127,14 +127,14 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     private static bool IsOngoing(LogLine[] lines, DateTimeOffset now)
     {
         TimeSpan duration = lines[^1].Time - lines[0].Time;
-        if (lines.Length < 3 || (duration < MinSeriesDuration && lines.Length < MostLines / 4))
+        if (lines.Length < 3 || (duration < MinSeriesDuration && lines.Length < MaxLines / 4))
         {
             return false;
         }
 
         TimeSpan longestGap = lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time).Max();
         TimeSpan timeSinceLastLine = now - lines[^1].Time;
-        bool isRegular = longestGap < LogEnd.Recent || longestGap < 0.75 * duration;
+        bool isRegular = longestGap < LogTail.RecentWindow || longestGap < 0.75 * duration;
         return timeSinceLastLine < ToleratedPause || (isRegular && timeSinceLastLine < 1.5 * longestGap);
     }
 

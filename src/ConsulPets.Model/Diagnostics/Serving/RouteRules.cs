@@ -14,7 +14,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
 
     private readonly ObservedWorkload workload = set.Workload;
 
-    public CheckVerdict? Problem()
+    public CheckVerdict? FindProblem()
     {
         if (serving.Services is not { } services)
         {
@@ -25,7 +25,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
     }
 
     /// <summary>Reports the selector that a killed command has left in the client Service.</summary>
-    public CheckVerdict? AbandonedSelector()
+    public CheckVerdict? CheckAbandonedSelector()
     {
         if (serving is not { IsSelectorAbandoned: true, Selector: { } selector, Services: { } services })
         {
@@ -152,7 +152,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             foreach (PortKind kind in Kinds)
             {
                 ListedPort[] ports = [.. service.Ports.Where(kind.Includes)];
-                int[] listeningPorts = kind.OpenPorts(set);
+                int[] listeningPorts = kind.GetListeningPorts(set);
                 bool hasWorkingPort = ports.Any(port =>
                     port.IsOfSidecar || (port.Target is { } target && listeningPorts.Contains(target))
                 );
@@ -191,14 +191,14 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
     private static Suggestion.Show SuggestShowService(string service) =>
         new($"kubectl get service {service} --output yaml");
 
-    /// <param name="Words">The parts of the names of such ports.</param>
+    /// <param name="NamePrefixes">The parts of the names of such ports.</param>
     /// <param name="Settings">The settings with Consul's ports, as <c>/v1/agent/self</c> names them.</param>
-    private sealed record PortKind(string Name, string[] Words, int[] Numbers, string[] Settings)
+    private sealed record PortKind(string Name, string[] NamePrefixes, int[] Numbers, string[] Settings)
     {
         public bool Includes(ListedPort port) =>
-            Numbers.Contains(port.Number) || Words.Contains(port.Name.Split('-')[0]);
+            Numbers.Contains(port.Number) || NamePrefixes.Contains(port.Name.Split('-')[0]);
 
-        public int[] OpenPorts(PetSetObservation set) =>
+        public int[] GetListeningPorts(PetSetObservation set) =>
             [
                 .. set
                     .Servers.SelectMany(server => Settings.Select(server.Number))

@@ -5,7 +5,7 @@ internal static class ServingCheck
 {
     public const string Name = "Serving";
 
-    public const int MostQuotations = 2;
+    public const int MaxQuotations = 2;
 
     // A request that was sent to a lost server fails only after its timeout.
     private static readonly TimeSpan LateErrorWindow = TimeSpan.FromSeconds(15);
@@ -14,17 +14,17 @@ internal static class ServingCheck
     {
         PetSetObservation set = subject.Observation;
         ObservedServing serving = subject.Surroundings.Serving;
-        IReadOnlyList<RepeatedLine> lines = RepeatedLine.In(serving.Logs, set.Taken);
+        IReadOnlyList<RepeatedLine> lines = RepeatedLine.FindAll(serving.Logs, set.Taken);
         var routes = new RouteRules(set, serving);
         CheckVerdict?[] problems =
         [
             CheckCpu(subject),
             CheckReads(subject),
             CheckBlockedEndpoints(set, serving),
-            routes.AbandonedSelector(),
-            routes.Problem(),
-            LimitRules.Rates(set, subject.Surroundings.Loads.Value ?? []),
-            LimitRules.Connections(set, serving),
+            routes.CheckAbandonedSelector(),
+            routes.FindProblem(),
+            LimitRules.CheckRateLimits(set, subject.Surroundings.Loads.Value ?? []),
+            LimitRules.CheckConnections(set, serving),
             CheckRepeatedErrors(set, serving, lines),
         ];
         return Array.Find(problems, static problem => problem?.Result == CheckResult.Failed)
@@ -33,7 +33,7 @@ internal static class ServingCheck
     }
 
     /// <summary>Returns the servers that must answer. Other checks report those that are not healthy.</summary>
-    public static IEnumerable<ObservedPod> Expected(PetSetObservation set) =>
+    public static IEnumerable<ObservedPod> GetServingPods(PetSetObservation set) =>
         set.Pods.Where(pod =>
             set.Consul is { HasLeader: true }
             && pod is { Running: true, Ready: true, Deleting: false, IsOutsideService: false }
@@ -42,13 +42,13 @@ internal static class ServingCheck
 
     private static CheckVerdict? CheckCpu(CheckSubject subject)
     {
-        Cause? cause = LimitRules.Cpu(
+        Cause? cause = LimitRules.FindCpuThrottling(
             subject.Observation,
             subject.Surroundings.Serving.Throttling,
             subject.Surroundings.Limits
         );
         string result = Causes.NeedsEvidence(subject.Observation) ? CheckResult.Failed : CheckResult.Warning;
-        return cause is null ? null : CheckVerdict.Of(cause) with { Result = result };
+        return cause is null ? null : CheckVerdict.FromCause(cause) with { Result = result };
     }
 
     private static CheckVerdict? CheckReads(CheckSubject subject)
@@ -67,11 +67,11 @@ internal static class ServingCheck
         [
             .. failingServers.Where(server => server.Value.Result == reads.Result).Select(static server => server.Key),
         ];
-        string problem = $"Ordinary reads fail on {Phrases.List(servers)}: {LogEnd.Quote(reads.Message)}";
+        string problem = $"Ordinary reads fail on {Phrases.List(servers)}: {LogTail.Quote(reads.Message)}";
         return reads.Result switch
         {
             ReadResult.Throttled => CheckVerdict.Failed(
-                $"{problem} Applications get the same error. {LimitRules.RateCure(subject.Observation)}",
+                $"{problem} Applications get the same error. {LimitRules.DescribeRateLimitRemedy(subject.Observation)}",
                 null,
                 servers
             ),
@@ -140,7 +140,7 @@ internal static class ServingCheck
             health.StableSince
         );
         DateTimeOffset? recoveryTime = readinessChanges.Concat(healthChanges).Max();
-        RepeatedLine? harmfulLine = lines.FirstOrDefault(line => line.Meaning.IsHarm && IsAfterRecovery(line));
+        RepeatedLine? harmfulLine = lines.FirstOrDefault(line => line.Meaning.IsHarmful && IsAfterRecovery(line));
         return harmfulLine is null
             ? null
             : CheckVerdict.Warning(harmfulLine.Describe(serving.Pods), SuggestLogs(set), [.. harmfulLine.Servers]);
@@ -172,8 +172,8 @@ internal static class ServingCheck
             .. DescribeBlocks(serving),
             services,
             serving.LacksUsage ? "The connections and the CPU inside the Pods cannot be read." : null,
-            .. lines.Take(MostQuotations).Select(line => line.Describe(serving.Pods)),
-            lines.Count > MostQuotations ? "Get-ConsulPetLog shows further lines that repeat." : null,
+            .. lines.Take(MaxQuotations).Select(line => line.Describe(serving.Pods)),
+            lines.Count > MaxQuotations ? "Get-ConsulPetLog shows further lines that repeat." : null,
         ];
         return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with { IsNotable = lines.Count > 0 };
     }

@@ -30,7 +30,7 @@ internal static class ColdStartCheck
             return CheckVerdict.Passed(Detail) with { IsNotable = true };
         }
 
-        if (VolumeChecks.YoungData(subject.Observation) is { } dataAgeNote)
+        if (VolumeChecks.DescribePossibleWipe(subject.Observation) is { } dataAgeNote)
         {
             return CheckVerdict.Passed($"New Pods would start, and find each other. {dataAgeNote}") with
             {
@@ -51,13 +51,13 @@ internal static class ColdStartCheck
     private static IEnumerable<StartProblem?> FindProblems(CheckSubject subject, ObservedStart start)
     {
         PetSetObservation set = subject.Observation;
-        StartTrial dryRun = start.Trial!;
+        StartDryRun dryRun = start.Trial!;
         if (!AcceptsDataLoss(subject))
         {
-            yield return StartRules.Data(start);
+            yield return StartRules.CheckDataIsPersistent(start);
         }
 
-        yield return StartRules.Emptied(set.Workload);
+        yield return StartRules.FindVolumeWipe(set.Workload);
         yield return CheckClaimsSurvive(set);
         if (dryRun.Refusal is { } refusal)
         {
@@ -65,7 +65,7 @@ internal static class ColdStartCheck
         }
 
         yield return CheckNodes(subject);
-        foreach (StartProblem problem in StartRules.Entries(start))
+        foreach (StartProblem problem in StartRules.DescribeBrokenEntries(start))
         {
             yield return problem;
         }
@@ -81,12 +81,12 @@ internal static class ColdStartCheck
 
         if (set.Workload is { StartsInOrder: true, Replicas: > 1 } && StartRules.IsReadyOnlyWithLeader(start))
         {
-            yield return StartRules.Order(set.Workload);
+            yield return StartRules.DescribeOrderedStartDeadlock(set.Workload);
         }
 
-        yield return StartRules.Probe(start);
+        yield return StartRules.CheckProbes(start);
         var joinRules = new JoinRules(set, start, dryRun.Unresolved ?? [], isColdStart: true);
-        yield return joinRules.Problem(JoinRules.Next(set, start));
+        yield return joinRules.FindProblem(JoinRules.GetAddressesForNewPod(set, start));
     }
 
     // A DaemonSet of this module has no volumes by design. Without -Deep, the check still warns about its data, because
@@ -103,7 +103,8 @@ internal static class ColdStartCheck
                 $"No Pod could try the image and the settings: {start.Trial.Consul?.Problem ?? "the reason is unknown"}"
             ),
             { Trial.Consul.Complaint: { } complaint } =>
-                $"Unless the command of the Pod completes the settings, Consul refuses them: {LogEnd.Quote(complaint)}",
+                "Unless the command of the Pod completes the settings, Consul refuses them: "
+                    + $"{LogTail.Quote(complaint)}",
             _ when subject.Workload.Replicas <= 1 => null,
             { Services: null } => "The Services in 'retry_join' cannot be read. For the reason, use -Verbose.",
             { Trial.Unresolved: null } =>
@@ -141,7 +142,7 @@ internal static class ColdStartCheck
             : null;
     }
 
-    private static StartProblem? CheckImageAndSettings(ObservedWorkload workload, StartTrial dryRun)
+    private static StartProblem? CheckImageAndSettings(ObservedWorkload workload, StartDryRun dryRun)
     {
         ImageCheck? check = dryRun.Consul;
         if (check is { Version: null, IsConclusive: true })
@@ -159,7 +160,7 @@ internal static class ColdStartCheck
 
         string source = workload.Tool ?? "its ConfigMap";
         return new StartProblem(
-            $"Consul refuses the present settings: {LogEnd.Quote(check.Complaint!)}",
+            $"Consul refuses the present settings: {LogTail.Quote(check.Complaint!)}",
             $"Correct the setting in {source}."
         );
     }

@@ -20,11 +20,11 @@ internal sealed class JoinRules(
             : "Set 'retry_join' to the name of a headless Service that selects the servers.";
 
     /// <summary>Returns the addresses that a new Pod would join.</summary>
-    public static IReadOnlyList<string> Next(PetSetObservation set, ObservedStart start) =>
-        start.Joins ?? [.. set.Servers.SelectMany(static server => server.Joins).Distinct()];
+    public static IReadOnlyList<string> GetAddressesForNewPod(PetSetObservation set, ObservedStart start) =>
+        start.JoinAddresses ?? [.. set.Servers.SelectMany(static server => server.Joins).Distinct()];
 
     /// <returns>Null if an address can work, or if nothing is known about it.</returns>
-    public StartProblem? Problem(IReadOnlyList<string> addresses)
+    public StartProblem? FindProblem(IReadOnlyList<string> addresses)
     {
         if (workload.Replicas < 2)
         {

@@ -11,7 +11,7 @@ internal sealed record ObservedStart
     /// The values of <c>retry_join</c> in the template and its files. Null if a script or an unreadable file can add
     /// one.
     /// </summary>
-    public IReadOnlyList<string>? Joins { get; init; }
+    public IReadOnlyList<string>? JoinAddresses { get; init; }
 
     /// <summary>The Services of the namespace. Null if they cannot be read.</summary>
     public IReadOnlyList<ObservedService>? Services { get; init; }
@@ -28,13 +28,13 @@ internal sealed record ObservedStart
     public string? TemporaryData { get; init; }
 
     /// <summary>Only for the check 'ColdStart'.</summary>
-    public StartTrial? Trial { get; init; }
+    public StartDryRun? Trial { get; init; }
 }
 
 /// <param name="Kind">readiness, liveness, or startup.</param>
 /// <param name="Text">The command with the scripts that it runs, or the path of the request.</param>
-/// <param name="Patience">The time after which Kubernetes gives up on a new container.</param>
-internal sealed record ObservedProbe(string Kind, string Text, bool IsRequest, TimeSpan Patience);
+/// <param name="FailureWindow">The time after which Kubernetes gives up on a new container.</param>
+internal sealed record ObservedProbe(string Kind, string Text, bool IsRequest, TimeSpan FailureWindow);
 
 internal sealed record ObservedService(string Name, bool IsHeadless, bool SelectsServers, bool PublishesUnready);
 
@@ -55,7 +55,7 @@ internal enum EntryFlaw
 internal sealed record BrokenEntry(string Kind, string Name, string Key, EntryFlaw Flaw);
 
 /// <summary>What short-lived Pods and a dry run have shown.</summary>
-internal sealed record StartTrial
+internal sealed record StartDryRun
 {
     /// <summary>Why Kubernetes would reject a new Pod, or would not start it.</summary>
     public PlanRefusal? Refusal { get; init; }

@@ -9,19 +9,19 @@ internal static partial class StartCauses
     /// Finds the deadlock of 'OrderedReady': a Pod needs a leader to become ready, and Kubernetes creates no further
     /// Pod until then. The state shows this, whatever the probe asks.
     /// </summary>
-    public static Cause? Order(Clues clues)
+    public static Cause? FindOrderedStartDeadlock(Clues clues)
     {
         bool waitsForOthers =
             clues.Workload.StartsInOrder
             && clues.Set.Consul is { HasLeader: false }
             && clues.Set.Pods.Count < clues.Workload.Replicas
-            && clues.Troubled.Any(static pod => !pod.Ready);
+            && clues.PersistentlyUnhealthyPods.Any(static pod => !pod.Ready);
         if (!waitsForOthers)
         {
             return null;
         }
 
-        StartProblem problem = StartRules.Order(clues.Workload);
+        StartProblem problem = StartRules.DescribeOrderedStartDeadlock(clues.Workload);
         return new Cause(CauseKind.OrderedStart, "Pods", problem.Detail, [])
         {
             Remedy = problem.Remedy,
@@ -29,9 +29,9 @@ internal static partial class StartCauses
         };
     }
 
-    public static Cause? Join(Clues clues)
+    public static Cause? FindJoinFailure(Clues clues)
     {
-        ObservedPod[] pods = [.. clues.Troubled.Where(pod => Causes.HasNotJoined(clues.Set, pod))];
+        ObservedPod[] pods = [.. clues.PersistentlyUnhealthyPods.Where(pod => Causes.HasNotJoined(clues.Set, pod))];
         if (pods.Length == 0 || clues.Evidence.Start is not { } start)
         {
             return null;
@@ -40,28 +40,28 @@ internal static partial class StartCauses
         string[] unresolvedNames =
         [
             .. from pod in pods
-            from line in clues.LogOf(pod).Start.Concat(clues.LogOf(pod).Lines)
+            from line in clues.GetLog(pod).Start.Concat(clues.GetLog(pod).Lines)
             from name in UnresolvedNamePattern().Matches(line.Text)
             select name.Value,
         ];
         var rules = new JoinRules(clues.Set, start, unresolvedNames, isColdStart: false);
-        string[] addresses = [.. pods.SelectMany(pod => clues.ServerOf(pod)?.Joins ?? []).Distinct()];
+        string[] addresses = [.. pods.SelectMany(pod => clues.FindServer(pod)?.Joins ?? []).Distinct()];
 
         // A server that hangs reports no addresses, although it can have some.
         bool areAddressesKnown =
-            addresses.Length > 0 || pods.Any(pod => clues.ServerOf(pod) is { Settings.Count: > 0 });
-        if (!areAddressesKnown || rules.Problem(addresses) is not { } problem)
+            addresses.Length > 0 || pods.Any(pod => clues.FindServer(pod) is { Settings.Count: > 0 });
+        if (!areAddressesKnown || rules.FindProblem(addresses) is not { } problem)
         {
             return null;
         }
 
-        Suggestion? fix = Cures.Connect(clues);
+        Suggestion? fix = Remedies.SuggestReconnect(clues);
         string verb = pods.Length == 1 ? "runs" : "run";
-        string detail = $"{Clues.List(pods)} {verb}, but cannot join the other servers. {problem.Detail}";
+        string detail = $"{Clues.FormatNames(pods)} {verb}, but cannot join the other servers. {problem.Detail}";
         string? repairNote = fix is null
             ? null
             : " Repair-ConsulQuorum connects the servers now, but each new Pod has the same problem.";
-        return new Cause(CauseKind.JoinFails, "Members", detail, clues.HasLeader ? Clues.Names(pods) : [])
+        return new Cause(CauseKind.JoinFails, "Members", detail, clues.HasLeader ? Clues.GetNames(pods) : [])
         {
             Remedy = problem.Remedy + repairNote,
             Fix = fix,
@@ -80,11 +80,11 @@ internal static partial class StartCauses
         StartProblem? problem = null;
         if (cause.IsVague)
         {
-            problem = StartRules.Entries(start).FirstOrDefault();
+            problem = StartRules.DescribeBrokenEntries(start).FirstOrDefault();
         }
         else if (cause.Kind == CauseKind.Crash && !clues.HasLeader)
         {
-            problem = StartRules.Probe(start);
+            problem = StartRules.CheckProbes(start);
         }
         if (problem is null)
         {

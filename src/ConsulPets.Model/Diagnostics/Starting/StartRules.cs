@@ -30,7 +30,7 @@ internal static partial class StartRules
     /// <summary>
     /// Returns the problem of a set whose first Pod waits for servers that Kubernetes creates only after it.
     /// </summary>
-    public static StartProblem Order(ObservedWorkload workload) =>
+    public static StartProblem DescribeOrderedStartDeadlock(ObservedWorkload workload) =>
         new(
             "With 'podManagementPolicy: OrderedReady', Kubernetes creates the other Pods only when "
                 + $"{workload.Name}-{workload.FirstOrdinal} is ready, but that Pod is ready only with a leader, "
@@ -45,7 +45,7 @@ internal static partial class StartRules
     /// Kubernetes starts the liveness probe only after the startup probe has passed, so the first one that needs a
     /// leader decides.
     /// </summary>
-    public static StartProblem? Probe(ObservedStart start)
+    public static StartProblem? CheckProbes(ObservedStart start)
     {
         ObservedProbe[] probes =
         [
@@ -53,12 +53,12 @@ internal static partial class StartRules
         ];
         ObservedProbe? probe = probes.FirstOrDefault(static probe => probe.Kind == "startup")
             ?? probes.FirstOrDefault();
-        if (probe is null || probe.Patience >= MaxColdStartTime)
+        if (probe is null || probe.FailureWindow >= MaxColdStartTime)
         {
             return null;
         }
 
-        string timeout = Phrases.Count((int)probe.Patience.TotalSeconds, "second");
+        string timeout = Phrases.Count((int)probe.FailureWindow.TotalSeconds, "second");
         return new StartProblem(
             $"The {probe.Kind} probe needs a leader, and stops a server after {timeout} without one. "
                 + "So it can stop the servers before they have elected a leader.",
@@ -67,10 +67,10 @@ internal static partial class StartRules
         );
     }
 
-    public static IEnumerable<StartProblem> Entries(ObservedStart start) =>
+    public static IEnumerable<StartProblem> DescribeBrokenEntries(ObservedStart start) =>
         start.BrokenEntries.Select(DescribeBrokenEntry);
 
-    public static StartProblem? Data(ObservedStart start)
+    public static StartProblem? CheckDataIsPersistent(ObservedStart start)
     {
         if (start.TemporaryData is not { } folder)
         {
@@ -88,7 +88,7 @@ internal static partial class StartRules
         );
     }
 
-    public static StartProblem? Emptied(ObservedWorkload workload) =>
+    public static StartProblem? FindVolumeWipe(ObservedWorkload workload) =>
         workload.EmptiedBy is { } container
             ? new StartProblem(
                 $"{EmptyReturn.Describe(container)} All data is lost if all servers restart.",

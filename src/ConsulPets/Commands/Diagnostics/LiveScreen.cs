@@ -98,7 +98,7 @@ internal sealed class LiveScreen(PSHost host, bool isPlain)
         {
             problem = FormattableString.Invariant($"No response for {age.TotalSeconds:0} seconds.");
         }
-        return new WatchFrame(states, problem).Lines(width, height).Select(Colorize);
+        return new WatchFrame(states, problem).Render(width, height).Select(Colorize);
     }
 
     private string Colorize(FrameLine line)

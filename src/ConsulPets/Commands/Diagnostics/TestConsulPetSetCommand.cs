@@ -59,7 +59,7 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
         setCount++;
         var checker = new PetSetChecker(cluster) { ColdStart = ColdStart, Deep = Deep };
         IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(set, StopToken);
-        if (PetSetChecks.AllWell(checks))
+        if (PetSetChecks.IsSuccess(checks))
         {
             healthyCount++;
         }

@@ -28,17 +28,19 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
             async cancellationToken =>
             {
                 PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
-                UpgradeTrial dryRun = await new UpgradeTester(cluster, set, Image).TryAsync(cancellationToken);
+                UpgradeDryRun dryRun = await new UpgradeTester(cluster, set, Image).TestAsync(cancellationToken);
                 checks =
                 [
-                    .. UpgradeChecks.Judge(dryRun).Select(check => PetSetChecks.Result(check.Name, check.Verdict, set)),
+                    .. UpgradeChecks
+                        .Evaluate(dryRun)
+                        .Select(check => PetSetChecks.CreateResult(check.Name, check.Verdict, set)),
                 ];
             },
             StopToken
         );
         if (Quiet)
         {
-            await WriteAsync(PetSetChecks.AllWell(checks));
+            await WriteAsync(PetSetChecks.IsSuccess(checks));
         }
         else
         {

@@ -67,7 +67,7 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
             source,
             StopToken
         );
-        if (PetSetChecks.AllWell(checks))
+        if (PetSetChecks.IsSuccess(checks))
         {
             healthyCount++;
         }

@@ -7,13 +7,13 @@ using ConsulPets.Engine.Manifests;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Finds the Services that applications use, and tries them with an <see cref="ApplicationPod"/>.</summary>
-internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservation set)
+internal sealed class ApplicationProbe(ClusterConnection cluster, PetSetObservation set)
 {
     private readonly ObservedWorkload workload = set.Workload;
 
     public Task<Fact<ObservedApplications>> RunAsync(CancellationToken cancellationToken) =>
         ClusterConnection.ReadAsync(
-            async token => ApplicationsCheck.Pointless(set) is null ? await ProbeAsync(token) : null,
+            async token => ApplicationsCheck.FindReasonToSkip(set) is null ? await ProbeAsync(token) : null,
             null,
             cancellationToken
         );
@@ -23,7 +23,7 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
         JsonElement template = (await cluster.GetAsync(workload, cancellationToken)).Template();
         string[] expectedNames = GetExpectedServiceNames();
         IReadOnlyList<ListedService> services = await ServiceLister.ReadAsync(cluster, workload, cancellationToken);
-        var applications = new ObservedApplications(services) { Published = expectedNames.FirstOrDefault() };
+        var applications = new ObservedApplications(services) { PublishedService = expectedNames.FirstOrDefault() };
 
         // Applications of a set from this module use only the client Service, and not the headless one.
         ListedService[] clientServices =
@@ -32,7 +32,7 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
                 !(ExpectedObjects.IsFromParameters(workload) && service.Name == workload.Name)
             ),
         ];
-        IReadOnlyList<Entrance> ports = Entrances.Of(set, clientServices, expectedNames);
+        IReadOnlyList<ClientEndpoint> ports = ClientEndpoints.Find(set, clientServices, expectedNames);
         if (ports.Count == 0)
         {
             return applications;
@@ -44,19 +44,19 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
         bool hasAssignedUser = await UserRange.IsAssignedAsync(cluster, workload.Namespace, cancellationToken);
         JsonObject pod = ApplicationPod.Build(set, name, template, ports, hasAssignedUser);
         TemporaryPodResult result = await new TemporaryPod(cluster).RunAsync(pod, cancellationToken);
-        IReadOnlyList<EntranceResult>? results = result.ExitCode is 0
-            ? ApplicationPod.Results(result.Output, ports)
+        IReadOnlyList<EndpointResult>? results = result.ExitCode is 0
+            ? ApplicationPod.ParseResults(result.Output, ports)
             : null;
         if (results is null)
         {
             return applications with
             {
-                Obstacle = result.ExitCode is null ? result.Output : $"its Pod failed: {LogEnd.Quote(result.Output)}",
+                Obstacle = result.ExitCode is null ? result.Output : $"its Pod failed: {LogTail.Quote(result.Output)}",
             };
         }
 
         bool isBlocked = results.Any(static portResult =>
-            portResult.Outcome is EntranceOutcome.NotResolved or EntranceOutcome.NotConnected
+            portResult.Outcome is EndpointOutcome.NotResolved or EndpointOutcome.NotConnected
         );
         return applications with
         {

@@ -1,7 +1,7 @@
 namespace ConsulPets.Diagnostics;
 
 /// <summary>Finds the ports of Services through which applications reach the servers.</summary>
-internal static class Entrances
+internal static class ClientEndpoints
 {
     // The result of a Pod holds 4096 bytes.
     private const int MaxEndpoints = 12;
@@ -10,7 +10,7 @@ internal static class Entrances
     /// The Services that belong to the set by their names. Any other Service counts only if it leads to a port of the
     /// servers.
     /// </param>
-    public static IReadOnlyList<Entrance> Of(
+    public static IReadOnlyList<ClientEndpoint> Find(
         PetSetObservation set,
         IReadOnlyList<ListedService> services,
         IReadOnlyList<string> setServiceNames
@@ -20,11 +20,11 @@ internal static class Entrances
         int? declaredHttpPort = pod.ConsulPort.Scheme == Uri.UriSchemeHttp ? pod.ConsulPort.Number : null;
         Listener[] tcpListeners =
         [
-            new(EntranceKind.Https, "https", FindPort(set, "HTTPSPort", pod.TlsPort)),
-            new(EntranceKind.Http, "http", FindPort(set, "HTTPPort", declaredHttpPort)),
+            new(EndpointKind.Https, "https", FindPort(set, "HTTPSPort", pod.TlsPort)),
+            new(EndpointKind.Http, "http", FindPort(set, "HTTPPort", declaredHttpPort)),
         ];
-        Listener[] udpListeners = [new(EntranceKind.Dns, "dns-udp", FindPort(set, "DNSPort", 8600))];
-        var endpoints = new List<Entrance>();
+        Listener[] udpListeners = [new(EndpointKind.Dns, "dns-udp", FindPort(set, "DNSPort", 8600))];
+        var endpoints = new List<ClientEndpoint>();
         foreach (ListedService service in services)
         {
             bool belongsToSet = setServiceNames.Contains(service.Name);
@@ -44,22 +44,22 @@ internal static class Entrances
                 );
                 if (match is not null)
                 {
-                    endpoints.Add(new Entrance(service, port, match.Kind, match.Number));
+                    endpoints.Add(new ClientEndpoint(service, port, match.Kind, match.Number));
                 }
             }
         }
 
         // The Services of this module and of the chart keep their ports for DNS if a user turns it off.
-        endpoints.RemoveAll(static endpoint => endpoint is { Kind: EntranceKind.Dns, Listening: null });
+        endpoints.RemoveAll(static endpoint => endpoint is { Kind: EndpointKind.Dns, ListeningPort: null });
         return [.. endpoints.OrderBy(RankApiFirst).ThenBy(RankSetServicesFirst).Take(MaxEndpoints)];
 
-        static int RankApiFirst(Entrance endpoint) => endpoint.Kind == EntranceKind.Dns ? 1 : 0;
+        static int RankApiFirst(ClientEndpoint endpoint) => endpoint.Kind == EndpointKind.Dns ? 1 : 0;
 
-        int RankSetServicesFirst(Entrance endpoint) => setServiceNames.Contains(endpoint.Service.Name) ? 0 : 1;
+        int RankSetServicesFirst(ClientEndpoint endpoint) => setServiceNames.Contains(endpoint.Service.Name) ? 0 : 1;
     }
 
     /// <summary>Returns the name that DNS knows in each datacenter.</summary>
-    public static string Question(PetSetObservation set)
+    public static string GetDnsQueryName(PetSetObservation set)
     {
         string domain = FindSetting(set, "DNSDomain") ?? "consul";
         return $"consul.service.{domain.Trim('.')}";
@@ -82,5 +82,5 @@ internal static class Entrances
     }
 
     /// <param name="Number">The port of the servers. Null if the protocol is turned off.</param>
-    private sealed record Listener(EntranceKind Kind, string PortName, int? Number);
+    private sealed record Listener(EndpointKind Kind, string PortName, int? Number);
 }

@@ -1,12 +1,12 @@
 namespace ConsulPets.Diagnostics;
 
 /// <summary>Remedies that depend on the state. A command is suggested only if it runs now.</summary>
-internal static class Cures
+internal static class Remedies
 {
     // Twice a small limit can still be too little to read the data at the start.
     private const long MinMemoryLimit = 512 << 20;
 
-    public static (string Remedy, Suggestion? Fix) EmptyVolume(Clues clues, ObservedPod[] pods, string reason)
+    public static (string Remedy, Suggestion? Fix) SuggestEmptyVolume(Clues clues, ObservedPod[] pods, string reason)
     {
         ObservedPod pod = pods[0];
         IReadOnlyList<string> serversInReset = clues.Workload.Operation
@@ -34,10 +34,10 @@ internal static class Cures
     }
 
     // Consul reads the setting only while it has no keyring.
-    public static (string Remedy, Suggestion? Fix) OtherKeyring(Clues clues, ObservedPod[] pods)
+    public static (string Remedy, Suggestion? Fix) SuggestKeyringReset(Clues clues, ObservedPod[] pods)
     {
         var reset = new Suggestion.Reset([pods[0].Name]);
-        if (SuggestionRules.Refusal(reset, clues.Set, force: true) is null)
+        if (SuggestionRules.FindRefusal(reset, clues.Set, force: true) is null)
         {
             return (
                 "Check the setting 'encrypt'. If it is correct, an old keyring on the volume is overriding it. "
@@ -55,11 +55,11 @@ internal static class Cures
     }
 
     // Without a leader, only an expansion works, because a server with a new volume could not get the data.
-    public static (string Remedy, Suggestion? Fix) MoreSpace(Clues clues, ObservedPod[] pods)
+    public static (string Remedy, Suggestion? Fix) SuggestMoreSpace(Clues clues, ObservedPod[] pods)
     {
         ObservedDisk disk = clues.Evidence.Disks.Where(disk => disk.Pod == pods[0].Name).MinBy(static disk => disk.Free)
             ?? new(pods[0].Name, pods[0].DataFolder, 0, 0);
-        Suggestion? enlargeVolumes = CapacityChecks.MoreStorage(clues.Set, clues.Evidence.Limits, disk);
+        Suggestion? enlargeVolumes = CapacityChecks.SuggestMoreStorage(clues.Set, clues.Evidence.Limits, disk);
         if (enlargeVolumes is not null && (!clues.Evidence.CannotExpand || CanReset(clues, pods[0])))
         {
             return (
@@ -82,7 +82,11 @@ internal static class Cures
         );
     }
 
-    public static (string Remedy, Suggestion? Fix) MoreMemory(Clues clues, ObservedPod pod, ObservedContainer container)
+    public static (string Remedy, Suggestion? Fix) SuggestMoreMemory(
+        Clues clues,
+        ObservedPod pod,
+        ObservedContainer container
+    )
     {
         if (container.MemoryLimit is not { } containerLimit)
         {
@@ -104,9 +108,9 @@ internal static class Cures
         }
 
         var change = new Suggestion.Change(
-            $" -Resources {CapacityChecks.MoreMemory(template, MinMemoryLimit)} -UnhealthyFirst"
+            $" -Resources {CapacityChecks.WithDoubledMemory(template, MinMemoryLimit)} -UnhealthyFirst"
         );
-        if (SuggestionRules.Refusal(change, clues.Set) is { ErrorId: ErrorId.OperationInProgress })
+        if (SuggestionRules.FindRefusal(change, clues.Set) is { ErrorId: ErrorId.OperationInProgress })
         {
             return ("Complete the unfinished operation, then raise the limit.", null);
         }
@@ -118,17 +122,19 @@ internal static class Cures
     /// Suggests a reset for a server that keeps crashing while others work with the same template and files. Only its
     /// volume or its node can explain that.
     /// </summary>
-    public static Cause? OwnVolume(Clues clues, Cause cause)
+    public static Cause? SuggestResetAfterCrashes(Clues clues, Cause cause)
     {
         if (
             cause is not { Kind: CauseKind.Crash, IsVague: true, Occurrence: not null }
-            || clues.Affected(cause) is not [{ DataClaim: not null } pod]
+            || clues.GetAffectedPods(cause) is not [{ DataClaim: not null } pod]
         )
         {
             return null;
         }
 
-        bool revisionWorksElsewhere = clues.Healthy(cause).Any(healthyPod => healthyPod.Revision == pod.Revision);
+        bool revisionWorksElsewhere = clues
+            .GetHealthyPods(cause)
+            .Any(healthyPod => healthyPod.Revision == pod.Revision);
         if (!revisionWorksElsewhere || clues.Evidence.Start is null || !CanReset(clues, pod))
         {
             return null;
@@ -145,10 +151,10 @@ internal static class Cures
     }
 
     /// <summary>Returns the command that connects servers which run apart. Null if it does not apply.</summary>
-    public static Suggestion? Connect(Clues clues)
+    public static Suggestion? SuggestReconnect(Clues clues)
     {
         bool areDisconnected =
-            MemberChecks.NotConnected(clues.Set) is not null
+            MemberChecks.CheckIsolatedServers(clues.Set) is not null
             || LeaderDiagnosis.Of(clues.Set) is { Loss: LeaderLoss.NotJoined }
             || BootstrapRules.CanBeConnected(clues.Set);
         return areDisconnected ? new Suggestion.Repair() : null;
@@ -157,9 +163,9 @@ internal static class Cures
     /// <summary>
     /// Returns the command that gives servers new Pods, with the present template and files. Null if none is safe.
     /// </summary>
-    public static Suggestion? StartAgain(Clues clues, ObservedPod[] pods)
+    public static Suggestion? SuggestNewPods(Clues clues, ObservedPod[] pods)
     {
-        bool isOutdated = pods.Any(UpdateChecks.Outdated(clues.Set).Contains);
+        bool isOutdated = pods.Any(UpdateChecks.FindOutdatedPods(clues.Set).Contains);
         bool isOnVolumes =
             clues.Evidence.Start is { TemporaryData: null }
             && !clues.Set.Claims.Any(static claim => claim.Deleting || claim.IsOwnedByPod);
@@ -171,17 +177,17 @@ internal static class Cures
             !isOutdated || (clues.Workload.Partition == 0 && pods.All(pod => pod.Image == clues.Workload.Image));
         if (
             clues.Set.Consul is { HasLeader: false }
-            && clues.Troubled.Intersect(pods).Any()
+            && clues.PersistentlyUnhealthyPods.Intersect(pods).Any()
             && keepsData
             && getsTemplate
         )
         {
-            return new Suggestion.DeletePods(Clues.Names(pods));
+            return new Suggestion.DeletePods(Clues.GetNames(pods));
         }
 
         if (!isOutdated)
         {
-            return new Suggestion.Restart(Clues.Names(pods));
+            return new Suggestion.Restart(Clues.GetNames(pods));
         }
 
         return clues.Workload.Operation is { Kind: OperationKind.Undo }
@@ -190,5 +196,5 @@ internal static class Cures
     }
 
     private static bool CanReset(Clues clues, ObservedPod pod) =>
-        SuggestionRules.Refusal(new Suggestion.Reset([pod.Name]), clues.Set) is null;
+        SuggestionRules.FindRefusal(new Suggestion.Reset([pod.Name]), clues.Set) is null;
 }

@@ -11,7 +11,7 @@ namespace ConsulPets.Engine.Diagnostics;
 /// Tries the start of a new Pod, with a dry run and with short-lived Pods that have no data and start no server.
 /// </summary>
 /// <param name="workloadJson">The StatefulSet or DaemonSet.</param>
-internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservation set, JsonElement workloadJson)
+internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservation set, JsonElement workloadJson)
 {
     // A lookup can fail for a moment. If the name in $CONTROL fails too, a NetworkPolicy can keep only this Pod from
     // DNS.
@@ -31,7 +31,7 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
     private readonly string podName =
         $"{set.Workload.Name}-cold-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
 
-    public async Task<StartTrial> RunAsync(ObservedStart start, CancellationToken cancellationToken)
+    public async Task<StartDryRun> RunAsync(ObservedStart start, CancellationToken cancellationToken)
     {
         var admission = new ReturnReader(cluster, new OperationRequest { Kind = OperationKind.Restart }, null);
         if (await admission.PodRefusalAsync(set, workloadJson, cancellationToken) is { } refusal)
@@ -61,7 +61,10 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
         );
         string[] joinHosts =
         [
-            .. JoinRules.Next(set, start).Select(address => JoinName.Of(address, workload)?.Host).OfType<string>(),
+            .. JoinRules
+                .GetAddressesForNewPod(set, start)
+                .Select(address => JoinName.Of(address, workload)?.Host)
+                .OfType<string>(),
         ];
         Task<string[]?> unresolvedNames = FindUnresolvedNamesAsync(joinHosts, cancellationToken);
         await Task.WhenAll(consulCheck, pullChecks, unresolvedNames);
@@ -71,7 +74,7 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
         }
 
         string?[] pullProblems = await pullChecks;
-        return new StartTrial
+        return new StartDryRun
         {
             Consul = await consulCheck,
             IsStartKnown = ImageChecker.IsStartKnown(workload),
