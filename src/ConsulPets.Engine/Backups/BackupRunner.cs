@@ -35,7 +35,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
                 ),
                 Advice
                     .Run("Kubernetes continues the backup. To check it", $"kubectl describe job {jobName}")
-                    .In(workload.Scope),
+                    .Format(workload.Scope),
                 target
             ),
             cancellationToken

@@ -44,7 +44,7 @@ internal sealed partial class BackupScheduler
                     "Omit -StorageSize, or retry after the first backup. To check the volume",
                     $"kubectl describe pvc {name}"
                 )
-                .In(workload.Scope),
+                .Format(workload.Scope),
             name
         );
     }

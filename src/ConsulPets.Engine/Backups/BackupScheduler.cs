@@ -350,7 +350,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
         ?? throw new ConsulPetsException(
             ErrorId.ManifestKindNotServed,
             "The cluster does not serve CronJobs, so it cannot run scheduled backups.",
-            Advice.Run("To save a snapshot to a file", $"Save-ConsulSnapshot {workload.Name}").In(workload.Scope),
+            Advice.Run("To save a snapshot to a file", $"Save-ConsulSnapshot {workload.Name}").Format(workload.Scope),
             "CronJob"
         );
 
@@ -390,7 +390,9 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
                 ErrorId.BackupNotSupported,
                 $"The servers of '{workload.Name}' get their certificates from Vault. "
                     + "Backups cannot read the CA there, so each backup would fail.",
-                Advice.Run("To save a snapshot to a file", $"Save-ConsulSnapshot {workload.Name}").In(workload.Scope),
+                Advice
+                    .Run("To save a snapshot to a file", $"Save-ConsulSnapshot {workload.Name}")
+                    .Format(workload.Scope),
                 workload.FullName
             );
         }
@@ -412,7 +414,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
             $"The {resource.Kind} '{workload.Namespace}/{name}' exists, and ConsulPets did not create it.",
             Advice
                 .Run("Rename or delete it, then retry. To show it", $"kubectl describe {resource.Plural} {name}")
-                .In(workload.Scope),
+                .Format(workload.Scope),
             $"{workload.Namespace}/{name}"
         );
     }

@@ -157,7 +157,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodCommandFailed)
         {
-            throw CreateRcloneError(secret, exception.Answer ?? exception.Message, action);
+            throw CreateRcloneError(secret, exception.RemoteMessage ?? exception.Message, action);
         }
 
         ConsulPetsException CreateNotStartedError(string state) =>

@@ -62,7 +62,7 @@ internal static class KubernetesErrors
                     $"The namespace '{namespaceName}' does not exist.",
                     Advice
                         .Run("Check -Namespace. To create the namespace", $"kubectl create namespace {namespaceName}")
-                        .In(connection.ScopeOf(null)),
+                        .Format(connection.ScopeOf(null)),
                     call.Target
                 );
             case HttpStatusCode.NotFound:
@@ -137,7 +137,7 @@ internal static class KubernetesErrors
             $"Cannot connect to {DescribeServer(connection)}: {problem.TrimEnd('.')}.",
             Advice
                 .Run("Check the network and the kubeconfig. To test the connection", $"kubectl cluster-info")
-                .In(connection.ScopeOf(null)),
+                .Format(connection.ScopeOf(null)),
             connection.Server.ToString(),
             cause
         )

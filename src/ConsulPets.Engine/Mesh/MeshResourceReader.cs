@@ -49,7 +49,7 @@ internal static class MeshResourceReader
             Generation = item.Number("metadata", "generation") ?? 0,
             IsSynced =
                 !item.IsDeleting() && bool.TryParse(syncCondition.Text("status"), out bool isSynced) ? isSynced : null,
-            Reason = PlainText.Of(syncCondition.Text("reason")),
+            Reason = PlainText.Sanitize(syncCondition.Text("reason")),
         };
     }
 }

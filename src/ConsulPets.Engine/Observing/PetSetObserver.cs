@@ -69,7 +69,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                 $"'{name}' is a Helm release. The name of its pet set is '{releaseSet.Name}'.",
                 Advice
                     .Run("Specify this name. To show the set", $"Get-ConsulPetSet {releaseSet.Name}")
-                    .In(releaseSet.Scope),
+                    .Format(releaseSet.Scope),
                 $"{releaseSet.Namespace}/{name}"
             );
         }

@@ -33,7 +33,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     {
         string kind = $"{workload.Kind}";
         ShellCommand labels = $"{PetSetLabels.Component}=server";
-        labels = role == ConsulRole.Unclear ? ShellCommand.Of($"{PetSetLabels.Name}=consul {labels}") : labels;
+        labels = role == ConsulRole.Unclear ? ShellCommand.Create($"{PetSetLabels.Name}=consul {labels}") : labels;
         string labelCommand = workload.Scope.FormatCommand(
             $"kubectl label {kind.ToLowerInvariant()} {workload.Name} {labels}"
         );
@@ -80,7 +80,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             $"'{name}' is a Deployment, which ConsulPets does not manage.{risk}",
             Advice
                 .Run("To create servers with volumes", $"New-ConsulPetSet {name}-pets")
-                .In(cluster.Api.Connection.ScopeOf(namespaceName)),
+                .Format(cluster.Api.Connection.ScopeOf(namespaceName)),
             $"{namespaceName}/{name}"
         );
     }

@@ -194,7 +194,9 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
             ErrorId.TemporaryServerFailed,
             $"The temporary server for '{workload.Name}' needs more memory than the {limit} that the quota of "
                 + "the namespace has left.",
-            Advice.Run("Raise the quota, then retry. To show it", $"kubectl describe resourcequota").In(workload.Scope),
+            Advice
+                .Run("Raise the quota, then retry. To show it", $"kubectl describe resourcequota")
+                .Format(workload.Scope),
             $"{workload.Namespace}/{Name}"
         );
 

@@ -60,7 +60,7 @@ internal sealed class VolumePod(ClusterConnection cluster, ObservedWorkload work
         throw new ConsulPetsException(
             ErrorId.PodCommandFailed,
             $"The Pod '{Name}', which checks the volume of {server.Name}, failed: {result.Output.TrimEnd('.')}.",
-            Advice.Run("To check the volume", $"kubectl describe pod {server.Name}").In(workload.Scope),
+            Advice.Run("To check the volume", $"kubectl describe pod {server.Name}").Format(workload.Scope),
             server.Name
         );
     }

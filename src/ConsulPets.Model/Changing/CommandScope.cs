@@ -13,7 +13,7 @@ internal sealed record CommandScope(string? Namespace = null, string? Context = 
     public string FormatCommand(ShellCommand command)
     {
         CommandScope scope = command.Scope ?? this;
-        string? namespaceName = command.Has("-AllNamespaces") ? null : scope.Namespace;
+        string? namespaceName = command.HasParameter("-AllNamespaces") ? null : scope.Namespace;
         (string Name, string? Value)[] options = command.Name switch
         {
             "Get-ConsulSession" or "Get-ConsulSnapshot" => [],
@@ -32,8 +32,8 @@ internal sealed record CommandScope(string? Namespace = null, string? Context = 
             _ => [("-Namespace", namespaceName), ("-Context", scope.Context), ("-KubeConfig", scope.KubeConfig)],
         };
         IEnumerable<(string Name, string Value)> missingOptions = options
-            .Where(option => !string.IsNullOrEmpty(option.Value) && !command.Has(option.Name))
+            .Where(option => !string.IsNullOrEmpty(option.Value) && !command.HasParameter(option.Name))
             .Select(static option => (option.Name, option.Value!));
-        return command.With(missingOptions);
+        return command.FormatWithOptions(missingOptions);
     }
 }

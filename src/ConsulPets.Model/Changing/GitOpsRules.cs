@@ -154,8 +154,8 @@ internal static class GitOpsRules
         scope = scope with { Namespace = controller.Namespace };
         ShellCommand patch =
             controller.Kind == GitOpsController.Application
-                ? ShellCommand.Of($"applications.argoproj.io {controller.Name} --type merge -p {ArgoPatch}")
-                : ShellCommand.Of(
+                ? ShellCommand.Create($"applications.argoproj.io {controller.Name} --type merge -p {ArgoPatch}")
+                : ShellCommand.Create(
                     $"{controller.Kind.ToLowerInvariant()} {controller.Name} --field-manager "
                         + $"flux-client-side-apply --type merge -p {FluxPatch}"
                 );

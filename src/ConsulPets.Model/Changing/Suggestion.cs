@@ -62,35 +62,35 @@ internal abstract record Suggestion
         this switch
         {
             Show show => show.Command,
-            Wait wait => ShellCommand.Of($"Wait-ConsulPetSet {set} -For {wait.Condition}"),
+            Wait wait => ShellCommand.Create($"Wait-ConsulPetSet {set} -For {wait.Condition}"),
             Configure configure => configure.Command,
-            SetMinQuorum autopilot => ShellCommand.Of($"Set-ConsulAutopilot {set} -MinQuorum {autopilot.Number}"),
-            Restart { Servers: { } servers } restart => ShellCommand.Of(
+            SetMinQuorum autopilot => ShellCommand.Create($"Set-ConsulAutopilot {set} -MinQuorum {autopilot.Number}"),
+            Restart { Servers: { } servers } restart => ShellCommand.Create(
                 $"Restart-ConsulPet {servers} -PetSet {set}{restart.Waits:-Wait}"
             ),
-            Restart => ShellCommand.Of($"Restart-ConsulPetSet {set}"),
-            DeletePods pods => ShellCommand.Of(
-                $"kubectl delete pod{pods.Servers.Select(static server => ShellCommand.Of($" {server}"))}"
+            Restart => ShellCommand.Create($"Restart-ConsulPetSet {set}"),
+            DeletePods pods => ShellCommand.Create(
+                $"kubectl delete pod{pods.Servers.Select(static server => ShellCommand.Create($" {server}"))}"
             ),
-            Reset reset => ShellCommand.Of($"Reset-ConsulPet {reset.Servers} -PetSet {set}"),
-            Resize(int size, VolumePolicy volumes) => ShellCommand.Of(
+            Reset reset => ShellCommand.Create($"Reset-ConsulPet {reset.Servers} -PetSet {set}"),
+            Resize(int size, VolumePolicy volumes) => ShellCommand.Create(
                 $"Resize-ConsulPetSet {set} -Replicas "
                     + $"{size}{size % 2 == 0:-Force}{volumes == VolumePolicy.Delete:-VolumePolicy Delete}"
             ),
-            Resume resume => ShellCommand.Of($"Resume-ConsulPetSet {set}{resume.Replicas:-Replicas}"),
-            Suspend => ShellCommand.Of($"Suspend-ConsulPetSet {set}"),
-            Update update => ShellCommand.Of(
+            Resume resume => ShellCommand.Create($"Resume-ConsulPetSet {set}{resume.Replicas:-Replicas}"),
+            Suspend => ShellCommand.Create($"Suspend-ConsulPetSet {set}"),
+            Update update => ShellCommand.Create(
                 $"Update-ConsulPetSet {set}{update.Image:-Image}{update.UnhealthyFirst:-UnhealthyFirst}"
             ),
-            Change change => ShellCommand.Of($"Update-ConsulPetSet {set}{change.Arguments}"),
-            Undo undo => ShellCommand.Of($"Undo-ConsulPetSet {set}{(int?)undo.Revision:-ToRevision}"),
+            Change change => ShellCommand.Create($"Update-ConsulPetSet {set}{change.Arguments}"),
+            Undo undo => ShellCommand.Create($"Undo-ConsulPetSet {set}{(int?)undo.Revision:-ToRevision}"),
             Protect protect => protect.Goal.Command(set),
-            Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Of(
+            Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Create(
                 $"{resize.ToCommand(set)} -WhatIf"
             ),
-            Preview preview => ShellCommand.Of($"{preview.Command.ToCommand(set)} -Force -WhatIf"),
-            Repair => ShellCommand.Of($"Repair-ConsulQuorum {set}"),
-            RemoveStale => ShellCommand.Of($"Find-StalePet {set} | Remove-StalePet"),
+            Preview preview => ShellCommand.Create($"{preview.Command.ToCommand(set)} -Force -WhatIf"),
+            Repair => ShellCommand.Create($"Repair-ConsulQuorum {set}"),
+            RemoveStale => ShellCommand.Create($"Find-StalePet {set} | Remove-StalePet"),
             _ => throw new InvalidOperationException(ToString()),
         };
 

@@ -110,7 +110,7 @@ internal static class ExistingSetRules
             [
                 .. differences
                     .Where(difference => parameters.Contains(difference.Parameter))
-                    .Select(static difference => ShellCommand.Parameter(difference.Parameter, difference.Value)),
+                    .Select(static difference => ShellCommand.CreateParameter(difference.Parameter, difference.Value)),
             ];
             if (arguments.Length > 0)
             {
@@ -138,5 +138,5 @@ internal static class ExistingSetRules
         string.Concat(setting.Split('_').Select(CultureInfo.InvariantCulture.TextInfo.ToTitleCase));
 
     private static IEnumerable<ShellCommand> ToArguments(JsonObject settings) =>
-        settings.Select(static setting => ShellCommand.Parameter(ToParameterName(setting.Key), setting.Value));
+        settings.Select(static setting => ShellCommand.CreateParameter(ToParameterName(setting.Key), setting.Value));
 }

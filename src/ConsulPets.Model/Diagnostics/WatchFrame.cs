@@ -66,7 +66,7 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> RecentStates,
     /// <summary>Returns printable text with at most this length.</summary>
     public static string Fit(string text, int width)
     {
-        text = StateProjection.ToPrintable(PlainText.Of(text));
+        text = StateProjection.ToPrintable(PlainText.Sanitize(text));
         return (text.Length <= width ? text : text[..Math.Max(width - 1, 0)] + "…").TrimEnd();
     }
 

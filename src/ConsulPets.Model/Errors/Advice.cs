@@ -36,11 +36,11 @@ internal sealed record Advice(string Text, ShellCommand? Command = null, Advice?
     /// <summary>Returns "To list the servers, run: Get-ConsulPet".</summary>
     public static Advice Run(string purpose, ShellCommand command) => new($"{purpose}, run: ", command);
 
-    public string In(CommandScope scope)
+    public string Format(CommandScope scope)
     {
         string commandText = Command is null ? string.Empty : scope.FormatCommand(Command);
-        return Text + commandText + Rest?.In(scope);
+        return Text + commandText + Rest?.Format(scope);
     }
 
-    public override string ToString() => In(new CommandScope());
+    public override string ToString() => Format(new CommandScope());
 }

@@ -12,7 +12,7 @@ public sealed class ConsulPetsException(
     string recommendedAction,
     object? target,
     Exception? innerException = null
-) : Exception(PlainText.Of(message), innerException)
+) : Exception(PlainText.Sanitize(message), innerException)
 {
     internal ConsulPetsException(
         ErrorId errorId,
@@ -27,7 +27,7 @@ public sealed class ConsulPetsException(
     public ErrorId ErrorId => errorId;
 
     /// <summary>The kind.</summary>
-    public ErrorKind Kind => ErrorKindAttribute.Of(errorId);
+    public ErrorKind Kind => ErrorKindAttribute.GetKind(errorId);
 
     /// <summary>Whether a retry can succeed without a change.</summary>
     public bool IsTemporary =>
@@ -35,7 +35,7 @@ public sealed class ConsulPetsException(
         || ErrorId is ErrorId.KubernetesBusy or ErrorId.ConsulBusy;
 
     /// <summary>What to do next.</summary>
-    public string RecommendedAction => PlainText.Of(Advice.ToString());
+    public string RecommendedAction => PlainText.Sanitize(Advice.ToString());
 
     /// <summary>The affected object.</summary>
     public object? Target => target;
@@ -49,7 +49,7 @@ public sealed class ConsulPetsException(
     internal bool HasCause { get; init; }
 
     /// <summary>What the other program has reported, without the sentence around it.</summary>
-    internal string? Answer { get; init; }
+    internal string? RemoteMessage { get; init; }
 
     internal Advice Advice { get; } = recommendedAction;
 }

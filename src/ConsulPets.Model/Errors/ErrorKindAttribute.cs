@@ -9,6 +9,6 @@ internal sealed class ErrorKindAttribute(ErrorKind kind) : Attribute
 {
     public ErrorKind Kind => kind;
 
-    public static ErrorKind Of(ErrorId id) =>
+    public static ErrorKind GetKind(ErrorId id) =>
         typeof(ErrorId).GetField(id.ToString())!.GetCustomAttribute<ErrorKindAttribute>()!.Kind;
 }

@@ -11,7 +11,7 @@ internal static partial class PlainText
     /// Returns the text with spaces for escape codes and invisible characters, and with a space inside logging
     /// commands. Line breaks stay.
     /// </summary>
-    public static string Of(string text)
+    public static string Sanitize(string text)
     {
         if (IsHarmlessAscii(text))
         {
@@ -25,7 +25,7 @@ internal static partial class PlainText
     /// <summary>
     /// Returns whether the text can control a terminal or a pipeline. Tabs and line ends do not count.
     /// </summary>
-    public static bool CanAct(string text) =>
+    public static bool HasControlSequences(string text) =>
         LoggingCommandPattern().IsMatch(text)
         || InvisiblePattern().Matches(text).Any(static match => match.Value is not ("\t" or "\r"));
 

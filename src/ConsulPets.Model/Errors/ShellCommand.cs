@@ -28,10 +28,10 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     /// <summary>Where the command works. Null if the cmdlet adds its own location.</summary>
     public CommandScope? Scope { get; set; }
 
-    public static ShellCommand Of(ShellCommand command) => command;
+    public static ShellCommand Create(ShellCommand command) => command;
 
     /// <summary>Returns " -Name value". The name must not come from outside.</summary>
-    public static ShellCommand Parameter(string name, JsonNode? value)
+    public static ShellCommand CreateParameter(string name, JsonNode? value)
     {
         var parameter = new ShellCommand(0, 0);
         bool isSwitch = value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False;
@@ -55,9 +55,9 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     public void AppendFormatted(Enum value) => AppendLiteral(value.ToString());
 
     public void AppendFormatted(IEnumerable<string> values) =>
-        AppendToLastWord(new(string.Join(", ", values.Select(ShellText.Argument))));
+        AppendToLastWord(new(string.Join(", ", values.Select(ShellText.FormatArgument))));
 
-    public void AppendFormatted(JsonNode? value) => AppendToLastWord(new(ShellText.Argument(value)));
+    public void AppendFormatted(JsonNode? value) => AppendToLastWord(new(ShellText.FormatArgument(value)));
 
     public void AppendFormatted(ShellCommand part)
     {
@@ -82,20 +82,22 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     public void AppendFormatted(string? value, string format) =>
         words.AddRange(value is null ? [] : [new(format), new(string.Empty, value)]);
 
-    public bool Has(string parameter) => words.Contains(new(parameter));
+    public bool HasParameter(string parameter) => words.Contains(new(parameter));
 
     /// <summary>
     /// Returns the text with more options for the first command of a pipeline. After "--", they would belong to the
     /// command in a Pod.
     /// </summary>
-    public string With(IEnumerable<(string Name, string Value)> options)
+    public string FormatWithOptions(IEnumerable<(string Name, string Value)> options)
     {
         int separatorIndex = words.FindIndex(static word => word is { Syntax: "|" or "--" or ">", Value: null });
         int end = separatorIndex > 0 ? separatorIndex : words.Count;
         IEnumerable<Word> optionWords = options.SelectMany(static option =>
             new Word[] { new(option.Name), new(string.Empty, option.Value) }
         );
-        string? input = Source is Suggestion.Configure { Input: { } text } ? $"{ShellText.Argument(text)} | " : null;
+        string? input = Source is Suggestion.Configure { Input: { } text }
+            ? $"{ShellText.FormatArgument(text)} | "
+            : null;
         return input + string.Join(' ', words.Take(end).Concat(optionWords).Concat(words.Skip(end)));
     }
 
@@ -136,7 +138,7 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
                 return Syntax;
             }
 
-            return Syntax.Length == 0 ? ShellText.Argument(Value) : Syntax + ShellText.Value(Value);
+            return Syntax.Length == 0 ? ShellText.FormatArgument(Value) : Syntax + ShellText.FormatValue(Value);
         }
     }
 }

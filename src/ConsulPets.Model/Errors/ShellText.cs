@@ -8,15 +8,15 @@ namespace ConsulPets;
 internal static partial class ShellText
 {
     /// <summary>Returns an argument. Even in quotes, <c>--%</c> stops the parser.</summary>
-    public static string Argument(string text) => text == "--%" ? $"({Quote(text)})" : Value(text);
+    public static string FormatArgument(string text) => text == "--%" ? $"({Quote(text)})" : FormatValue(text);
 
     /// <summary>Returns a value, in quotes if PowerShell needs them.</summary>
-    public static string Value(string text) =>
-        BareWordPattern().IsMatch(text) && PlainText.Of(text) == text ? text : Quote(text);
+    public static string FormatValue(string text) =>
+        BareWordPattern().IsMatch(text) && PlainText.Sanitize(text) == text ? text : Quote(text);
 
     /// <summary>Returns an argument, for example <c>@{ log_level = 'DEBUG' }</c>.</summary>
-    public static string Argument(JsonNode? value) =>
-        value?.GetValueKind() == JsonValueKind.String ? Argument(value.GetValue<string>()) : FormatLiteral(value);
+    public static string FormatArgument(JsonNode? value) =>
+        value?.GetValueKind() == JsonValueKind.String ? FormatArgument(value.GetValue<string>()) : FormatLiteral(value);
 
     private static string FormatLiteral(JsonNode? value) =>
         value switch
@@ -54,7 +54,7 @@ internal static partial class ShellText
     // Text that would be sanitized for display is written as code points, so that the command keeps the exact value.
     private static string Quote(string text)
     {
-        if (text.Contains('\n', StringComparison.Ordinal) || PlainText.Of(text) != text)
+        if (text.Contains('\n', StringComparison.Ordinal) || PlainText.Sanitize(text) != text)
         {
             return "\"" + string.Concat(text.Select(EscapeInDoubleQuotes)) + "\"";
         }

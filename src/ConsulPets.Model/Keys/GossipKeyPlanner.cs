@@ -53,7 +53,7 @@ internal static class GossipKeyPlanner
             "Enforce gossip encryption first. "
                 + Advice
                     .Run("To see the steps", $"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce -WhatIf")
-                    .In(workload.Scope)
+                    .Format(workload.Scope)
         );
     }
 
@@ -236,7 +236,7 @@ internal static class GossipKeyPlanner
                         + $"which belongs to the same Consul cluster as '{set}'.",
                     Advice
                         .Run("To complete it", $"Update-ConsulGossipKey {otherSet}")
-                        .In(observation.Set.Workload.Scope)
+                        .Format(observation.Set.Workload.Scope)
                 );
             }
         }

@@ -83,5 +83,5 @@ internal static class NewServerKey
             ? "Remove the key from the Pod template."
             : Advice
                 .Run("To store the servers' key in the Secret", $"Update-ConsulGossipKey {workload.Name}")
-                .In(workload.Scope);
+                .Format(workload.Scope);
 }

@@ -73,8 +73,8 @@ internal static class MeshCure
         foreach (var group in workloads.GroupBy(static workload => (workload.Namespace, workload.Kind)))
         {
             string kind = group.Key.Kind.ToLowerInvariant();
-            IEnumerable<ShellCommand> names = group.Select(static workload => ShellCommand.Of($" {workload.Name}"));
-            yield return ShellCommand.Of($"kubectl rollout {verb} {kind}{names} --namespace {group.Key.Namespace}");
+            IEnumerable<ShellCommand> names = group.Select(static workload => ShellCommand.Create($" {workload.Name}"));
+            yield return ShellCommand.Create($"kubectl rollout {verb} {kind}{names} --namespace {group.Key.Namespace}");
         }
     }
 }

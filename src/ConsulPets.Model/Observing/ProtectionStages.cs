@@ -43,7 +43,7 @@ internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, b
 
     public ShellCommand Command(string set)
     {
-        IEnumerable<ShellCommand> switches = Features.Select(static feature => ShellCommand.Of($" -{feature}"));
+        IEnumerable<ShellCommand> switches = Features.Select(static feature => ShellCommand.Create($" -{feature}"));
         return $"Protect-ConsulPetSet {set}{switches}{Enforce:-Enforce}";
     }
 

@@ -104,6 +104,6 @@ internal static class GuardRules
             + "To add the guard";
         return data is { HasMeshData: false, Obstacle: null }
             ? null
-            : Advice.Run(Risk, $"Update-ConsulPetSet {view.Workload.Name} -StartGuard").In(view.Workload.Scope);
+            : Advice.Run(Risk, $"Update-ConsulPetSet {view.Workload.Name} -StartGuard").Format(view.Workload.Scope);
     }
 }

@@ -222,7 +222,7 @@ internal static class QuorumRepairPlanner
             .Any(pod => pod.Name == server);
         return losesDataWithPod
             ? reason
-            : Advice.Run($"{reason}. To restart it now", $"kubectl delete pod {server}").In(set.Workload.Scope);
+            : Advice.Run($"{reason}. To restart it now", $"kubectl delete pod {server}").Format(set.Workload.Scope);
     }
 
     // The repaired server needs its file when it restarts.

@@ -110,7 +110,7 @@ internal static class LeaderTransferPlanner
                 + $"Consul {consul.VersionOf(leader.Id)}. "
                 + Advice
                     .Run($"{NewerLeaderRisk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}")
-                    .In(observation.Workload.Scope);
+                    .Format(observation.Workload.Scope);
             return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, warning);
         }
 

@@ -15,7 +15,7 @@ internal static partial class ReportText
         string xmlText = string.Concat(
             text.EnumerateRunes().Where(static rune => rune.Value is not (0xFFFE or 0xFFFF))
         );
-        string plainText = PlainText.Of(StateProjection.ToPrintable(xmlText));
+        string plainText = PlainText.Sanitize(StateProjection.ToPrintable(xmlText));
         return AttachmentPattern().Replace(plainText, "$0 ");
     }
 

@@ -66,7 +66,7 @@ internal static class ServiceChecks
             $"{checkName}",
             verdict with
             {
-                Target = [.. verdict.Target.Select(PlainText.Of)],
+                Target = [.. verdict.Target.Select(PlainText.Sanitize)],
             },
             set
         );
@@ -74,7 +74,7 @@ internal static class ServiceChecks
     public static string Describe(ObservedFailure failure, PetSetObservation set) =>
         failure.ErrorId == ErrorId.KubernetesForbidden
             ? $"{failure.Message} For the roles, see the help of Test-ConsulService."
-            : $"{failure.Message} {failure.Advice.In(set.Workload.Scope)}";
+            : $"{failure.Message} {failure.Advice.Format(set.Workload.Scope)}";
 
     public static string Quote(string text) => LogTail.Quote(SecretPatterns.Hide(text.Trim().Split('\n')[0]));
 

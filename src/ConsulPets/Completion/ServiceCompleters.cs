@@ -39,7 +39,7 @@ public sealed class ServiceCompleter : ObjectCompleter
         PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
         string[] names = await new ServiceReads(cluster, set, cancellationToken).NamesAsync();
         return names.Where(static name =>
-            !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal) && PlainText.Of(name) == name
+            !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal) && PlainText.Sanitize(name) == name
         );
     }
 }

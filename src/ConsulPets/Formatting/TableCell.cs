@@ -26,7 +26,7 @@ public static class TableCell
             text = FormattableString.Invariant($"{text[..MaxLength]}... ({text.Length:N0} characters)");
         }
 
-        return PlainText.Of(text);
+        return PlainText.Sanitize(text);
     }
 
     /// <summary>Returns the content of a Consul response as text that is safe to display.</summary>

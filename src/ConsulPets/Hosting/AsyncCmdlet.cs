@@ -135,12 +135,13 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         OnPipelineThreadAsync(() => WriteError(ErrorRecords.Of(exception, Location)));
 
     /// <summary>Writes a warning.</summary>
-    protected internal Task WarnAsync(string text) => OnPipelineThreadAsync(() => WriteWarning(PlainText.Of(text)));
+    protected internal Task WarnAsync(string text) =>
+        OnPipelineThreadAsync(() => WriteWarning(PlainText.Sanitize(text)));
 
     /// <summary>
     /// Writes a line for the user, as Write-Host does: it appears by default and is not part of the output.
     /// </summary>
-    protected Task NotifyAsync(string text) => TellRunnerAsync(PlainText.Of(text));
+    protected Task NotifyAsync(string text) => TellRunnerAsync(PlainText.Sanitize(text));
 
     /// <summary>
     /// Writes a line about the results. If another program can capture them, the line is only verbose, unless the call
@@ -152,7 +153,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// </param>
     protected Task InformAsync(string text, bool isLogged = false) =>
         IsCaptured
-            ? OnPipelineThreadAsync(() => WriteCapturedInformation(PlainText.Of(text), isLogged))
+            ? OnPipelineThreadAsync(() => WriteCapturedInformation(PlainText.Sanitize(text), isLogged))
             : NotifyAsync(text);
 
     /// <summary>Writes a line as it is, so that the runner of a pipeline acts on a logging command in it.</summary>
@@ -163,8 +164,8 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         PromptAsync(() =>
         {
             int width = Math.Max(80, TableCell.Columns(Host));
-            string plan = TableText.Fit(PlainText.Of(description), width);
-            return ShouldProcess(plan, PlainText.Of(question), MyInvocation.MyCommand.Name);
+            string plan = TableText.Fit(PlainText.Sanitize(description), width);
+            return ShouldProcess(plan, PlainText.Sanitize(question), MyInvocation.MyCommand.Name);
         });
 
     /// <summary>Runs a function that can ask for confirmation.</summary>
@@ -194,7 +195,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
             int choice = Host.UI.PromptForChoice(
                 MyInvocation.MyCommand.Name,
-                PlainText.Of(question),
+                PlainText.Sanitize(question),
                 [new ChoiceDescription("&Yes"), new ChoiceDescription("&No")],
                 defaultChoice: 1
             );
@@ -228,23 +229,23 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         OnPipelineThreadAsync(() => FilePaths.Match(SessionState, path, isLiteral));
 
     /// <summary>Writes a verbose message. Any thread can call this method.</summary>
-    protected internal void Detail(string text) => Post(() => WriteVerbose(PlainText.Of(text)));
+    protected internal void Detail(string text) => Post(() => WriteVerbose(PlainText.Sanitize(text)));
 
     /// <summary>Writes a warning. Any thread can call this method.</summary>
-    protected internal void Warn(string text) => Post(() => WriteWarning(PlainText.Of(text)));
+    protected internal void Warn(string text) => Post(() => WriteWarning(PlainText.Sanitize(text)));
 
     /// <summary>Writes a line for the user. Any thread can call this method.</summary>
-    protected void Notify(string text) => Post(() => WriteHostLine(PlainText.Of(text)));
+    protected void Notify(string text) => Post(() => WriteHostLine(PlainText.Sanitize(text)));
 
     /// <summary>Writes a debug message. Any thread can call this method.</summary>
-    protected void Trace(string text) => Post(() => WriteDebug(PlainText.Of(text)));
+    protected void Trace(string text) => Post(() => WriteDebug(PlainText.Sanitize(text)));
 
     /// <summary>Shows progress. Any thread can call this method, as often as it likes.</summary>
     protected internal void ShowProgress(string activity, string status, int done = 0, int total = 0) =>
         Post(() =>
         {
-            WriteVerbose(PlainText.Of($"{activity}: {status}"));
-            progress.Report(PlainText.Of(activity), PlainText.Of(status), done, total);
+            WriteVerbose(PlainText.Sanitize($"{activity}: {status}"));
+            progress.Report(PlainText.Sanitize(activity), PlainText.Sanitize(status), done, total);
         });
 
     /// <summary>Returns an error with its cause, if that can be found.</summary>
@@ -367,12 +368,12 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
             // The error stream is closed, but the host still accepts text.
             if (Stopping && pendingError is not null)
             {
-                Host.UI.WriteErrorLine(PlainText.Of($"{MyInvocation.MyCommand.Name}: {pendingError.Message}"));
+                Host.UI.WriteErrorLine(PlainText.Sanitize($"{MyInvocation.MyCommand.Name}: {pendingError.Message}"));
             }
 
             if (stopMessage is not null)
             {
-                Host.UI.WriteLine(PlainText.Of(stopMessage));
+                Host.UI.WriteLine(PlainText.Sanitize(stopMessage));
             }
 
             throw new PipelineStoppedException();

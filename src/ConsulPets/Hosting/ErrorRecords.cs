@@ -21,7 +21,7 @@ internal static class ErrorRecords
         {
             ErrorDetails = new ErrorDetails(exception.Message)
             {
-                RecommendedAction = PlainText.Of(exception.Advice.In(scope)),
+                RecommendedAction = PlainText.Sanitize(exception.Advice.Format(scope)),
             },
         };
 

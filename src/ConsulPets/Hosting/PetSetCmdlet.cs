@@ -219,7 +219,9 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     {
         if (namespaceName is null)
         {
-            return Advice.Run("The cluster has no pet sets. To create one", $"New-ConsulPetSet consul").In(Location);
+            return Advice
+                .Run("The cluster has no pet sets. To create one", $"New-ConsulPetSet consul")
+                .Format(Location);
         }
 
         string message = $"Namespace '{namespaceName}' has no pet sets.";
@@ -237,7 +239,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
                     : FormattableString.Invariant($"There are {otherSetCount} pet sets");
             return Advice
                 .Run($"{message} {count} in other namespaces. To list all", $"Get-ConsulPetSet -AllNamespaces")
-                .In(Location);
+                .Format(Location);
         }
         catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.PermissionDenied)
         {

@@ -41,7 +41,7 @@ public sealed class ShellCommandTests
                 context,
             ];
             Assert.Equal(expected, Parse(command));
-            Assert.Equal(command, PlainText.Of(command));
+            Assert.Equal(command, PlainText.Sanitize(command));
         }
     }
 
@@ -54,7 +54,7 @@ public sealed class ShellCommandTests
             string text = Text(random);
 
             object?[] update = Parse(
-                $"{ShellCommand.Of($"Update-ConsulPetSet -ServerConfig {new JsonObject { [text] = text }}")}"
+                $"{ShellCommand.Create($"Update-ConsulPetSet -ServerConfig {new JsonObject { [text] = text }}")}"
             );
 
             Assert.Equal(text, Assert.IsType<Hashtable>(update[2])[text]);
@@ -96,7 +96,7 @@ public sealed class ShellCommandTests
         Assert.Equal(
             "The node 'run: Get-ConsulPet' is down. To list the servers, run: Get-ConsulPet -Namespace east. "
                 + "Then retry.",
-            advice.In(new("east"))
+            advice.Format(new("east"))
         );
     }
 

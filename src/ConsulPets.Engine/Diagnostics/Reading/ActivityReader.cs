@@ -77,7 +77,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
             peering.Text("ID"),
             peering.Text("Name"),
             peering.Text("State"),
-            [.. peering.Texts("PeerServerAddresses").Select(PlainText.Of)]
+            [.. peering.Texts("PeerServerAddresses").Select(PlainText.Sanitize)]
         )
         {
             WasConnected = peering.Text("Remote", "Datacenter").Length > 0,
@@ -110,7 +110,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
             bool[] healthResults = await Task.WhenAll(
                 names.Select(name => agent.HasHealthyInstanceAsync(name, cancellationToken))
             );
-            return healthResults.Contains(true) ? [] : [.. names.Select(PlainText.Of)];
+            return healthResults.Contains(true) ? [] : [.. names.Select(PlainText.Sanitize)];
         }
     }
 

@@ -173,7 +173,7 @@ internal sealed partial class DiagnosisReader
         string output = await cluster
             .CommandIn(workload, pod)
             .ReadAsync(["sh", "-c", Script, address], cancellationToken);
-        return [(pod.Name, SecretPatterns.Hide(PlainText.Of(output)).Trim())];
+        return [(pod.Name, SecretPatterns.Hide(PlainText.Sanitize(output)).Trim())];
     }
 
     // While a key is being enforced, servers with and without one work together.

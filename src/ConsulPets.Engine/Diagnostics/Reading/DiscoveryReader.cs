@@ -88,6 +88,7 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             );
         }
 
-        static string SanitizeFirstLine(string text) => SecretPatterns.Hide(PlainText.Of(text.Trim().Split('\n')[0]));
+        static string SanitizeFirstLine(string text) =>
+            SecretPatterns.Hide(PlainText.Sanitize(text.Trim().Split('\n')[0]));
     }
 }

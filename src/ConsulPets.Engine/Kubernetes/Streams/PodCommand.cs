@@ -205,6 +205,6 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
             cause
         )
         {
-            Answer = Phrases.Sentence(problem),
+            RemoteMessage = Phrases.Sentence(problem),
         };
 }

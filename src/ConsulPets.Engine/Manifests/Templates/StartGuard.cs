@@ -102,7 +102,7 @@ internal static class StartGuard
                 + "New Pods run an empty file instead of Consul.",
             Advice
                 .Run("To restore the annotation", new Suggestion.Update(UnhealthyFirst: true).ToCommand(workload.Name))
-                .In(workload.Scope)
+                .Format(workload.Scope)
         );
     }
 

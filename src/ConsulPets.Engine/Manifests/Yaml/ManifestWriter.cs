@@ -115,7 +115,7 @@ internal static partial class ManifestWriter
     // If the emitter cannot use the style, it uses quotation marks.
     private static ScalarStyle ChooseStyle(string text)
     {
-        if (PlainText.CanAct(text))
+        if (PlainText.HasControlSequences(text))
         {
             return ScalarStyle.DoubleQuoted;
         }

@@ -139,7 +139,7 @@ internal static class PetSetChecks
             Context = observation.Context,
             KubeConfig = observation.KubeConfig,
             Result = verdict.Result,
-            Detail = PlainText.Of(verdict.Detail),
+            Detail = PlainText.Sanitize(verdict.Detail),
             Cause = observation.Cause?.Check == name ? $"{observation.Cause.Kind}" : null,
             Fix = verdict.Fix?.ToCommandText(observation.Workload),
             Target = [.. verdict.Target],

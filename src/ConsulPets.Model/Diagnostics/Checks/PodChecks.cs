@@ -115,7 +115,7 @@ internal static class PodChecks
         string risk =
             $" {Phrases.List(servers)} restarted without the start guard, and can lack intentions or proxies. "
             + "To compare the data";
-        return Advice.Run(risk, $"Test-ConsulPetSet {subject.Name} -Deep").In(subject.Workload.Scope);
+        return Advice.Run(risk, $"Test-ConsulPetSet {subject.Name} -Deep").Format(subject.Workload.Scope);
     }
 
     public static CheckVerdict CheckImage(PetSetObservation set)

@@ -235,7 +235,7 @@ internal static class SecretChecks
             where servers.Contains(pod.Name)
             let port = pod.ConsulPort
             let url = FormattableString.Invariant($"{port.Scheme}://{pod.Name}.{service}:{port.Number}")
-            select ShellCommand.Of($" {url}");
+            select ShellCommand.Create($" {url}");
         var fix = new Suggestion.Configure($"kubectl exec {servers[0]} -- sh -c {Script} sh{addresses}");
         return CheckVerdict.Failed($"{problem} Set the token from the servers' Secret again.", fix, servers);
     }

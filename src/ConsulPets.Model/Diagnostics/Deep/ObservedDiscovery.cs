@@ -34,7 +34,7 @@ internal sealed record ObservedDiscovery
                 $"Test-ConsulService {firstService.Name} -PetSet {set.Workload.Name}"
             );
             yield return $"No instance of {names} is healthy. "
-                + $"The check '{firstService.Check}' {reason} {testAdvice.In(set.Workload.Scope)}.";
+                + $"The check '{firstService.Check}' {reason} {testAdvice.Format(set.Workload.Scope)}.";
         }
 
         if (DeadInstances.Count > 0)
@@ -45,7 +45,7 @@ internal sealed record ObservedDiscovery
                 $"Find-StalePet {set.Workload.Name} -Kind Service -SingleCluster"
             );
             yield return $"The catalog has instances whose Pods this Kubernetes cluster does not have: {names}. "
-                + $"Test-ConsulService shows whether they receive traffic. {findAdvice.In(set.Workload.Scope)}.";
+                + $"Test-ConsulService shows whether they receive traffic. {findAdvice.Format(set.Workload.Scope)}.";
         }
 
         // The check of a server's node passes as long as the server runs.

@@ -104,7 +104,7 @@ internal sealed class PodBoundData
         if (podsOwningClaim.Length > 0)
         {
             IEnumerable<ShellCommand> claims = GetClaimNames(podsOwningClaim)
-                .Select(static claim => ShellCommand.Of($" {claim}"));
+                .Select(static claim => ShellCommand.Create($" {claim}"));
             return (
                 $"{Save} Then remove the owner from the claims.",
                 new Suggestion.Configure($"kubectl patch pvc{claims} --type=merge --patch {RemoveOwnersPatch}")

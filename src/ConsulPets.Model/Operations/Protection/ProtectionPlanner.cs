@@ -222,7 +222,7 @@ internal static class ProtectionPlanner
             return new PlanRefusal(
                 ErrorId.OperationInProgress,
                 $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.Describe(workload)}.",
-                Advice.Run("To see how to complete it", $"Test-ConsulPetSet {workload.Name}").In(workload.Scope)
+                Advice.Run("To see how to complete it", $"Test-ConsulPetSet {workload.Name}").Format(workload.Scope)
             );
         }
 

@@ -35,14 +35,14 @@ internal static class CheapestWay
     )[] BootstrapOnlySettings =
     [
         ("autopilot", ChangeWay.Nothing, "Consul uses its own copy in Raft. To change that copy", static set =>
-            ShellCommand.Of($"Set-ConsulAutopilot {set}")
+            ShellCommand.Create($"Set-ConsulAutopilot {set}")
         ),
         (
             "connect.ca_provider connect.ca_config",
             ChangeWay.Nothing,
             "once the service mesh is on, Consul uses its own copy in Raft. To change that copy",
             static set =>
-                ShellCommand.Of(
+                ShellCommand.Create(
                     $"Invoke-ConsulApi connect/ca/configuration {set} -Method Put -Body (Get-Content ca.json -Raw)"
                 )
         ),
@@ -51,14 +51,14 @@ internal static class CheapestWay
             ChangeWay.Restart,
             "Consul only creates the entries that do not exist. To change an existing entry",
             static set =>
-                ShellCommand.Of($"Invoke-ConsulApi config {set} -Method Put -Body (Get-Content entry.json -Raw)")
+                ShellCommand.Create($"Invoke-ConsulApi config {set} -Method Put -Body (Get-Content entry.json -Raw)")
         ),
         (
             "raft_logstore.backend",
             ChangeWay.Restart,
             "servers do not convert their existing Raft log. To convert a server, use Reset-ConsulPet, "
                 + "which deletes its data and copies the log from the other servers. To list the servers",
-            static set => ShellCommand.Of($"Get-ConsulPet -PetSet {set}")
+            static set => ShellCommand.Create($"Get-ConsulPet -PetSet {set}")
         ),
     ];
 
@@ -139,7 +139,7 @@ internal static class CheapestWay
                 $"The setting '{key.Name}' does not change what the cluster already has: {row.Explanation}",
                 row.Command(workload.Name)
             )
-            .In(workload.Scope);
+            .Format(workload.Scope);
 
     private static bool LowersMemoryLimit(OperationView view, ObservedPod pod, ServerUpdate update)
     {

@@ -53,7 +53,7 @@ internal static class PodRejection
                     "Change the quota or the resources of the servers, then retry. To show the quota",
                     $"kubectl describe resourcequota"
                 )
-                .In(workload.Scope);
+                .Format(workload.Scope);
         }
 
         return reason.Contains("service account", StringComparison.Ordinal)

@@ -50,7 +50,7 @@ public sealed class ConsulSnapshotChange
     internal ComparedSources Sources { get; }
 
     /// <inheritdoc/>
-    public override string ToString() => PlainText.Of(Name);
+    public override string ToString() => PlainText.Sanitize(Name);
 }
 
 /// <summary>Where a restore finds the older values, and the set that they are for.</summary>

@@ -297,7 +297,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         if (!isConfirmed)
         {
             isConfirmed = await PromptAsync(() =>
-                ShouldContinue(PlainText.Of(question + dataLossWarning), MyInvocation.MyCommand.Name)
+                ShouldContinue(PlainText.Sanitize(question + dataLossWarning), MyInvocation.MyCommand.Name)
             );
         }
 

@@ -77,7 +77,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         string state = rotation is { IsPromoted: true }
             ? $"The new CA of {target} already issues certificates."
             : DescribeClientSteps(observation);
-        string nextStep = Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").In(Location);
+        string nextStep = Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").Format(Location);
         char separator = notes.Length == 0 ? ' ' : '\n';
         return string.Join(separator, [state, .. notes, nextStep]);
     }

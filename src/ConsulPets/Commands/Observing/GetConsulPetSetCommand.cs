@@ -77,7 +77,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         );
         if (observation.ConsulRefusal is { } refusal)
         {
-            string action = WithheldToken.Of(observation) ?? refusal.Advice.In(Location);
+            string action = WithheldToken.Of(observation) ?? refusal.Advice.Format(Location);
             await WarnAsync($"{observation.Workload.FullName}: {refusal.Message} {action}");
         }
     }

@@ -75,7 +75,7 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         {
             string nextStep = Advice
                 .Run("When all clients are ready", $"{stages.Command(workload.Name)} -Enforce")
-                .In(workload.Scope);
+                .Format(workload.Scope);
             IEnumerable<string> clientNotes = await new PlainClientReader(cluster, set).DescribeAsync(StopToken);
             string details = Indent([.. clientNotes, nextStep]);
             await WarnAsync($"{target} does not enforce {ProtectionStages.Describe(stages.Pending)} yet.{details}");

@@ -226,7 +226,7 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
             }
 
             throw new ArgumentException(
-                PlainText.Of(
+                PlainText.Sanitize(
                     "Remove-StalePet needs objects from Find-StalePet, as in: "
                         + $"Find-StalePet {name} | Remove-StalePet"
                 )

@@ -73,7 +73,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
         {
             ConsulPetsException error =
                 exception as ConsulPetsException ?? ErrorRecords.ConnectionLost(exception, name);
-            sets.Add(ReportedSet.Unreadable(name, error.ErrorId, $"{error.Message} {error.Advice.In(Location)}"));
+            sets.Add(ReportedSet.Unreadable(name, error.ErrorId, $"{error.Message} {error.Advice.Format(Location)}"));
             await OnErrorAsync(error);
         }
     }

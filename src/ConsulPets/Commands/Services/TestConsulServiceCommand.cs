@@ -84,8 +84,8 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
     {
         var item = PSObject.AsPSObject(check);
         item.TypeNames.Insert(0, $"{typeof(ConsulPetSetCheck).FullName}#Service");
-        item.Properties.Add(new PSNoteProperty("Service", PlainText.Of(service)));
-        item.Properties.Add(new PSNoteProperty(nameof(From), source is null ? null : PlainText.Of($"{source}")));
+        item.Properties.Add(new PSNoteProperty("Service", PlainText.Sanitize(service)));
+        item.Properties.Add(new PSNoteProperty(nameof(From), source is null ? null : PlainText.Sanitize($"{source}")));
         return item;
     }
 

@@ -84,7 +84,7 @@ internal static class ApiContent
     private static bool HasUnsafeText(object? value) =>
         value switch
         {
-            string text => PlainText.CanAct(text),
+            string text => PlainText.HasControlSequences(text),
             object[] items => items.Any(HasUnsafeText),
             PSObject item => item.Properties.Any(static property =>
                 HasUnsafeText(property.Name) || HasUnsafeText(property.Value)
