@@ -77,7 +77,7 @@ internal sealed partial class PetSetCreator
             {
                 (differences, objects) = await existingSet.CompareAsync(objects, cancellationToken);
             }
-            IReadOnlyList<string> differingSecrets = await options.SharedSecrets.DifferencesAsync(
+            IReadOnlyList<string> differingSecrets = await options.SharedSecrets.FindDifferencesAsync(
                 api,
                 specification,
                 cancellationToken

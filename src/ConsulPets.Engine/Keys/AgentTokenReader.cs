@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Keys;
 internal sealed class AgentTokenReader(ClusterConnection cluster)
 {
     /// <returns>The problem; null if all servers have a token, or if that is unknown.</returns>
-    public async Task<string?> ProblemAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<string?> FindProblemAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         if (workload.Credentials.Token is null)
         {

@@ -20,7 +20,7 @@ internal sealed class AgentTrustReader(
 
     public async Task<IReadOnlyList<AgentTrust>> ReadAsync(CancellationToken cancellationToken)
     {
-        ObservedMember[] agents = ClientAgents.Of(set);
+        ObservedMember[] agents = ClientAgents.GetMembers(set);
         if (agents.Length == 0)
         {
             return [];

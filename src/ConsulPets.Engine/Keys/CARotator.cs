@@ -27,7 +27,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     public bool TrustOnly { get; init; }
 
     /// <summary>The last observation with the Pods of the mesh.</summary>
-    public CAObservation? WithMesh { get; private set; }
+    public CAObservation? LastMeshObservation { get; private set; }
 
     /// <summary>Returns the first step without running it.</summary>
     /// <exception cref="ConsulPetsException">
@@ -87,8 +87,8 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             string? key = storedCAs.Next is null ? storedCAs.Key : storedCAs.NextKey;
             if (key is null)
             {
-                throw store.KeyRequired(
-                    store.IsOfChart
+                throw store.CreateKeyRequiredError(
+                    store.IsFromChart
                         ? "Restore the Secret from a backup. The next 'helm upgrade' needs the Secret too."
                         : "Specify the PEM files of the new CA with -CACertificate and -CAKey."
                 );
@@ -97,7 +97,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             return false;
         }
 
-        if (store.IsOfChart)
+        if (store.IsFromChart)
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
@@ -182,7 +182,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         {
             MeshView meshView = await ReadMeshAsync(set, rotation, storedCAs, cancellationToken);
             observation = observation with { Mesh = meshView };
-            WithMesh = observation;
+            LastMeshObservation = observation;
         }
 
         if (TrustOnly || rotation is not { IsNextTrusted: true, IsPreviousTrusted: true } || set.Consul is null)
@@ -218,7 +218,9 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         {
             string name = Workload.Credentials.CACertificate!.Name;
             MeshTrust trust = MeshPodReader.TrustOf(storedCAs.Next!, $"{Workload.Namespace}/{name}")!;
-            DateTimeOffset? writeTime = store.IsOfChart ? await FindLastWriteTimeAsync(name, cancellationToken) : null;
+            DateTimeOffset? writeTime = store.IsFromChart
+                ? await FindLastWriteTimeAsync(name, cancellationToken)
+                : null;
             view = view with { Trust = trust with { Since = writeTime ?? trust.Since } };
         }
 
@@ -276,7 +278,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
 
             var trustedCAs = new X509Certificate2Collection();
             trustedCAs.ImportFromPem(pem);
-            DateTimeOffset? reloadTime = reloader.LastReload(pod);
+            DateTimeOffset? reloadTime = reloader.FindLastReloadTime(pod);
             return new ServerTrust(
                 pod.Name,
                 [.. trustedCAs.Select(static ca => ca.Subject)],

@@ -38,17 +38,17 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     /// <summary>
     /// Whether the chart issues certificates from this CA too, so that its key must be in the cluster.
     /// </summary>
-    public bool IsOfChart => credentials.IsCAOfChart;
+    public bool IsFromChart => credentials.IsCAOfChart;
 
     /// <summary>The file with the CAs that a server trusts.</summary>
     public string ServerFile =>
-        IsOfChart ? "/consul/tls/ca/tls.crt" : $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}";
+        IsFromChart ? "/consul/tls/ca/tls.crt" : $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}";
 
     private ServerSecret KeySecret => new(api, workload.Namespace, credentials.CAKey!.Name);
 
     // Clients learn about a new CA before the servers do.
     private IEnumerable<CredentialReference> Copies =>
-        IsOfChart
+        IsFromChart
             ? [credentials.CACertificate!]
             :
             [
@@ -60,11 +60,11 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
             ];
 
     /// <summary>Returns the CA that issues the servers' certificate.</summary>
-    /// <param name="supplied">The user's CA; null to use the set's own.</param>
+    /// <param name="suppliedCA">The user's CA; null to use the set's own.</param>
     /// <exception cref="ConsulPetsException">
     /// CAKeyRequired, SecretsDiffer, CACertificateInvalid, KubernetesForbidden.
     /// </exception>
-    public async Task<CertificateAuthority> LoadAsync(SuppliedCA? supplied, CancellationToken cancellationToken)
+    public async Task<CertificateAuthority> LoadAsync(SuppliedCA? suppliedCA, CancellationToken cancellationToken)
     {
         string? key = null;
         string? certificate = null;
@@ -79,9 +79,9 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
             certificate = (await ReadAsync(reference, cancellationToken)).Certificates.FirstOrDefault();
         }
 
-        if (supplied is not null)
+        if (suppliedCA is not null)
         {
-            CertificateAuthority loadedCA = CertificateAuthority.Load(supplied.Certificate, supplied.Key);
+            CertificateAuthority loadedCA = CertificateAuthority.Load(suppliedCA.Certificate, suppliedCA.Key);
             if (certificate is not null && PemText.Split(certificate)[0] == loadedCA.Certificate)
             {
                 return loadedCA;
@@ -96,13 +96,13 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
 
         return certificate is not null && key is not null
             ? CertificateAuthority.Load(certificate, key)
-            : throw KeyRequired("Specify the PEM files of the CA with -CACertificate and -CAKey.");
+            : throw CreateKeyRequiredError("Specify the PEM files of the CA with -CACertificate and -CAKey.");
     }
 
-    public ConsulPetsException KeyRequired(string action) =>
+    public ConsulPetsException CreateKeyRequiredError(string action) =>
         new(
             ErrorId.CAKeyRequired,
-            IsOfChart
+            IsFromChart
                 ? $"The key of the CA of '{workload.Name}' is missing in the Secret '{KeySecret.Path}'."
                 : $"'{workload.Name}' uses your own CA, and the cluster does not store its key.",
             action,
@@ -155,7 +155,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
             copies.Add(await ReadAsync(copy, cancellationToken));
         }
 
-        string? currentPem = IsOfChart
+        string? currentPem = IsFromChart
             ? copies[0].Certificates.FirstOrDefault()
             : PemText.Split(SecretData.Entry(secret, SecretNames.CACertificateEntry) ?? string.Empty).FirstOrDefault();
         string? nextPem = SecretData.Entry(secret, NextEntry);
@@ -164,7 +164,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
         // If another client has restored the previous CA, removing it would leave none.
         if (currentPem is null || (nextPem is null && currentPem == previousPem))
         {
-            CredentialReference source = IsOfChart ? credentials.CACertificate! : credentials.CAKey!;
+            CredentialReference source = IsFromChart ? credentials.CACertificate! : credentials.CAKey!;
             string path = $"{workload.Namespace}/{source.Name}";
             throw new ConsulPetsException(
                 ErrorId.SecretIncomplete,
@@ -216,7 +216,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     /// <summary>Makes the next CA the one that issues certificates. For the chart, this takes two writes.</summary>
     public Task<bool> PromoteAsync(StoredCAs storedCAs, CancellationToken cancellationToken)
     {
-        if (IsOfChart && storedCAs.Current != storedCAs.Next)
+        if (IsFromChart && storedCAs.Current != storedCAs.Next)
         {
             return WriteAsync(
                 storedCAs.Copies[0],
@@ -231,7 +231,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
             [NextEntry] = null,
             [NextKeyEntry] = null,
         };
-        if (!IsOfChart)
+        if (!IsFromChart)
         {
             data[SecretNames.CACertificateEntry] = storedCAs.Next;
         }

@@ -37,7 +37,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
     /// Returns when the certificates of the servers that respond expire. If one does so soon, they are compared with
     /// their Secret.
     /// </summary>
-    public static async Task<IReadOnlyList<ObservedCertificate>> InUseAsync(
+    public static async Task<IReadOnlyList<ObservedCertificate>> ReadServedCertificatesAsync(
         ClusterConnection cluster,
         PetSetObservation set,
         CancellationToken cancellationToken

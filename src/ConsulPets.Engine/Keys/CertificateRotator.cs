@@ -82,7 +82,7 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
             foreach (ObservedPod pod in set.Pods.Where(static pod => pod is { Running: true, Deleting: false }))
             {
                 string? serialNumber = await FindServedSerialNumberAsync(pod, cancellationToken);
-                servedCertificates.Add(new ServedCertificate(pod.Name, serialNumber, reloader.LastReload(pod)));
+                servedCertificates.Add(new ServedCertificate(pod.Name, serialNumber, reloader.FindLastReloadTime(pod)));
             }
         }
 

@@ -26,13 +26,14 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
 
         try
         {
-            (string? storedKey, bool isOutdated) = await new GossipKeySecret(cluster.Api, set.Workload).CurrentAsync(
-                cancellationToken
-            );
+            (string? storedKey, bool isOutdated) = await new GossipKeySecret(
+                cluster.Api,
+                set.Workload
+            ).ReadCurrentKeyAsync(cancellationToken);
             ConsulClient agent = server is null
                 ? cluster.Agent(set)
                 : cluster.Agent(set.Workload, set.Pods.First(pod => pod.Name == server));
-            IReadOnlyList<GossipPool> pools = await PoolsAsync(agent, cancellationToken);
+            IReadOnlyList<GossipPool> pools = await ReadPoolsAsync(agent, cancellationToken);
             return new Fact<GossipKeyUse>(new GossipKeyUse(storedKey, pools) { IsKeyringOutdated = isOutdated });
         }
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
@@ -43,7 +44,7 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
     }
 
     /// <summary>Returns the pools of a server's own datacenter. None if it does not encrypt gossip.</summary>
-    public static async Task<IReadOnlyList<GossipPool>> PoolsAsync(
+    public static async Task<IReadOnlyList<GossipPool>> ReadPoolsAsync(
         ConsulClient agent,
         CancellationToken cancellationToken
     )

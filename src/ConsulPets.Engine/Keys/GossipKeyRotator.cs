@@ -30,7 +30,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         CancellationToken cancellationToken
     )
     {
-        GossipKeyPlanner.ProtectionRefusal(Workload)?.Throw(Workload.FullName);
+        GossipKeyPlanner.CheckEncryptionEnforced(Workload)?.Throw(Workload.FullName);
         (StoredGossipKeys keys, string version) = await secret.ReadAsync(cancellationToken);
         PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken);
         set = await neighbors.AddAsync(set, cancellationToken);
@@ -50,14 +50,14 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
             ? []
             : await ReadPoolsWithRetryAsync(Cluster.Agent(set), cancellationToken);
         return (
-            new GossipKeyObservation(set, pools, keys) { Others = neighborKeys, AgentEntry = secret.AgentEntry },
+            new GossipKeyObservation(set, pools, keys) { OtherSets = neighborKeys, AgentEntry = secret.AgentEntry },
             version
         );
     }
 
     protected override Decision<GossipKeyStep> Decide((GossipKeyObservation Observation, string Version) state)
     {
-        IsStarted |= state.Observation.Stored is { Next: not null } or { Previous: not null };
+        IsStarted |= state.Observation.StoredKeys is { Next: not null } or { Previous: not null };
         return GossipKeyPlanner.Decide(state.Observation, IsStarted);
     }
 
@@ -68,7 +68,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
     )
     {
         PetSetObservation set = state.Observation.Set;
-        StoredGossipKeys storedKeys = state.Observation.Stored;
+        StoredGossipKeys storedKeys = state.Observation.StoredKeys;
         string version = state.Version;
         ConsulClient agent = Cluster.Agent(set);
         switch (decision.Step)
@@ -87,7 +87,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                 );
             case GossipKeyStep.Correct:
                 return StepResult.FromWrite(
-                    await secret.PromoteAsync(state.Observation.InUse!, previous: null, version, cancellationToken)
+                    await secret.PromoteAsync(state.Observation.KeyInUse!, previous: null, version, cancellationToken)
                 );
             case GossipKeyStep.Share:
                 ObservedWorkload targetSet = GetNeighborsWithOwnSecret(set)

@@ -60,7 +60,7 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
     }
 
     /// <summary>Returns the key that servers start with; null if there is none.</summary>
-    public async Task<(string? Key, bool IsKeyringOutdated)> CurrentAsync(CancellationToken cancellationToken)
+    public async Task<(string? Key, bool IsKeyringOutdated)> ReadCurrentKeyAsync(CancellationToken cancellationToken)
     {
         JsonElement liveSecret = await FindAsync(cancellationToken);
         return (FindCurrentKey(liveSecret), IsKeyringOutdated(liveSecret));
@@ -148,7 +148,7 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
     {
         if (entry == SecretNames.ConfigurationEntry)
         {
-            data[SecretNames.KeyringEntry] = SecretEntries.Keyring(keyring);
+            data[SecretNames.KeyringEntry] = SecretEntries.FormatKeyring(keyring);
         }
 
         return secret.TryChangeAsync(version, data, cancellationToken);

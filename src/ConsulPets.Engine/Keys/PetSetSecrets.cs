@@ -157,7 +157,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             JsonElement secret = await EnsureAsync(
                 specification,
                 name,
-                () => SecretEntries.ForServers(specification, Shared.GossipKey, token, issuer, now),
+                () => SecretEntries.CreateServerEntries(specification, Shared.GossipKey, token, issuer, now),
                 cancellationToken
             );
             SecretEntries.CheckServers(specification, secret);
@@ -184,7 +184,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         {
             // A server that restarted after an interrupted run can have the stored gossip key.
             JsonObject configuration = SecretData.Configuration(secret);
-            Dictionary<string, string?> entries = SecretEntries.ForServers(
+            Dictionary<string, string?> entries = SecretEntries.CreateServerEntries(
                 specification,
                 (string?)configuration["encrypt"],
                 token,
@@ -221,7 +221,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         JsonElement secret = await EnsureAsync(
             specification,
             SecretNames.Token(specification.Name),
-            () => SecretEntries.Token(Shared.Token),
+            () => SecretEntries.CreateTokenEntries(Shared.Token),
             cancellationToken
         );
         return SecretEntries.Require(specification, secret, SecretNames.TokenEntry);
@@ -287,7 +287,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             };
         }
 
-        return SecretEntries.NewCA(setName, now);
+        return SecretEntries.CreateCAEntries(setName, now);
     }
 
     private async Task<JsonElement?> FindCAAsync(

@@ -10,10 +10,10 @@ namespace ConsulPets.Engine.Keys;
 /// <summary>The content of a new set's Secrets.</summary>
 internal static class SecretEntries
 {
-    public static Dictionary<string, string?> Token(string? existingToken) =>
+    public static Dictionary<string, string?> CreateTokenEntries(string? existingToken) =>
         new() { [SecretNames.TokenEntry] = existingToken ?? Guid.NewGuid().ToString() };
 
-    public static Dictionary<string, string?> NewCA(string setName, DateTimeOffset now)
+    public static Dictionary<string, string?> CreateCAEntries(string setName, DateTimeOffset now)
     {
         using CertificateAuthority ca = CertificateAuthority.Create(setName, now);
         return new() { [SecretNames.CACertificateEntry] = ca.Certificate, [SecretNames.CAKeyEntry] = ca.Key };
@@ -23,13 +23,13 @@ internal static class SecretEntries
     /// Returns gossip keys in the form of Consul's file <c>serf/local.keyring</c>. An agent encrypts with the first
     /// key.
     /// </summary>
-    public static string Keyring(params string[] keys) => $"[\"{string.Join("\",\"", keys)}\"]";
+    public static string FormatKeyring(params string[] keys) => $"[\"{string.Join("\",\"", keys)}\"]";
 
     /// <summary>Returns the content of the Secret that the servers mount.</summary>
     /// <param name="token">The management token. Null without ACLs.</param>
     /// <param name="issuer">The CA. Null without TLS.</param>
     /// <param name="gossipKey">Null for a new key.</param>
-    public static Dictionary<string, string?> ForServers(
+    public static Dictionary<string, string?> CreateServerEntries(
         PetSetSpecification specification,
         string? gossipKey,
         string? token,
@@ -43,7 +43,7 @@ internal static class SecretEntries
         {
             gossipKey ??= Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
             configuration["encrypt"] = gossipKey;
-            entries[SecretNames.KeyringEntry] = Keyring(gossipKey);
+            entries[SecretNames.KeyringEntry] = FormatKeyring(gossipKey);
         }
 
         if (token is not null)

@@ -8,7 +8,7 @@ internal sealed class ServerReloader(ClusterConnection cluster)
     private readonly Dictionary<string, DateTimeOffset> reloadTimes = new(StringComparer.Ordinal);
     private int lastOutdatedCount;
 
-    public DateTimeOffset? LastReload(ObservedPod pod) =>
+    public DateTimeOffset? FindLastReloadTime(ObservedPod pod) =>
         reloadTimes.TryGetValue(pod.Uid, out DateTimeOffset reloadTime) ? reloadTime : null;
 
     /// <summary>

@@ -72,7 +72,7 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
     )
     {
         IReadOnlyList<string> differences =
-            existingSecrets.Count > 0 ? await DifferencesAsync(api, set, cancellationToken) : [];
+            existingSecrets.Count > 0 ? await FindDifferencesAsync(api, set, cancellationToken) : [];
         if (differences.Count > 0)
         {
             string parameter = differences[0];
@@ -128,7 +128,7 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
     }
 
     /// <summary>Returns the parameters whose values differ from those in the existing Secrets of a set.</summary>
-    public async Task<IReadOnlyList<string>> DifferencesAsync(
+    public async Task<IReadOnlyList<string>> FindDifferencesAsync(
         KubernetesApi api,
         PetSetSpecification set,
         CancellationToken cancellationToken

@@ -3,7 +3,7 @@ namespace ConsulPets.Keys;
 /// <summary>The steps of a CA rotation, for -WhatIf.</summary>
 internal static class CAOutline
 {
-    public static IReadOnlyList<ConsulPetStep> Of(CAObservation observation, bool trustOnly)
+    public static IReadOnlyList<ConsulPetStep> GetSteps(CAObservation observation, bool trustOnly)
     {
         ObservedWorkload workload = observation.Set.Workload;
         List<ConsulPetStep> steps = [];

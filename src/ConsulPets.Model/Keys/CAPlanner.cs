@@ -61,7 +61,7 @@ internal sealed record CARotation(
 /// <param name="IsLoaded">Whether this run has made it load that file.</param>
 /// <param name="HasNextCertificate">Whether its certificate is from the new CA.</param>
 internal sealed record ServerTrust(
-    string Pet,
+    string Server,
     IReadOnlyList<string>? TrustedCAs,
     bool IsLoaded,
     bool HasNextCertificate
@@ -131,7 +131,8 @@ internal static class CAPlanner
 
         if (!trustOnly)
         {
-            PlanRefusal? clientRefusal = ClientAgents.Refusal(observation) ?? MeshClients.Refusal(observation);
+            PlanRefusal? clientRefusal = ClientAgents.CheckPrepared(observation)
+                ?? MeshClients.CheckPrepared(observation);
             if (clientRefusal is not null)
             {
                 return clientRefusal;
@@ -146,7 +147,7 @@ internal static class CAPlanner
         ServerTrust? unreachableServer = observation.Servers.FirstOrDefault(static server => server.TrustedCAs is null);
         if (unreachableServer is not null)
         {
-            return new(WaitReason: $"{unreachableServer.Pet} does not respond");
+            return new(WaitReason: $"{unreachableServer.Server} does not respond");
         }
 
         return CAStep.Save;
@@ -202,16 +203,16 @@ internal static class CAPlanner
     {
         if (server.TrustedCAs is not { } trustedCAs)
         {
-            return new LoadedFiles(server.Pet, IsCurrent: null, Reloaded: null, AreUpdated: expectedCAs is null);
+            return new LoadedFiles(server.Server, IsCurrent: null, LastReload: null, AreUpdated: expectedCAs is null);
         }
 
         if (expectedCAs is null)
         {
-            return new LoadedFiles(server.Pet, IsCurrent: true, Reloaded: null, AreUpdated: true);
+            return new LoadedFiles(server.Server, IsCurrent: true, LastReload: null, AreUpdated: true);
         }
 
         bool areUpdated = HasExpectedCount(rotation.Previous) && HasExpectedCount(rotation.Next);
-        return new LoadedFiles(server.Pet, IsCurrent: areUpdated && server.IsLoaded, Reloaded: null, areUpdated);
+        return new LoadedFiles(server.Server, IsCurrent: areUpdated && server.IsLoaded, LastReload: null, areUpdated);
 
         // Two CAs can have the same subject, for example if a company renews its own.
         bool HasExpectedCount(string subject) =>

@@ -15,8 +15,8 @@ public enum CertificateStep
 
 /// <summary>The certificate that a server uses.</summary>
 /// <param name="SerialNumber">Null if the server did not respond.</param>
-/// <param name="Reloaded">When this run last made the server reload its files.</param>
-internal sealed record ServedCertificate(string Pet, string? SerialNumber, DateTimeOffset? Reloaded);
+/// <param name="LastReload">When this run last made the server reload its files.</param>
+internal sealed record ServedCertificate(string Server, string? SerialNumber, DateTimeOffset? LastReload);
 
 /// <param name="SerialNumber">The serial number of the certificate in the Secret.</param>
 /// <param name="IsInProgress">Whether the Secret is marked.</param>
@@ -24,7 +24,7 @@ internal sealed record CertificateObservation(
     PetSetObservation Set,
     string SerialNumber,
     bool IsInProgress,
-    IReadOnlyList<ServedCertificate> Shown
+    IReadOnlyList<ServedCertificate> ServedCertificates
 );
 
 /// <summary>
@@ -85,7 +85,7 @@ internal static class CertificatePlanner
     /// Decides what a restart needs first. Connections outlive a certificate, but a server that restarts rejects the
     /// others.
     /// </summary>
-    public static Decision<CertificateStep> BeforeRestart(
+    public static Decision<CertificateStep> DecideBeforeRestart(
         PetSetObservation set,
         IReadOnlyList<ObservedCertificate> certificatesInUse
     )
@@ -106,7 +106,7 @@ internal static class CertificatePlanner
         return new PlanRefusal(
             ErrorId.CertificateExpired,
             $"The certificate of {expiredCertificate.Owner} has expired, so a server that restarts could not return.",
-            WhoRenews(set.Workload, expiredCertificate)
+            DescribeManualRenewal(set.Workload, expiredCertificate)
                 ?? Advice.Run("To replace it", $"Update-ConsulServerCertificate {set.Workload.Name}")
         );
     }
@@ -114,7 +114,7 @@ internal static class CertificatePlanner
     /// <summary>
     /// Returns what a person must do about a certificate that this module cannot replace. Null if it can.
     /// </summary>
-    public static string? WhoRenews(ObservedWorkload workload, ObservedCertificate certificate)
+    public static string? DescribeManualRenewal(ObservedWorkload workload, ObservedCertificate certificate)
     {
         if (workload.Credentials.ServerCertificate is null)
         {
@@ -131,10 +131,10 @@ internal static class CertificatePlanner
 
     private static LoadedFiles[] GetFileStates(CertificateObservation observation) =>
         [
-            .. observation.Shown.Select(certificate => new LoadedFiles(
-                certificate.Pet,
+            .. observation.ServedCertificates.Select(certificate => new LoadedFiles(
+                certificate.Server,
                 certificate.SerialNumber is null ? null : certificate.SerialNumber == observation.SerialNumber,
-                certificate.Reloaded
+                certificate.LastReload
             )),
         ];
 }

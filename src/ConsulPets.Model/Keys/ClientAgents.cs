@@ -10,7 +10,7 @@ internal sealed record AgentTrust(string Name, bool LacksNextCA, bool HasPreviou
 /// <summary>What rotations mean for client agents.</summary>
 internal static class ClientAgents
 {
-    public static ObservedMember[] Of(PetSetObservation set) =>
+    public static ObservedMember[] GetMembers(PetSetObservation set) =>
         [
             .. (set.Consul?.Members ?? [])
                 .Where(static member => member is { IsServer: false, Status: not ConsulMemberStatus.Left })
@@ -20,7 +20,7 @@ internal static class ClientAgents
     /// <summary>
     /// Returns the note for the plan and the result of a rotation of the gossip key. None without agents.
     /// </summary>
-    public static IEnumerable<string> Notes(GossipKeyObservation observation)
+    public static IEnumerable<string> GetNotes(GossipKeyObservation observation)
     {
         if (FormatAgentNames(observation.Set) is { } agents)
         {
@@ -31,7 +31,7 @@ internal static class ClientAgents
     }
 
     /// <summary>Returns the note for the plan and the result of a rotation of the CA. None without agents.</summary>
-    public static IEnumerable<string> Notes(CAObservation observation, bool trustOnly)
+    public static IEnumerable<string> GetNotes(CAObservation observation, bool trustOnly)
     {
         if (FormatAgentNames(observation.Set) is { } agents)
         {
@@ -48,7 +48,7 @@ internal static class ClientAgents
     /// Returns a refusal if the next part of the rotation would disconnect an agent. Open connections hide that until a
     /// server restarts.
     /// </summary>
-    public static PlanRefusal? Refusal(CAObservation observation)
+    public static PlanRefusal? CheckPrepared(CAObservation observation)
     {
         CARotation? rotation = observation.Rotation;
         if (
@@ -117,5 +117,5 @@ internal static class ClientAgents
     }
 
     private static string? FormatAgentNames(PetSetObservation set) =>
-        Of(set) is [_, ..] agents ? Phrases.List([.. agents.Select(static agent => agent.Name)]) : null;
+        GetMembers(set) is [_, ..] agents ? Phrases.List([.. agents.Select(static agent => agent.Name)]) : null;
 }

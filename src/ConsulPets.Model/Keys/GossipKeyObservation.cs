@@ -13,20 +13,20 @@ internal sealed record StoredGossipKeys(string Current, string? Next, string? Pr
 internal sealed record GossipKeyObservation(
     PetSetObservation Set,
     IReadOnlyList<GossipPool> Pools,
-    StoredGossipKeys Stored
+    StoredGossipKeys StoredKeys
 )
 {
     /// <summary>
     /// The other sets of the Consul cluster that have their own Secret, by their full names. Null for one whose key
     /// cannot be changed.
     /// </summary>
-    public IReadOnlyDictionary<string, StoredGossipKeys?> Others { get; init; } =
+    public IReadOnlyDictionary<string, StoredGossipKeys?> OtherSets { get; init; } =
         new Dictionary<string, StoredGossipKeys?>();
 
     /// <summary>The entry of the Secret that client agents can mount.</summary>
     public string AgentEntry { get; init; } = string.Empty;
 
     /// <summary>The key with which all members encrypt. Null if they use several.</summary>
-    public string? InUse =>
+    public string? KeyInUse =>
         Pools.FirstOrDefault()?.PrimaryKeys?.Keys.FirstOrDefault(key => Pools.All(pool => pool.IsPrimaryOnAll(key)));
 }

@@ -3,12 +3,12 @@ namespace ConsulPets.Keys;
 /// <summary>The steps of a gossip key rotation, for -WhatIf.</summary>
 internal static class GossipKeyOutline
 {
-    public static IReadOnlyList<ConsulPetStep> Of(GossipKeyObservation observation)
+    public static IReadOnlyList<ConsulPetStep> GetSteps(GossipKeyObservation observation)
     {
         string set = observation.Set.Workload.Name;
         string secret = observation.Set.Workload.Credentials.GossipKey?.Name ?? string.Empty;
         IEnumerable<ConsulPetStep> shareSteps = observation
-            .Others.Where(static otherSet => otherSet.Value is not null)
+            .OtherSets.Where(static otherSet => otherSet.Value is not null)
             .Select(static otherSet => new ConsulPetStep(
                 "store the new key for",
                 otherSet.Key,
@@ -28,13 +28,13 @@ internal static class GossipKeyOutline
             (GossipKeyStep.Finish, new("delete the previous key from the Secret", secret, "no member has it")),
         ];
         GossipKeyStep firstStep = GossipKeyPlanner.Decide(observation, isStarted: false).Step
-            ?? GetFirstStep(observation.Stored);
+            ?? GetFirstStep(observation.StoredKeys);
         if (firstStep == GossipKeyStep.Correct)
         {
             return [new("store the gossip key in use in the Secret", secret, "new servers need it to join")];
         }
 
-        bool isPromoted = observation.Stored.Previous is not null;
+        bool isPromoted = observation.StoredKeys.Previous is not null;
         return
         [
             .. allSteps
@@ -47,7 +47,7 @@ internal static class GossipKeyOutline
     /// <summary>
     /// Returns a note about the servers whose set is unknown, so that the rotation cannot store the key for them.
     /// </summary>
-    public static IEnumerable<string> Notes(GossipKeyObservation observation)
+    public static IEnumerable<string> GetNotes(GossipKeyObservation observation)
     {
         PetSetObservation set = observation.Set;
         IEnumerable<string> serversWithoutPod = OtherServers
@@ -55,7 +55,7 @@ internal static class GossipKeyOutline
             .Where(member => !HasPod(member))
             .Select(static member => member.Name);
         IEnumerable<string> unchangeableSets = observation
-            .Others.Where(static otherSet => otherSet.Value is null)
+            .OtherSets.Where(static otherSet => otherSet.Value is null)
             .Select(static otherSet => otherSet.Key);
         string[] names = [.. serversWithoutPod, .. unchangeableSets];
         if (names.Length == 0)

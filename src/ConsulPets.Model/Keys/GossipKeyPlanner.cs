@@ -40,7 +40,7 @@ public enum GossipKeyStep
 internal static class GossipKeyPlanner
 {
     /// <summary>Refuses while members without a key are allowed, because they cannot take part in a rotation.</summary>
-    public static PlanRefusal? ProtectionRefusal(ObservedWorkload workload)
+    public static PlanRefusal? CheckEncryptionEnforced(ObservedWorkload workload)
     {
         if (workload.Protection is not { } protection || !protection.Pending.Contains(SecurityFeature.Gossip))
         {
@@ -65,7 +65,7 @@ internal static class GossipKeyPlanner
             return refusal;
         }
 
-        (string currentKey, string? nextKey, string? previousKey) = observation.Stored;
+        (string currentKey, string? nextKey, string? previousKey) = observation.StoredKeys;
         bool isRotating = nextKey is not null || previousKey is not null;
         if (!isRotating && isStarted)
         {
@@ -78,9 +78,9 @@ internal static class GossipKeyPlanner
             return GossipKeyStep.Promote;
         }
 
-        if (previousKey is not null && observation.InUse == currentKey)
+        if (previousKey is not null && observation.KeyInUse == currentKey)
         {
-            foreach ((string otherSet, StoredGossipKeys? keys) in observation.Others)
+            foreach ((string otherSet, StoredGossipKeys? keys) in observation.OtherSets)
             {
                 if (keys is not null && keys.Current != currentKey)
                 {
@@ -91,7 +91,7 @@ internal static class GossipKeyPlanner
 
         // The servers took their key from volumes that are older than the Secret. This also helps if a new server could
         // not join.
-        if (!isRotating && observation.InUse is { } keyInUse && keyInUse != currentKey)
+        if (!isRotating && observation.KeyInUse is { } keyInUse && keyInUse != currentKey)
         {
             return GossipKeyStep.Correct;
         }
@@ -106,7 +106,7 @@ internal static class GossipKeyPlanner
         {
             // A rotation would update the entry for client agents too.
             bool canCorrectKeyring =
-                !isRotating && observation.Stored.IsKeyringOutdated && observation.InUse == currentKey;
+                !isRotating && observation.StoredKeys.IsKeyringOutdated && observation.KeyInUse == currentKey;
             return canCorrectKeyring ? GossipKeyStep.Correct : sharedKeyRefusal;
         }
 
@@ -152,7 +152,7 @@ internal static class GossipKeyPlanner
         }
 
         // A client agent that started during the rotation has both keys, and encrypts with the previous one.
-        if (observation.InUse is null && observation.Pools.All(pool => pool.IsInstalledOnAll(currentKey)))
+        if (observation.KeyInUse is null && observation.Pools.All(pool => pool.IsInstalledOnAll(currentKey)))
         {
             return GossipKeyStep.Use;
         }
@@ -215,7 +215,7 @@ internal static class GossipKeyPlanner
     private static PlanRefusal? CheckOtherSets(GossipKeyObservation observation)
     {
         string set = observation.Set.Workload.Name;
-        foreach ((string otherSet, StoredGossipKeys? keys) in observation.Others)
+        foreach ((string otherSet, StoredGossipKeys? keys) in observation.OtherSets)
         {
             if (keys is null)
             {

@@ -9,7 +9,7 @@ internal static class MeshClients
     /// Returns a refusal if a certificate from the new CA would cut off a workload. Open connections hide that until a
     /// server restarts.
     /// </summary>
-    public static PlanRefusal? Refusal(CAObservation observation)
+    public static PlanRefusal? CheckPrepared(CAObservation observation)
     {
         bool isAboutToPromote = observation.Rotation is { IsNextTrusted: true, IsPromoted: false, IsPromoting: false };
         MeshView? view = observation.Mesh;
@@ -54,7 +54,7 @@ internal static class MeshClients
     /// Returns what was not checked, and the commands that give each workload the new CA. Each command has a line of
     /// its own.
     /// </summary>
-    public static IEnumerable<string> Notes(CAObservation observation)
+    public static IEnumerable<string> GetNotes(CAObservation observation)
     {
         if (observation.Mesh is not { Pods.Count: > 0 } view)
         {

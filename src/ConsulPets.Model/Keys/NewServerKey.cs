@@ -1,9 +1,9 @@
 namespace ConsulPets.Keys;
 
 /// <summary>The gossip key that a server without data starts with, and those in use.</summary>
-/// <param name="Stored">The key in the Secret. Null if it contains none. Secret.</param>
+/// <param name="StoredKey">The key in the Secret. Null if it contains none. Secret.</param>
 /// <param name="Pools">Empty if the servers do not encrypt gossip.</param>
-internal sealed record GossipKeyUse(string? Stored, IReadOnlyList<GossipPool> Pools)
+internal sealed record GossipKeyUse(string? StoredKey, IReadOnlyList<GossipPool> Pools)
 {
     /// <summary>
     /// Whether the entry for client agents lacks the stored key, as after a rotation with version 0.5.
@@ -15,16 +15,16 @@ internal sealed record GossipKeyUse(string? Stored, IReadOnlyList<GossipPool> Po
     /// prefers the keyring on a volume to the Secret, so servers with data run on although the Secret contains another
     /// key.
     /// </summary>
-    public bool Fits
+    public bool CanNewServerJoin
     {
         get
         {
-            if (Stored is null)
+            if (StoredKey is null)
             {
                 return Pools.Count == 0;
             }
 
-            return Pools.Count > 0 && Pools.All(pool => EncryptsWith(pool, Stored));
+            return Pools.Count > 0 && Pools.All(pool => EncryptsWith(pool, StoredKey));
         }
     }
 
@@ -41,7 +41,7 @@ internal static class NewServerKey
     /// <param name="isRequired">
     /// Whether an unknown key is a reason to refuse, because a healthy server would lose its data.
     /// </param>
-    public static PlanRefusal? Refusal(ObservedWorkload workload, Fact<GossipKeyUse>? keys, bool isRequired)
+    public static PlanRefusal? CheckCanJoin(ObservedWorkload workload, Fact<GossipKeyUse>? keys, bool isRequired)
     {
         if (keys?.Failure is { } failure)
         {
@@ -56,7 +56,7 @@ internal static class NewServerKey
         }
 
         GossipKeyUse? keyUse = keys?.Value;
-        if (keyUse is null || keyUse.Fits)
+        if (keyUse is null || keyUse.CanNewServerJoin)
         {
             return null;
         }
@@ -64,13 +64,13 @@ internal static class NewServerKey
         return new PlanRefusal(
             ErrorId.GossipKeyDiffers,
             $"A server with an empty volume would not be able to join '{workload.Name}'. "
-                + $"{Problem(workload, keyUse)}",
+                + $"{DescribeMismatch(workload, keyUse)}",
             SuggestFix(workload, keyUse)
         );
     }
 
     /// <summary>Returns why the key in the Secret does not fit.</summary>
-    public static string Problem(ObservedWorkload workload, GossipKeyUse keys)
+    public static string DescribeMismatch(ObservedWorkload workload, GossipKeyUse keys)
     {
         string? secret = workload.Credentials.GossipKey?.Name;
         return keys.Pools.Count == 0

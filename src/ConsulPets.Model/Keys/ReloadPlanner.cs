@@ -4,9 +4,9 @@ namespace ConsulPets.Keys;
 
 /// <summary>Whether a server uses the files in its volumes.</summary>
 /// <param name="IsCurrent">Null if the server did not respond.</param>
-/// <param name="Reloaded">When this run last made the server reload its files.</param>
+/// <param name="LastReload">When this run last made the server reload its files.</param>
 /// <param name="AreUpdated">Whether the kubelet has updated the files. True if unknown.</param>
-internal sealed record LoadedFiles(string Pet, bool? IsCurrent, DateTimeOffset? Reloaded, bool AreUpdated = true);
+internal sealed record LoadedFiles(string Server, bool? IsCurrent, DateTimeOffset? LastReload, bool AreUpdated = true);
 
 /// <summary>
 /// Decides which server reloads its files next. Consul reads certificates and CAs again when it reloads
@@ -37,13 +37,13 @@ internal static class ReloadPlanner
         LoadedFiles? nextServer = outdatedServers.FirstOrDefault(server => ShouldReload(server, set.Taken));
         if (nextServer is not null)
         {
-            return new(reloadStep, nextServer.Pet, [.. outdatedServers.Select(static files => files.Pet)]);
+            return new(reloadStep, nextServer.Server, [.. outdatedServers.Select(static files => files.Server)]);
         }
 
         if (outdatedServers.Length > 0)
         {
             string state = outdatedServers[0].IsCurrent is null ? "does not respond" : $"still uses {outdatedContent}";
-            return new(WaitReason: $"{outdatedServers[0].Pet} {state}");
+            return new(WaitReason: $"{outdatedServers[0].Server} {state}");
         }
 
         if (servers.Count < set.Workload.Replicas)
@@ -61,6 +61,6 @@ internal static class ReloadPlanner
             return false;
         }
 
-        return server.Reloaded is null || now - server.Reloaded.Value >= Interval;
+        return server.LastReload is null || now - server.LastReload.Value >= Interval;
     }
 }

@@ -306,7 +306,7 @@ internal static class QuorumRepairPlanner
         }
 
         // The servers that have lost their data could not join the survivor.
-        if (NewServerKey.Refusal(set.Workload, observation.GossipKeys, isRequired: false) is { } keyRefusal)
+        if (NewServerKey.CheckCanJoin(set.Workload, observation.GossipKeys, isRequired: false) is { } keyRefusal)
         {
             return keyRefusal;
         }

@@ -122,7 +122,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
 
         if (operation.Kind == OperationKind.Resize)
         {
-            string? tokenProblem = await new AgentTokenReader(cluster).ProblemAsync(workload, StopToken);
+            string? tokenProblem = await new AgentTokenReader(cluster).FindProblemAsync(workload, StopToken);
             if (tokenProblem is not null)
             {
                 await WarnAsync(tokenProblem);

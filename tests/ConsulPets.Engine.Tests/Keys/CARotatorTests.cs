@@ -85,7 +85,7 @@ public class CARotatorTests : FakeClusterTest
     {
         var store = new CAStore(Lab.Api, await Lab.WorkloadAsync());
         ConsulPetsException refused = await FailsAsync(ErrorId.CAKeyRequired, () =>
-            store.LoadAsync(supplied: null, Token)
+            store.LoadAsync(suppliedCA: null, Token)
         );
         Assert.Contains("-CAKey", refused.RecommendedAction, StringComparison.Ordinal);
     }

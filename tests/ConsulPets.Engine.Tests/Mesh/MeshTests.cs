@@ -178,7 +178,7 @@ public class MeshTests : RecordedMeshTest
         Assert.Matches(@"CA: chart-app/edge\.", Refusal(view with { Pods = [] }));
         Assert.Matches(
             "restart deployment web edge --",
-            string.Join(' ', MeshClients.Notes(rotation with { Mesh = view }))
+            string.Join(' ', MeshClients.GetNotes(rotation with { Mesh = view }))
         );
 
         string? Refusal(MeshView mesh) =>

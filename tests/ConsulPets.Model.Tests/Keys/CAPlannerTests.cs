@@ -259,7 +259,7 @@ public class CAPlannerTests
             CAPlanner.Decide(observation, isStarted: false, trustOnly: false).WaitReason,
             StringComparison.Ordinal
         );
-        ServerTrust updated = observation.Servers[0] with { Pet = "consul-1", IsLoaded = false };
+        ServerTrust updated = observation.Servers[0] with { Server = "consul-1", IsLoaded = false };
         observation = observation with { Servers = [observation.Servers[0], updated, observation.Servers[2]] };
         Decision<CAStep> decision = CAPlanner.Decide(observation, isStarted: false, trustOnly: false);
         Assert.Equal((CAStep.Reload, "consul-1"), (decision.Step, decision.Target));

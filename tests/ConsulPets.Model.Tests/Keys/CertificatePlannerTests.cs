@@ -56,7 +56,7 @@ public class CertificatePlannerTests
     [InlineData(-1, false, "CertificateExpired")]
     public void Restart_first_needs_a_certificate_that_lasts(int hours, bool isRenewed, string expected)
     {
-        Decision<CertificateStep> decision = CertificatePlanner.BeforeRestart(
+        Decision<CertificateStep> decision = CertificatePlanner.DecideBeforeRestart(
             Given.Healthy(),
             [new("consul-0", Given.Now.AddHours(hours)) { IsRenewed = isRenewed }]
         );

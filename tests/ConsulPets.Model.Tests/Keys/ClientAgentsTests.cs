@@ -103,18 +103,18 @@ public class ClientAgentsTests
         CAObservation observation = Observe(null, Outdated);
         Assert.Matches(
             "certificates: agent-1\\. .* of their own.*'next.crt'",
-            Assert.Single(ClientAgents.Notes(observation, trustOnly: true))
+            Assert.Single(ClientAgents.GetNotes(observation, trustOnly: true))
         );
         Assert.Contains(
             "your new CA",
-            ClientAgents.Notes(observation with { IsSupplied = true }, trustOnly: true).Single(),
+            ClientAgents.GetNotes(observation with { IsSupplied = true }, trustOnly: true).Single(),
             StringComparison.Ordinal
         );
         Assert.EndsWith(
             ": agent-1.",
-            ClientAgents.Notes(observation, trustOnly: false).Single(),
+            ClientAgents.GetNotes(observation, trustOnly: false).Single(),
             StringComparison.Ordinal
         );
-        Assert.Empty(ClientAgents.Notes(observation with { Set = Given.Healthy() }, trustOnly: true));
+        Assert.Empty(ClientAgents.GetNotes(observation with { Set = Given.Healthy() }, trustOnly: true));
     }
 }

@@ -147,11 +147,11 @@ public class GossipKeyPlannerTests
         observation = observation with { Set = observation.Set.WithoutPod("consul-1") };
         Assert.Equal(
             (GossipKeyStep.Correct, "x"),
-            (GossipKeyPlanner.Decide(observation, isStarted: false).Step, observation.InUse)
+            (GossipKeyPlanner.Decide(observation, isStarted: false).Step, observation.KeyInUse)
         );
-        Assert.Single(GossipKeyOutline.Of(observation));
+        Assert.Single(GossipKeyOutline.GetSteps(observation));
         Assert.True(
-            GossipKeyPlanner.Decide(observation with { Stored = new("x", null, null) }, isStarted: true).IsDone
+            GossipKeyPlanner.Decide(observation with { StoredKeys = new("x", null, null) }, isStarted: true).IsDone
         );
     }
 
@@ -174,10 +174,12 @@ public class GossipKeyPlannerTests
         ];
         GossipPool[] pools = keys.Length == 0 ? [] : [Pool(true, 3, keys, keys), Pool(false, 3, keys, keys)];
         var found = new GossipKeyUse(stored, pools);
-        Assert.Equal(fits, found.Fits);
+        Assert.Equal(fits, found.CanNewServerJoin);
         Assert.Equal(
             fits ? null : ErrorId.GossipKeyDiffers,
-            NewServerKey.Refusal(Given.Healthy().Workload, new Fact<GossipKeyUse>(found), isRequired: false)?.ErrorId
+            NewServerKey
+                .CheckCanJoin(Given.Healthy().Workload, new Fact<GossipKeyUse>(found), isRequired: false)
+                ?.ErrorId
         );
     }
 

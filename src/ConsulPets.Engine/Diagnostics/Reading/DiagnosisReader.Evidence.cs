@@ -221,7 +221,7 @@ internal sealed partial class DiagnosisReader
             ConsulClient agent = cluster.Agent(workload, set.Pods.First(pod => pod.Name == server.Pod));
             return
             [
-                .. (await GossipKeyReader.PoolsAsync(agent, cancellationToken)).SelectMany(static pool =>
+                .. (await GossipKeyReader.ReadPoolsAsync(agent, cancellationToken)).SelectMany(static pool =>
                     pool.Keys.Keys
                 ),
             ];

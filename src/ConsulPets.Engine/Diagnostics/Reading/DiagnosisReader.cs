@@ -17,7 +17,7 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
 
     /// <summary>Returns the certificates that the servers use.</summary>
     public Task<IReadOnlyList<ObservedCertificate>> ReadCertificatesAsync(CancellationToken cancellationToken) =>
-        certificates ??= CertificateReader.InUseAsync(cluster, set, cancellationToken);
+        certificates ??= CertificateReader.ReadServedCertificatesAsync(cluster, set, cancellationToken);
 
     public async Task<IReadOnlyList<ObservedCertificate>> ReadCACertificatesAsync(CancellationToken cancellationToken)
     {

@@ -225,7 +225,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         }
 
         IReadOnlyList<ObservedCertificate>? certificates = await cluster.TryAsync("cannot read the certificates", () =>
-            CertificateReader.InUseAsync(cluster, view.Set, cancellationToken)
+            CertificateReader.ReadServedCertificatesAsync(cluster, view.Set, cancellationToken)
         );
         return RolloutRules.Certificate(view, subject.Change, certificates ?? [], subject.Waivers);
     }

@@ -42,7 +42,7 @@ internal static class CertificateChecks
         }
 
         ObservedCertificate nextToExpire = certificates.MinBy(static certificate => certificate.NotAfter)!;
-        if (CertificatePlanner.WhoRenews(set.Workload, nextToExpire) is { } renewalAdvice)
+        if (CertificatePlanner.DescribeManualRenewal(set.Workload, nextToExpire) is { } renewalAdvice)
         {
             return verdict with { Detail = $"{verdict.Detail} {renewalAdvice}", Fix = null };
         }

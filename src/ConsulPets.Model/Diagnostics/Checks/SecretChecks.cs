@@ -99,8 +99,8 @@ internal static class SecretChecks
                 $"The gossip keys cannot be compared. {Phrases.Sentence(failure.Message)}",
                 null
             ),
-            { Value: { Fits: false } keys } => CheckVerdict.Failed(
-                $"New servers cannot join. {NewServerKey.Problem(subject.Workload, keys)}",
+            { Value: { CanNewServerJoin: false } keys } => CheckVerdict.Failed(
+                $"New servers cannot join. {NewServerKey.DescribeMismatch(subject.Workload, keys)}",
                 keys.Pools.Count == 0 ? null : new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
             ),
             _ when subject.Surroundings.Rotations.GossipKey => CertificateChecks.ReportUnfinishedRotation(

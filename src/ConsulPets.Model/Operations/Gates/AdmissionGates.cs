@@ -26,7 +26,7 @@ internal static class AdmissionGates
             return null;
         }
 
-        PlanRefusal? refusal = NewServerKey.Refusal(view.Workload, view.Observation.GossipKeys, isRequired: false);
+        PlanRefusal? refusal = NewServerKey.CheckCanJoin(view.Workload, view.Observation.GossipKeys, isRequired: false);
         return Blocker.FromRefusal(refusal);
     }
 
@@ -39,7 +39,7 @@ internal static class AdmissionGates
             return null;
         }
 
-        return NewServerKey.Refusal(
+        return NewServerKey.CheckCanJoin(
             view.Workload,
             view.Observation.GossipKeys,
             isRequired: view.IsHealthyInRole(server)

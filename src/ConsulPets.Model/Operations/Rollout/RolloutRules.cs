@@ -86,7 +86,7 @@ internal static class RolloutRules
         Waivers waivers
     )
     {
-        Decision<CertificateStep> decision = CertificatePlanner.BeforeRestart(view.Set, certificates);
+        Decision<CertificateStep> decision = CertificatePlanner.DecideBeforeRestart(view.Set, certificates);
         if (view.Operation.Kind == OperationKind.Suspend)
         {
             // Afterwards, all servers start together, with the certificate in the Secret.

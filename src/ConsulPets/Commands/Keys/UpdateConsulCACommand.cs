@@ -35,13 +35,13 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         (CAObservation observation, Decision<CAStep> decision) = await rotator.PlanAsync(StopToken);
         decision.Refusal?.Throw(target);
         string[] notes =
-            decision.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.Notes(observation, TrustOnly)];
+            decision.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.GetNotes(observation, TrustOnly)];
         if (!decision.IsDone)
         {
             string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";
             string question = $"Rotate the CA of {Describe(cluster, workload)}? No server restarts.";
-            string plan = TableText.Plan(headline, CAOutline.Of(observation, TrustOnly));
-            if (!await ConfirmAsync(plan, question, [.. notes, .. MeshClients.Notes(observation)], []))
+            string plan = TableText.Plan(headline, CAOutline.GetSteps(observation, TrustOnly));
+            if (!await ConfirmAsync(plan, question, [.. notes, .. MeshClients.GetNotes(observation)], []))
             {
                 return;
             }
@@ -49,7 +49,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             await this.RecordAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
         }
 
-        notes = [.. notes, .. MeshClients.Notes(rotator.WithMesh ?? observation)];
+        notes = [.. notes, .. MeshClients.GetNotes(rotator.LastMeshObservation ?? observation)];
         string result = DescribeResult(observation, isUnchanged: decision.IsDone, notes);
         await FinishAsync(result, async () =>
         {

@@ -18,15 +18,15 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
         var rotator = new GossipKeyRotator(Show(cluster, $"Rotating the gossip key of {target}"), workload);
         (GossipKeyObservation observation, Decision<GossipKeyStep> decision) = await rotator.PlanAsync(StopToken);
         decision.Refusal?.Throw(target);
-        bool isResumed = observation.Stored is { Next: not null } or { Previous: not null };
+        bool isResumed = observation.StoredKeys is { Next: not null } or { Previous: not null };
         string headline = isResumed ? $"{target} (resuming an interrupted rotation)" : target;
         bool isCorrection = decision.Step == GossipKeyStep.Correct;
         string action = isCorrection ? "Store the gossip key in use" : "Rotate the gossip key";
         string question = $"{action} of {Describe(cluster, workload)}?";
         IEnumerable<string> notes = isCorrection
             ? []
-            : [.. GossipKeyOutline.Notes(observation), .. ClientAgents.Notes(observation)];
-        if (!await ConfirmAsync(TableText.Plan(headline, GossipKeyOutline.Of(observation)), question, notes, []))
+            : [.. GossipKeyOutline.GetNotes(observation), .. ClientAgents.GetNotes(observation)];
+        if (!await ConfirmAsync(TableText.Plan(headline, GossipKeyOutline.GetSteps(observation)), question, notes, []))
         {
             return;
         }
@@ -35,7 +35,7 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
         string result = isCorrection
             ? $"The Secret of {target} had a different gossip key than the servers. "
                 + "It now has the servers' key, which was not rotated."
-            : string.Join('\n', [$"Rotated the gossip key of {target}.", .. ClientAgents.Notes(observation)]);
+            : string.Join('\n', [$"Rotated the gossip key of {target}.", .. ClientAgents.GetNotes(observation)]);
         await FinishAsync(cluster, workload, result);
     }
 }
