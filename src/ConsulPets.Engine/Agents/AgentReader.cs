@@ -92,7 +92,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     )
     {
         byte[] request = GossipMessage.CreateRequest(keyring.FirstOrDefault());
-        List<string> command = [ShellScript.Command("ask-gossip.sh"), Convert.ToBase64String(request)];
+        List<string> command = [ShellScript.ReadWithoutComments("ask-gossip.sh"), Convert.ToBase64String(request)];
         foreach (KnownAgent agent in agents)
         {
             command.Add(agent.Address.Address.ToString());

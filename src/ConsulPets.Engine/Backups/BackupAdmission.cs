@@ -28,7 +28,7 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         string? desiredLimit = FindMemoryLimit(template);
 
         // Before 1.29, a native sidecar is an init container that never ends.
-        int? minorVersion = await cluster.Api.MinorVersionAsync(cancellationToken);
+        int? minorVersion = await cluster.Api.ReadMinorVersionAsync(cancellationToken);
         if (minorVersion is null or >= 29)
         {
             Sidecars.AskForNative(template);

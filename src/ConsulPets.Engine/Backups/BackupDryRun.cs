@@ -56,7 +56,7 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
         try
         {
             JsonObject pod = BuildPod(template, serverCount);
-            JsonElement? admittedPod = await cluster.Api.TryOutCreateAsync(
+            JsonElement? admittedPod = await cluster.Api.DryRunCreateAsync(
                 KubernetesResource.Pods,
                 pod,
                 cancellationToken

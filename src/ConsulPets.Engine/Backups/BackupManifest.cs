@@ -72,7 +72,7 @@ internal static class BackupManifest
     public static JsonObject BuildPodVolume(string setName) => HelperPod.CreateClaimVolume(Volume, GetName(setName));
 
     public static JsonObject BuildClaim(ObservedWorkload workload, string size, string? storageClass) =>
-        BuildObject(KubernetesResource.Claims, workload, "spec", KubernetesJson.ClaimSpec(size, storageClass));
+        BuildObject(KubernetesResource.Claims, workload, "spec", KubernetesJson.CreateClaimSpec(size, storageClass));
 
     /// <param name="template">The template of the servers' Pods.</param>
     /// <param name="service">The Service that leads to the servers, and their port.</param>

@@ -72,7 +72,7 @@ internal sealed class BackupReader(KubernetesApi api)
     )
     {
         string? fieldSelector = setName is null ? null : $"metadata.name={BackupManifest.GetName(setName)}";
-        return await api.CronJobsAsync(cancellationToken) is { } resource
+        return await api.FindCronJobResourceAsync(cancellationToken) is { } resource
             ? await api.ListAsync(resource, namespaceName, BackupManifest.Selector, fieldSelector, cancellationToken)
             : [];
     }
@@ -103,7 +103,7 @@ internal sealed class BackupReader(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        KubernetesResource resource = await api.CronJobsAsync(cancellationToken)
+        KubernetesResource resource = await api.FindCronJobResourceAsync(cancellationToken)
             ?? throw BackupStopper.CreateNotEnabledError(namespaceName, setName);
         JsonElement cronJob = await api.FindAsync(
             resource,

@@ -228,7 +228,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
 
         async Task<ManifestObject?> FindChangeAsync()
         {
-            if (await api.CronJobsAsync(cancellationToken) is not { } resource)
+            if (await api.FindCronJobResourceAsync(cancellationToken) is not { } resource)
             {
                 return null;
             }
@@ -346,7 +346,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
     private RemoteBackups CreateRemote(BackupDestination destination) => new(cluster, workload.Namespace, destination);
 
     private async Task<KubernetesResource> GetCronJobResourceAsync(CancellationToken cancellationToken) =>
-        await api.CronJobsAsync(cancellationToken)
+        await api.FindCronJobResourceAsync(cancellationToken)
         ?? throw new ConsulPetsException(
             ErrorId.ManifestKindNotServed,
             "The cluster does not serve CronJobs, so it cannot run scheduled backups.",

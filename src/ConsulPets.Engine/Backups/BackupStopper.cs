@@ -19,7 +19,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
     /// <summary>Returns the CronJob; null if backups are not enabled.</summary>
     public async Task<(RemovalTarget CronJob, bool IsDisabled)?> FindAsync(CancellationToken cancellationToken)
     {
-        if (await api.CronJobsAsync(cancellationToken) is not { } resource)
+        if (await api.FindCronJobResourceAsync(cancellationToken) is not { } resource)
         {
             return null;
         }
@@ -39,7 +39,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         CancellationToken cancellationToken
     )
     {
-        JsonElement? cronJob = await api.CronJobsAsync(cancellationToken) is { } resource
+        JsonElement? cronJob = await api.FindCronJobResourceAsync(cancellationToken) is { } resource
             ? await FindAsync(resource, cancellationToken)
             : null;
         JsonElement? claim = await FindAsync(KubernetesResource.Claims, cancellationToken);
@@ -73,7 +73,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
     /// </summary>
     public async Task<IReadOnlyList<string>> DescribeLocationsAsync(CancellationToken cancellationToken)
     {
-        JsonElement? cronJob = await api.CronJobsAsync(cancellationToken) is { } resource
+        JsonElement? cronJob = await api.FindCronJobResourceAsync(cancellationToken) is { } resource
             ? await FindAsync(resource, cancellationToken)
             : null;
         var locations = new List<string>();

@@ -121,8 +121,8 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
             },
             ["involvedObject"] = new JsonObject
             {
-                ["apiVersion"] = KubernetesResource.Of(set.Kind).ApiVersion,
-                ["kind"] = KubernetesResource.Of(set.Kind).Kind,
+                ["apiVersion"] = KubernetesResource.FromKind(set.Kind).ApiVersion,
+                ["kind"] = KubernetesResource.FromKind(set.Kind).Kind,
                 ["namespace"] = set.Namespace,
                 ["name"] = set.Name,
                 ["uid"] = set.Uid,

@@ -169,7 +169,7 @@ internal static class HelperPod
         CreateOwnerReference(resource, item.Name(), item.Uid());
 
     public static JsonObject CreateOwnerReference(ObservedWorkload workload) =>
-        CreateOwnerReference(KubernetesResource.Of(workload.Kind), workload.Name, workload.Uid);
+        CreateOwnerReference(KubernetesResource.FromKind(workload.Kind), workload.Name, workload.Uid);
 
     public static JsonObject CreateOwnerReference(KubernetesResource resource, string name, string uid) =>
         new()

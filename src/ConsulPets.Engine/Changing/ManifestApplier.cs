@@ -25,7 +25,7 @@ internal sealed partial class ManifestApplier(ClusterConnection cluster)
                 return await cluster.Api.ApplyAsync(item.Resource, item.Json, force, dryRun, cancellationToken);
             }
             catch (ConsulPetsException exception)
-                when (FindUndeclaredField(exception.Message, item.Optional) is { } field)
+                when (FindUndeclaredField(exception.Message, item.OptionalFields) is { } field)
             {
                 if (!TryRemoveField(item.Json, field))
                 {

@@ -99,7 +99,7 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
             $"The quota of the namespace has no room for the short-lived Pod '{name}': {rejection.Reason}.",
             Advice
                 .Run("Raise the quota, then retry. To show it", $"kubectl describe resourcequota")
-                .Format(cluster.Api.Connection.ScopeOf(namespaceName)),
+                .Format(cluster.Api.Connection.GetCommandScope(namespaceName)),
             $"{namespaceName}/{name}",
             cause
         );

@@ -66,7 +66,7 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
             cancellationToken,
             lease.LossToken
         );
-        RequestGuard.Set(() =>
+        RequestPrecondition.Set(() =>
         {
             if (lease.HasExpired)
             {

@@ -162,9 +162,9 @@ internal sealed class TemporaryPod(ClusterConnection cluster)
         owner.Text("kind") switch
         {
             "PersistentVolumeClaim" => workload.ClaimTemplates.Any(template =>
-                PetName.ClaimOrdinal(owner.Text("name"), template, workload.Name) is not null
+                PodNaming.ParseClaimOrdinal(owner.Text("name"), template, workload.Name) is not null
             ),
-            "Pod" => PetName.Ordinal(owner.Text("name"), workload.Name) is not null,
+            "Pod" => PodNaming.ParseOrdinal(owner.Text("name"), workload.Name) is not null,
             _ => owner.Text("uid") == workload.Uid,
         };
 

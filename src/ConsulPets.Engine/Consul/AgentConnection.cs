@@ -241,7 +241,7 @@ internal sealed partial class AgentConnection(
         }
 
         HttpClient client = await getClient(cancellationToken);
-        RequestGuard.Pass();
+        RequestPrecondition.Enforce();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         try

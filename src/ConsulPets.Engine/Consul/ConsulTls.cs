@@ -49,7 +49,7 @@ internal sealed record ConsulTls
         string file = CAFile ?? CAFolder ?? CertificateFile ?? string.Empty;
         try
         {
-            CertificateValidation.Set(options, LoadTrustedCertificates(), SkipVerification);
+            CertificateValidation.Configure(options, LoadTrustedCertificates(), SkipVerification);
             if (CertificateFile is not null)
             {
                 file = CertificateFile;

@@ -99,7 +99,7 @@ internal sealed class AdmissionDryRun(
     {
         try
         {
-            await cluster.Api.TryOutCreateAsync(KubernetesResource.Pods, pod, cancellationToken);
+            await cluster.Api.DryRunCreateAsync(KubernetesResource.Pods, pod, cancellationToken);
             return null;
         }
         catch (ConsulPetsException exception) when (AdmissionRejection.FromException(exception) is { } rejection)

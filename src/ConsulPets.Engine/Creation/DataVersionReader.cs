@@ -26,7 +26,7 @@ internal sealed class DataVersionReader(ClusterConnection cluster)
         (string Claim, TemporaryPodResult Result)[] results = await pods.RunAsync(
             claims,
             "version",
-            ShellScript.Command("data-versions.sh"),
+            ShellScript.ReadWithoutComments("data-versions.sh"),
             cancellationToken
         );
         foreach ((string claim, TemporaryPodResult result) in results.Where(static run => run.Result.ExitCode != 0))

@@ -154,7 +154,7 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
         {
             yield return (
                 setting.Parameter,
-                $"spec.template.{setting.PathIn(Container.Text("name"))}",
+                $"spec.template.{setting.GetPath(Container.Text("name"))}",
                 template.Values.GetValueOrDefault(setting)
             );
         }

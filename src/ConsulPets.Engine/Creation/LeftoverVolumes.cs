@@ -141,7 +141,7 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
         [
             .. leftoverClaims
                 .SelectMany(claim =>
-                    claimTemplates.Select(template => PetName.ClaimOrdinal(claim, template, specification.Name))
+                    claimTemplates.Select(template => PodNaming.ParseClaimOrdinal(claim, template, specification.Name))
                 )
                 .OfType<int>(),
         ];

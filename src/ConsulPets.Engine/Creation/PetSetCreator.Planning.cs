@@ -262,7 +262,7 @@ internal sealed partial class PetSetCreator
         CancellationToken cancellationToken
     )
     {
-        if (await api.DisruptionBudgetsAsync(cancellationToken) is not { } budgets)
+        if (await api.FindBudgetResourceAsync(cancellationToken) is not { } budgets)
         {
             return null;
         }
@@ -304,7 +304,7 @@ internal sealed partial class PetSetCreator
             return await ExistingSet.ReadAsync(cluster, workload, cancellationToken);
         }
 
-        KubernetesResource kind = KubernetesResource.Of(specification.Kind);
+        KubernetesResource kind = KubernetesResource.FromKind(specification.Kind);
         JsonElement? otherWorkload = await api.FindInListAsync(kind, namespaceName, name, cancellationToken);
         if (otherWorkload is null)
         {
@@ -395,7 +395,7 @@ internal sealed partial class PetSetCreator
         );
         foreach (JsonObject item in namespaces.Concat(otherObjects))
         {
-            KubernetesResource resource = await api.ResourceAsync(
+            KubernetesResource resource = await api.GetResourceAsync(
                 (string)item["apiVersion"]!,
                 (string)item["kind"]!,
                 cancellationToken

@@ -67,7 +67,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
             plan.Objects[^1].Resource.Kind == "StatefulSet" ? PetSetKind.StatefulSet : PetSetKind.DaemonSet;
         ObservedWorkload createdSet = WorkloadReader.Workload(workload, kind) with
         {
-            Scope = api.Connection.ScopeOf(specification.Namespace),
+            Scope = api.Connection.GetCommandScope(specification.Namespace),
         };
         if (options.AdoptVolumes)
         {

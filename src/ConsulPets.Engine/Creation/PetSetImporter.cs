@@ -50,7 +50,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
         foreach (ImportedObject item in changes.Objects)
         {
             // A webhook can have appeared since the plan.
-            bool isWorkload = item.Live.Resource == KubernetesResource.Of(workload.Kind);
+            bool isWorkload = item.Live.Resource == KubernetesResource.FromKind(workload.Kind);
             if (isWorkload)
             {
                 await CheckTemplateUnchangedAsync(item, cancellationToken);
@@ -72,7 +72,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
 
         if (changes.Budget is { } budget)
         {
-            if (await api.DisruptionBudgetsAsync(cancellationToken) is { } resource)
+            if (await api.FindBudgetResourceAsync(cancellationToken) is { } resource)
             {
                 budget["apiVersion"] = resource.ApiVersion;
                 await api.ApplyAsync(resource, budget, force: false, dryRun: false, cancellationToken);
@@ -132,7 +132,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
             }
         }
 
-        return podLabels.Count == 1 ? null : LabelSelector.ForAll(podLabels);
+        return podLabels.Count == 1 ? null : LabelSelector.FindCommonSelector(podLabels);
     }
 
     // The annotation does not name the entry, so only a Secret with the default entry can have one.
@@ -165,7 +165,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
 
         if (dryRun)
         {
-            return await api.TryOutMergeAsync(
+            return await api.DryRunMergeAsync(
                 item.Live.Resource,
                 namespaceName,
                 item.Live.Name,

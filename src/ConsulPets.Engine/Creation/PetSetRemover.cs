@@ -66,7 +66,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         ];
         if (workload is not null)
         {
-            targets.Add(new RemovalTarget(KubernetesResource.Of(workload.Kind), name, workload.Uid));
+            targets.Add(new RemovalTarget(KubernetesResource.FromKind(workload.Kind), name, workload.Uid));
         }
 
         PetSetObservation? observation = null;
@@ -299,7 +299,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
             KubernetesResource.ConfigMaps,
             KubernetesResource.ServiceAccounts,
         ];
-        if (await api.DisruptionBudgetsAsync(cancellationToken) is { } budgets)
+        if (await api.FindBudgetResourceAsync(cancellationToken) is { } budgets)
         {
             resources.Insert(2, budgets);
         }

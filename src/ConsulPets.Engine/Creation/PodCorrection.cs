@@ -16,7 +16,7 @@ internal sealed class PodCorrection(
     TemplateChange change
 )
 {
-    private readonly KubernetesResource resource = KubernetesResource.Of(workload.Kind);
+    private readonly KubernetesResource resource = KubernetesResource.FromKind(workload.Kind);
 
     /// <summary>
     /// The workload of a manifest, whose security contexts replace those of the set. Null to keep them.
@@ -29,7 +29,7 @@ internal sealed class PodCorrection(
         CancellationToken cancellationToken
     )
     {
-        await cluster.Api.TryOutMergeAsync(
+        await cluster.Api.DryRunMergeAsync(
             resource,
             workload.Namespace,
             workload.Name,

@@ -62,7 +62,7 @@ internal sealed class DiagnosticSaver(
         cluster.OnWaiting?.Invoke("reading objects, logs, and the state of each server");
         JsonElement workload = default;
         JsonElement[] pods = [];
-        Task workloadTask = AddObjectsAsync(KubernetesResource.Of(set.Kind), async () =>
+        Task workloadTask = AddObjectsAsync(KubernetesResource.FromKind(set.Kind), async () =>
         {
             workload = await cluster.GetAsync(set, cancellationToken);
             return [workload];
@@ -129,7 +129,7 @@ internal sealed class DiagnosticSaver(
         }
 
         IEnumerable<string> prefixes = set.ClaimTemplates.Select(claim => $"{claim}-{set.Name}").Append(set.Name);
-        return prefixes.Any(prefix => PetName.Ordinal(name, prefix) is not null);
+        return prefixes.Any(prefix => PodNaming.ParseOrdinal(name, prefix) is not null);
     }
 
     private async Task AddChecksAsync()
@@ -165,7 +165,7 @@ internal sealed class DiagnosticSaver(
 
     private async Task AddBudgetsAsync(TemplateReferences template)
     {
-        if (await api.DisruptionBudgetsAsync(cancellationToken) is { } budgets)
+        if (await api.FindBudgetResourceAsync(cancellationToken) is { } budgets)
         {
             await AddMatchingObjectsAsync(budgets, budget => template.IsLimitedBy(budget, budgets.Version));
         }

@@ -61,6 +61,6 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
             return true;
         }
 
-        return set.Kind == PetSetKind.StatefulSet && PetName.Ordinal(pod.Name(), set.Name) is not null;
+        return set.Kind == PetSetKind.StatefulSet && PodNaming.ParseOrdinal(pod.Name(), set.Name) is not null;
     }
 }

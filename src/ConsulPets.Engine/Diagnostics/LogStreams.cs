@@ -25,7 +25,7 @@ internal static class LogStreams
         options = [("container", source.Container), ("timestamps", "true"), .. options];
         await foreach (
             string line in ReadWithIdleTimeoutAsync(
-                token => api.LogAsync(namespaceName, source.Pod.Name, options, token),
+                token => api.ReadLogAsync(namespaceName, source.Pod.Name, options, token),
                 cancellationToken
             )
         )

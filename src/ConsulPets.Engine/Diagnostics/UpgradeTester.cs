@@ -153,7 +153,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
     {
         var lines = new List<string>();
         await foreach (
-            string line in cluster.Api.LogAsync(
+            string line in cluster.Api.ReadLogAsync(
                 workload.Namespace,
                 pod,
                 [("container", TemporaryServerPod.Container)],

@@ -181,7 +181,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw PodPortStream.Unreachable(
+            throw PodPortStream.CreateUnreachableError(
                 pod.Name,
                 FormattableString.Invariant($"no response within {Timeout.TotalSeconds:0} s"),
                 exception
@@ -190,7 +190,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         catch (Exception exception) when (exception is IOException or AuthenticationException)
         {
             throw exception.InnerException as ConsulPetsException
-                ?? PodPortStream.Unreachable(pod.Name, exception.Message, exception);
+                ?? PodPortStream.CreateUnreachableError(pod.Name, exception.Message, exception);
         }
     }
 

@@ -7,7 +7,7 @@ internal static class JsonWriting
 {
     private const int ChunkLength = 64 * 1024;
 
-    public static JsonElement Element(Action<Utf8JsonWriter> write)
+    public static JsonElement CreateElement(Action<Utf8JsonWriter> write)
     {
         using var bytes = new MemoryStream();
         using (var writer = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = JsonObjects.Readable.Encoder }))

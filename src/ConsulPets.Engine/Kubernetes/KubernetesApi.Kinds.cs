@@ -19,16 +19,16 @@ internal sealed partial class KubernetesApi
     /// <summary>
     /// Returns PodDisruptionBudgets in the best version that the cluster serves; null if it serves none.
     /// </summary>
-    public async Task<KubernetesResource?> DisruptionBudgetsAsync(CancellationToken cancellationToken)
+    public async Task<KubernetesResource?> FindBudgetResourceAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> versions = await ServedVersionsAsync("policy", cancellationToken);
+        IReadOnlyList<string> versions = await ListVersionsAsync("policy", cancellationToken);
         return versions.Count == 0
             ? null
             : KubernetesResource.DisruptionBudgets(versions.Contains("v1") ? "v1" : versions[0]);
     }
 
     /// <summary>Returns the resource of an object in a manifest.</summary>
-    public async Task<KubernetesResource> ResourceAsync(
+    public async Task<KubernetesResource> GetResourceAsync(
         string apiVersion,
         string kind,
         CancellationToken cancellationToken
@@ -43,10 +43,10 @@ internal sealed partial class KubernetesApi
         }
 
         // Kubernetes 1.20 has PodDisruptionBudgets and CronJobs only as beta versions, with the same fields.
-        KubernetesResource? servedResource = await ServedAsync(apiVersion, kind, cancellationToken);
+        KubernetesResource? servedResource = await FindResourceAsync(apiVersion, kind, cancellationToken);
         if (servedResource is null && apiVersion is "policy/v1" or "batch/v1")
         {
-            servedResource = await ServedAsync($"{apiVersion}beta1", kind, cancellationToken);
+            servedResource = await FindResourceAsync($"{apiVersion}beta1", kind, cancellationToken);
         }
 
         return servedResource
@@ -65,12 +65,12 @@ internal sealed partial class KubernetesApi
     /// <summary>
     /// Returns CronJobs in the best version that the cluster serves (v1 since Kubernetes 1.21); null if it serves none.
     /// </summary>
-    public async Task<KubernetesResource?> CronJobsAsync(CancellationToken cancellationToken) =>
-        await ServedAsync("batch/v1", "CronJob", cancellationToken)
-        ?? await ServedAsync("batch/v1beta1", "CronJob", cancellationToken);
+    public async Task<KubernetesResource?> FindCronJobResourceAsync(CancellationToken cancellationToken) =>
+        await FindResourceAsync("batch/v1", "CronJob", cancellationToken)
+        ?? await FindResourceAsync("batch/v1beta1", "CronJob", cancellationToken);
 
     /// <summary>Returns the resource of a kind; null if the cluster does not serve it.</summary>
-    public async Task<KubernetesResource?> ServedAsync(
+    public async Task<KubernetesResource?> FindResourceAsync(
         string apiVersion,
         string kind,
         CancellationToken cancellationToken

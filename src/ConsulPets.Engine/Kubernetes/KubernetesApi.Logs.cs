@@ -6,7 +6,7 @@ internal sealed partial class KubernetesApi
 {
     /// <summary>Returns the lines of a container's log.</summary>
     /// <param name="options">The parameters of the request, for example <c>follow</c>.</param>
-    public async IAsyncEnumerable<string> LogAsync(
+    public async IAsyncEnumerable<string> ReadLogAsync(
         string namespaceName,
         string pod,
         (string Name, string? Value)[] options,

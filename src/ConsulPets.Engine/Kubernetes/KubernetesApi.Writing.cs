@@ -30,7 +30,7 @@ internal sealed partial class KubernetesApi
 
     /// <summary>Sends an object as a dry run, which runs admission and stores nothing.</summary>
     /// <returns>The object as it would be stored. Null if it exists already.</returns>
-    public async Task<JsonElement?> TryOutCreateAsync(
+    public async Task<JsonElement?> DryRunCreateAsync(
         KubernetesResource resource,
         JsonObject manifest,
         CancellationToken cancellationToken
@@ -151,7 +151,7 @@ internal sealed partial class KubernetesApi
             is not null;
 
     /// <summary>Sends a merge patch as a dry run, which runs admission and defaults and stores nothing.</summary>
-    public async Task<JsonElement> TryOutMergeAsync(
+    public async Task<JsonElement> DryRunMergeAsync(
         KubernetesResource resource,
         string namespaceName,
         string name,

@@ -113,7 +113,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
                 throw KubernetesErrors.Unreachable(Connection, "the response is not a list of a Kubernetes API server");
             }
 
-            continueToken = page.Next;
+            continueToken = page.ContinueToken;
         } while (continueToken.Length > 0);
     }
 
@@ -251,7 +251,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     }
 
     /// <summary>Returns the versions of an API group that the cluster serves, with the preferred one first.</summary>
-    public async Task<IReadOnlyList<string>> ServedVersionsAsync(string group, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> ListVersionsAsync(string group, CancellationToken cancellationToken)
     {
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, $"apis/{group}", null, cancellationToken);
         if (response.StatusCode == HttpStatusCode.NotFound)
@@ -270,7 +270,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     }
 
     /// <summary>Returns the minor version of Kubernetes. Null if the API server does not report it.</summary>
-    public async Task<int?> MinorVersionAsync(CancellationToken cancellationToken)
+    public async Task<int?> ReadMinorVersionAsync(CancellationToken cancellationToken)
     {
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, "version", null, cancellationToken);
         JsonElement answer = response.IsSuccessStatusCode

@@ -38,13 +38,13 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     /// <summary>
     /// Returns the namespace, context, and kubeconfig to add to the commands that a message suggests.
     /// </summary>
-    public CommandScope ScopeOf(string? namespaceName) =>
+    public CommandScope GetCommandScope(string? namespaceName) =>
         new(namespaceName == Namespace ? null : namespaceName, Choice.Context, Choice.KubeConfig);
 
     /// <summary>Returns the shared connection of this process, or a new one if a kubeconfig file has changed.</summary>
     public static async Task<KubernetesConnection> OpenAsync(ClusterChoice choice, CancellationToken cancellationToken)
     {
-        IEnumerable<string> files = KubeConfigLoader.Files(choice);
+        IEnumerable<string> files = KubeConfigLoader.GetFiles(choice);
         string stamp = string.Join(
             '|',
             files.Select(static file => FormattableString.Invariant($"{file}@{File.GetLastWriteTimeUtc(file).Ticks}"))
@@ -115,12 +115,12 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         }
         catch (HttpRequestException exception)
         {
-            if (ExpiredCertificate() is { } certificate)
+            if (FindExpiredCertificate() is { } certificate)
             {
                 throw KubernetesErrors.ClientCertificateExpired(this, certificate, exception);
             }
 
-            if (CertificateNotTrustedException.In(exception) is { } trustError)
+            if (CertificateNotTrustedException.FindIn(exception) is { } trustError)
             {
                 throw KubernetesErrors.CertificateNotTrusted(this, trustError);
             }
@@ -136,7 +136,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     /// <summary>
     /// Returns the client certificate if it has expired. The API server only reports "Unauthorized" then.
     /// </summary>
-    public X509Certificate2? ExpiredCertificate() =>
+    public X509Certificate2? FindExpiredCertificate() =>
         clientCertificate is { IsExpired: true } certificate ? certificate.Leaf : null;
 
     public void Dispose() => client?.Dispose();
@@ -156,7 +156,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
             request.Headers.TryAddWithoutValidation("Authorization", authorization);
         }
 
-        RequestGuard.Pass();
+        RequestPrecondition.Enforce();
         HttpResponseMessage response = await GetClient(credentials.Certificate).SendAsync(request, timeoutSource.Token);
         if (response.StatusCode == HttpStatusCode.Unauthorized)
         {
@@ -176,7 +176,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         {
             if (client is null || !ClientCertificate.AreSame(certificate, clientCertificate))
             {
-                client = new HttpMessageInvoker(access.Endpoint.Handler(certificate));
+                client = new HttpMessageInvoker(access.Endpoint.CreateHandler(certificate));
                 clientCertificate = certificate;
             }
 

@@ -62,7 +62,7 @@ internal static class KubernetesErrors
                     $"The namespace '{namespaceName}' does not exist.",
                     Advice
                         .Run("Check -Namespace. To create the namespace", $"kubectl create namespace {namespaceName}")
-                        .Format(connection.ScopeOf(null)),
+                        .Format(connection.GetCommandScope(null)),
                     call.Target
                 );
             case HttpStatusCode.NotFound:
@@ -122,7 +122,7 @@ internal static class KubernetesErrors
     }
 
     /// <summary>Returns the message of a Status object; null if the body is something else.</summary>
-    public static string? StatusMessage(string body) =>
+    public static string? FindStatusMessage(string body) =>
         Parse(body) is { } status && status.Text("kind") == "Status"
             ? status.TextOrNull("message") ?? status.Text("reason")
             : null;
@@ -137,7 +137,7 @@ internal static class KubernetesErrors
             $"Cannot connect to {DescribeServer(connection)}: {problem.TrimEnd('.')}.",
             Advice
                 .Run("Check the network and the kubeconfig. To test the connection", $"kubectl cluster-info")
-                .Format(connection.ScopeOf(null)),
+                .Format(connection.GetCommandScope(null)),
             connection.Server.ToString(),
             cause
         )
@@ -199,7 +199,7 @@ internal static class KubernetesErrors
 
     private static ConsulPetsException CreateUnauthorizedError(KubernetesConnection connection)
     {
-        if (connection.ExpiredCertificate() is { } certificate)
+        if (connection.FindExpiredCertificate() is { } certificate)
         {
             return ClientCertificateExpired(connection, certificate, null);
         }

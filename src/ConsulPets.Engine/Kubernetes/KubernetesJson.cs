@@ -37,7 +37,7 @@ internal static class KubernetesJson
         string.Join(' ', container.Texts("command").Concat(container.Texts("args")));
 
     /// <summary>Returns the specification of a PersistentVolumeClaim for one Pod.</summary>
-    public static JsonObject ClaimSpec(string size, string? storageClass)
+    public static JsonObject CreateClaimSpec(string size, string? storageClass)
     {
         var spec = new JsonObject
         {

@@ -91,7 +91,8 @@ internal sealed record KubernetesResource(
     public static KubernetesResource DisruptionBudgets(string version) =>
         new("policy", version, "poddisruptionbudgets", "PodDisruptionBudget");
 
-    public static KubernetesResource Of(PetSetKind kind) => kind == PetSetKind.StatefulSet ? StatefulSets : DaemonSets;
+    public static KubernetesResource FromKind(PetSetKind kind) =>
+        kind == PetSetKind.StatefulSet ? StatefulSets : DaemonSets;
 
     /// <summary>The <c>apiVersion</c> in manifests.</summary>
     public string ApiVersion => Group.Length == 0 ? Version : $"{Group}/{Version}";

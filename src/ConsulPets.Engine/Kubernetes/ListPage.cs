@@ -13,7 +13,7 @@ internal sealed class ListPage(Action<JsonElement> onItem)
     public bool HasItems { get; private set; }
 
     /// <summary>The token for the next page. Empty for the last one.</summary>
-    public string Next { get; private set; } = string.Empty;
+    public string ContinueToken { get; private set; } = string.Empty;
 
     /// <exception cref="JsonException">The text is not complete JSON.</exception>
     public Task<long> ReadAsync(Stream json, CancellationToken cancellationToken) =>
@@ -45,7 +45,7 @@ internal sealed class ListPage(Action<JsonElement> onItem)
             }
             else if (field == "metadata")
             {
-                Next = document.RootElement.Text("continue");
+                ContinueToken = document.RootElement.Text("continue");
             }
         }
 

@@ -26,7 +26,7 @@ internal static class Quantity
     }
 
     /// <summary>Returns a size; null if it is missing or invalid.</summary>
-    public static long? Bytes(string? text)
+    public static long? ParseBytes(string? text)
     {
         decimal bytes = Parse(text) ?? 0;
         return bytes > 0 && bytes < long.MaxValue / 4 ? (long)bytes : null;
@@ -84,7 +84,7 @@ internal static class Quantity
     }
 
     /// <summary>Returns a line for each request that looks mistyped. A container starts with such a request.</summary>
-    public static IEnumerable<string> RequestNotes(JsonNode? resources) =>
+    public static IEnumerable<string> DescribeMistypedRequests(JsonNode? resources) =>
         from request in GetAmounts(resources, "requests")
         let mistake = FindUnitMistake(request.Resource, request.Amount)
         where mistake is not null

@@ -6,7 +6,7 @@ internal static class ShellScript
     /// <summary>
     /// Returns a script without its comments and empty lines, because the request for a command has it in its URL.
     /// </summary>
-    public static string Command(string name) =>
+    public static string ReadWithoutComments(string name) =>
         string.Join('\n', Read(name).Split('\n').Where(static line => line.Length > 0 && line[0] != '#'));
 
     public static string Read(string name)

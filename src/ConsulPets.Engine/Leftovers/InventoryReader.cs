@@ -198,7 +198,7 @@ internal sealed class InventoryReader(ClusterConnection cluster)
             )!
             .AsObject();
         JsonElement? result = await cluster.TryAsync("cannot check the permission", () =>
-            cluster.Api.TryOutCreateAsync(AccessReviews, review, cancellationToken)
+            cluster.Api.DryRunCreateAsync(AccessReviews, review, cancellationToken)
         );
         return result?.Find("status") is { } status && !status.Is("allowed") && !status.Is("denied");
     }

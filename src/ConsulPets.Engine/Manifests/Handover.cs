@@ -15,7 +15,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
     private static readonly string[] TemplatePath = ["f:spec", "f:template"];
 
     private readonly KubernetesApi api = cluster.Api;
-    private readonly KubernetesResource resource = KubernetesResource.Of(workload.Kind);
+    private readonly KubernetesResource resource = KubernetesResource.FromKind(workload.Kind);
 
     /// <summary>
     /// Returns the fields of the Pod template that Git does not have, and that the handover deletes. Null if there is
@@ -36,7 +36,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
 
         // The API server fills the deleted defaults in again.
         patch["metadata"]!.AsObject().Remove("resourceVersion");
-        JsonElement result = await api.TryOutMergeAsync(
+        JsonElement result = await api.DryRunMergeAsync(
             resource,
             workload.Namespace,
             workload.Name,

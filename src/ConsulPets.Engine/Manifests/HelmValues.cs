@@ -25,7 +25,7 @@ internal static class HelmValues
                     ? $"].{setting.Field}"
                     : $"template.{setting.Owner}.{setting.Field}",
                 setting.HelmValue,
-                setting.Form == PodValue.Text
+                setting.Form == PodValueKind.Text
             )
         ),
     ];

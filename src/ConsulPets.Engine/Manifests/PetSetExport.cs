@@ -142,7 +142,7 @@ internal sealed record PetSetExport(
             otherObjects = [.. otherObjects.Where(item => !IsCAConfigMap(item, set))];
         }
         string patchCommand = set.Scope.FormatCommand(
-            $"kubectl patch {KubernetesResource.Of(set.Kind).Plural} {set.Name} --type merge -p "
+            $"kubectl patch {KubernetesResource.FromKind(set.Kind).Plural} {set.Name} --type merge -p "
                 + $"{ObservedUpdate.OnDeletePatch}"
         );
         List<string> warnings = [.. Warnings];

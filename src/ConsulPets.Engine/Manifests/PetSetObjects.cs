@@ -48,7 +48,7 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        KubernetesResource kind = KubernetesResource.Of(workload.Kind);
+        KubernetesResource kind = KubernetesResource.FromKind(workload.Kind);
         JsonElement item = await api.FindAsync(kind, workload.Namespace, workload.Name, cancellationToken)
             ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
         var references = new TemplateReferences(item);
@@ -143,7 +143,7 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        if (await api.DisruptionBudgetsAsync(cancellationToken) is not { } budgets)
+        if (await api.FindBudgetResourceAsync(cancellationToken) is not { } budgets)
         {
             return ([], false);
         }

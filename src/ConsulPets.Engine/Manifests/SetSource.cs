@@ -11,7 +11,7 @@ namespace ConsulPets.Engine.Manifests;
 internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload workload)
 {
     private const int MaxAttempts = 5;
-    private readonly KubernetesResource resource = KubernetesResource.Of(workload.Kind);
+    private readonly KubernetesResource resource = KubernetesResource.FromKind(workload.Kind);
 
     /// <summary>
     /// Whether an image or a size that this module has written counts as a difference if the source is not readable.

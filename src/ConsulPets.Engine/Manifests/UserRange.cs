@@ -84,7 +84,7 @@ internal static class UserRange
             return hasRange && !isExempt;
         }
 
-        var openShiftVersions = await cluster.Api.ServedVersionsAsync("security.openshift.io", cancellationToken);
+        var openShiftVersions = await cluster.Api.ListVersionsAsync("security.openshift.io", cancellationToken);
         return openShiftVersions.Count > 0;
     }
 }

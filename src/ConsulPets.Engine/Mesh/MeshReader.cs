@@ -202,7 +202,11 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
 
     private async Task<List<MeshPod>?> ListGatewayTemplatesAsync(CancellationToken cancellationToken)
     {
-        KubernetesResource? deployments = await cluster.Api.ServedAsync("apps/v1", "Deployment", cancellationToken);
+        KubernetesResource? deployments = await cluster.Api.FindResourceAsync(
+            "apps/v1",
+            "Deployment",
+            cancellationToken
+        );
         if (deployments is null)
         {
             return [];

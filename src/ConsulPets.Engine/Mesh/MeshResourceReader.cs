@@ -19,7 +19,7 @@ internal static class MeshResourceReader
 
         async Task<MeshResource[]> ListKindAsync(ResourceKind kind)
         {
-            KubernetesResource? resource = await api.ServedAsync(
+            KubernetesResource? resource = await api.FindResourceAsync(
                 $"{ResourceKind.Group}/{ResourceKind.Version}",
                 kind.Name,
                 cancellationToken

@@ -89,8 +89,12 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// <summary>Returns the StatefulSet or DaemonSet of a set.</summary>
     /// <exception cref="ConsulPetsException">PetSetNotFound.</exception>
     public async Task<JsonElement> GetAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
-        await Api.FindAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, cancellationToken)
-        ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
+        await Api.FindAsync(
+            KubernetesResource.FromKind(workload.Kind),
+            workload.Namespace,
+            workload.Name,
+            cancellationToken
+        ) ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
 
     /// <summary>Returns a value for a check or a diagnosis, or why it cannot be read.</summary>
     /// <param name="timeout">

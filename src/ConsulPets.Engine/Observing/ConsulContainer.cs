@@ -83,7 +83,7 @@ internal static partial class ConsulContainer
     {
         JsonElement?[] sources = [container, status, pod.Find("spec")];
         long? lowestLimit = sources.Min(static source =>
-            Quantity.Bytes(source?.TextOrNull("resources", "limits", "memory"))
+            Quantity.ParseBytes(source?.TextOrNull("resources", "limits", "memory"))
         );
         return lowestLimit is null ? null : MemoryLimit.Of(lowestLimit.Value, ReadVariable);
 

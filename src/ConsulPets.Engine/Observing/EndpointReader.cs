@@ -31,7 +31,7 @@ internal sealed class EndpointReader(KubernetesApi api)
         return
         [
             .. addresses
-                .OrderBy(static address => address.Pod ?? address.IP, PetNameOrder.Instance)
+                .OrderBy(static address => address.Pod ?? address.IP, PodNameComparer.Instance)
                 .Select(address => new ConsulPetEndpoint
                 {
                     Name = address.Pod,
@@ -90,7 +90,7 @@ internal sealed class EndpointReader(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<string> sliceVersions = await api.ServedVersionsAsync("discovery.k8s.io", cancellationToken);
+        IReadOnlyList<string> sliceVersions = await api.ListVersionsAsync("discovery.k8s.io", cancellationToken);
         if (sliceVersions.Contains("v1"))
         {
             IReadOnlyList<JsonElement> slices = await api.ListAsync(

@@ -50,7 +50,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
     public async Task<Fact<GitOpsController>> FindAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         JsonElement? item = await api.FindAsync(
-            KubernetesResource.Of(workload.Kind),
+            KubernetesResource.FromKind(workload.Kind),
             workload.Namespace,
             workload.Name,
             cancellationToken
@@ -152,7 +152,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
     )
     {
         if (
-            await api.ServedAsync("argoproj.io/v1alpha1", GitOpsController.Application, cancellationToken)
+            await api.FindResourceAsync("argoproj.io/v1alpha1", GitOpsController.Application, cancellationToken)
             is not { } resource
         )
         {
@@ -243,7 +243,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
             return controllerHint;
         }
 
-        IReadOnlyList<string> versions = await api.ServedVersionsAsync(group, cancellationToken);
+        IReadOnlyList<string> versions = await api.ListVersionsAsync(group, cancellationToken);
         if (versions.Count == 0)
         {
             return controllerHint;

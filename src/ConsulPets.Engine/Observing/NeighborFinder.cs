@@ -61,7 +61,7 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
         [
             .. members.Where(member =>
                 member.IsServer
-                && PetName.Ordinal(member.Name, workload.Name) is null
+                && PodNaming.ParseOrdinal(member.Name, workload.Name) is null
                 && !pods.Any(pod => ServerMatcher.MemberFor(pod, members) == member)
             ),
         ];
@@ -97,7 +97,7 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
     {
         if (
             foreignServers.All(member =>
-                neighborsByUid.Values.Any(neighbor => PetName.Ordinal(member.Name, neighbor.Name) is not null)
+                neighborsByUid.Values.Any(neighbor => PodNaming.ParseOrdinal(member.Name, neighbor.Name) is not null)
             )
         )
         {
@@ -121,7 +121,7 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
             // The Pod of a server that restarts is missing for a moment. Another Pod can have the address of a server
             // that has stopped.
             bool MatchesByName(ObservedMember member) =>
-                PetName.Ordinal(member.Name, candidate.Name) is { } ordinal
+                PodNaming.ParseOrdinal(member.Name, candidate.Name) is { } ordinal
                     ? candidate.Wants(ordinal)
                     : pods.Any(pod => pod.Name == member.Name);
             bool MatchesByAddress(ObservedMember member) =>

@@ -61,7 +61,7 @@ internal sealed partial class PetSetObserver
             .. claims
                 .Select(claim => WorkloadReader.Claim(claim, workload))
                 .Where(static claim => claim.Ordinal is not null)
-                .OrderBy(static claim => claim.Name, PetNameOrder.Instance),
+                .OrderBy(static claim => claim.Name, PodNameComparer.Instance),
         ];
     }
 

@@ -74,7 +74,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             );
         }
 
-        ObservedWorkload? owner = otherSets.FirstOrDefault(set => PetName.CanBelongTo(name, set));
+        ObservedWorkload? owner = otherSets.FirstOrDefault(set => PodNaming.CanBelongTo(name, set));
         ConsulPetsException notFound = owner is not null
             ? new ConsulPetsException(
                 ErrorId.PetSetNotFound,
@@ -113,7 +113,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     public async Task<ObservedWorkload> ReadAgainAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         JsonElement json = await cluster.Api.FindAsync(
-            KubernetesResource.Of(workload.Kind),
+            KubernetesResource.FromKind(workload.Kind),
             workload.Namespace,
             workload.Name,
             cancellationToken
@@ -289,7 +289,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             cancellationToken
         );
         IEnumerable<JsonElement> podsOfSet = pods.Where(BelongsToSet)
-            .OrderBy(KubernetesJson.Name, PetNameOrder.Instance);
+            .OrderBy(KubernetesJson.Name, PodNameComparer.Instance);
         return await Task.WhenAll(podsOfSet.Select(ReadPodAsync));
 
         bool BelongsToSet(JsonElement pod) =>
@@ -309,7 +309,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
 
     // A moment after a StatefulSet was replaced, its Pods have no owner yet.
     private static bool CanBeAdopted(JsonElement pod, ObservedWorkload workload) =>
-        workload.Kind == PetSetKind.StatefulSet && PetName.Ordinal(pod.Name(), workload.Name) is not null;
+        workload.Kind == PetSetKind.StatefulSet && PodNaming.ParseOrdinal(pod.Name(), workload.Name) is not null;
 
     // A Pod is matched to its member by name or address. In two cases, only the Pod's own agent knows its member.
     // First, neither matches, because the agent has another node name and advertises another address. Second, the

@@ -51,7 +51,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
         TimeSpan pause = MinPause;
         await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
             .Watch(KubernetesResource.Pods, workload.Selector, null)
-            .Watch(KubernetesResource.Of(workload.Kind), null, $"metadata.name={workload.Name}");
+            .Watch(KubernetesResource.FromKind(workload.Kind), null, $"metadata.name={workload.Name}");
         var waiter = new ClusterWaiter(cluster.Clock, timeout)
         {
             Events = events,

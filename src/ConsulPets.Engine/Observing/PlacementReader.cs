@@ -104,7 +104,7 @@ internal static class PlacementReader
     }
 
     private static bool SelectsLabels(JsonElement rule, Dictionary<string, string> labels) =>
-        rule.Find("labelSelector") is { } selector && Selector(selector).Fits(labels);
+        rule.Find("labelSelector") is { } selector && Selector(selector).Matches(labels);
 
     public static LabelSelector Selector(JsonElement selector) =>
         new(selector.Map("matchLabels"), [.. selector.Items("matchExpressions").Select(ParseRequirement)]);

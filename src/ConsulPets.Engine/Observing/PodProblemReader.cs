@@ -61,7 +61,7 @@ internal static class PodProblemReader
 
         // Parsing a quantity loads the client library, which would slow down the first command.
         long? memoryLimit = end is { IsOutOfMemory: true }
-            ? Quantity.Bytes(container.TextOrNull("resources", "limits", "memory"))
+            ? Quantity.ParseBytes(container.TextOrNull("resources", "limits", "memory"))
             : null;
         return new ObservedContainer(
             container.Text("name"),

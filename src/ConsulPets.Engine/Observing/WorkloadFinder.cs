@@ -24,7 +24,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             .. workloadsByKind
                 .SelectMany(static kind => kind)
                 .OrderBy(static item => item.Workload.Namespace, StringComparer.Ordinal)
-                .ThenBy(static item => item.Workload.Name, PetNameOrder.Instance),
+                .ThenBy(static item => item.Workload.Name, PodNameComparer.Instance),
         ];
     }
 
@@ -80,7 +80,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             $"'{name}' is a Deployment, which ConsulPets does not manage.{risk}",
             Advice
                 .Run("To create servers with volumes", $"New-ConsulPetSet {name}-pets")
-                .Format(cluster.Api.Connection.ScopeOf(namespaceName)),
+                .Format(cluster.Api.Connection.GetCommandScope(namespaceName)),
             $"{namespaceName}/{name}"
         );
     }
@@ -94,7 +94,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     {
         string? selector = name is null ? null : $"metadata.name={name}";
         IReadOnlyList<JsonElement> items = await api.ListAsync(
-            KubernetesResource.Of(kind),
+            KubernetesResource.FromKind(kind),
             namespaceName,
             null,
             selector,
@@ -113,7 +113,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
                 role = await ReadRoleAsync(item, workload, cancellationToken);
             }
 
-            return (workload with { Scope = api.Connection.ScopeOf(workload.Namespace) }, role);
+            return (workload with { Scope = api.Connection.GetCommandScope(workload.Namespace) }, role);
         }
     }
 

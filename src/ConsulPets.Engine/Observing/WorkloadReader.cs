@@ -191,7 +191,7 @@ internal static class WorkloadReader
         return new ObservedClaim(
             name,
             templates
-                .Select(template => PetName.ClaimOrdinal(name, template, set))
+                .Select(template => PodNaming.ParseClaimOrdinal(name, template, set))
                 .FirstOrDefault(static ordinal => ordinal is not null),
             claim.Text("status", "phase"),
             claim.IsDeleting(),

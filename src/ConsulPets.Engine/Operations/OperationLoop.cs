@@ -73,7 +73,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             await writer.PrepareAsync(workload, leaseToken);
             await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
                 .Watch(KubernetesResource.Pods, workload.Selector, null)
-                .Watch(KubernetesResource.Of(workload.Kind), null, $"metadata.name={workload.Name}");
+                .Watch(KubernetesResource.FromKind(workload.Kind), null, $"metadata.name={workload.Name}");
             await Steps(cluster, rollout).RepeatAsync(TryRunNextStepAsync, timeout, events, leaseToken);
         }
         catch (ConsulPetsException)

@@ -63,7 +63,7 @@ internal sealed partial class OperationWriter
     {
         // Kubernetes 1.21 serves policy/v1 only for disruption budgets. Every cluster that serves v1beta1 accepts it
         // for evictions.
-        IReadOnlyList<string> versions = await cluster.Api.ServedVersionsAsync("policy", cancellationToken);
+        IReadOnlyList<string> versions = await cluster.Api.ListVersionsAsync("policy", cancellationToken);
         string apiVersion = versions.Contains("v1beta1") ? "v1beta1" : "v1";
         await cluster.Api.EvictAsync(namespaceName, podName, uid, apiVersion, dryRun, cancellationToken);
     }

@@ -84,7 +84,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
         ObservedWorkload workload = set.Workload;
         try
         {
-            await cluster.Api.TryOutCreateAsync(
+            await cluster.Api.DryRunCreateAsync(
                 KubernetesResource.Pods,
                 Pod(workload, workloadJson, GetDesiredTemplate(workloadJson)),
                 cancellationToken
@@ -156,7 +156,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
         JsonObject metadata = podTemplate.Find("metadata")?.Copy("labels", "annotations") ?? [];
         metadata["name"] = $"{workload.Name}-dry-run";
         metadata["namespace"] = workload.Namespace;
-        JsonObject owner = HelperPod.CreateOwnerReference(KubernetesResource.Of(workload.Kind), workloadJson);
+        JsonObject owner = HelperPod.CreateOwnerReference(KubernetesResource.FromKind(workload.Kind), workloadJson);
         owner["controller"] = true;
         metadata["ownerReferences"] = new JsonArray(owner);
         JsonObject spec = JsonObject.Create(podTemplate.GetProperty("spec"))!.DeepClone().AsObject();

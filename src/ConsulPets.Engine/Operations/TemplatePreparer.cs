@@ -314,8 +314,8 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         if (patch.Count > 0 || mutation is not null)
         {
             var workloadPatch = new JsonObject { ["spec"] = new JsonObject { ["template"] = patch.DeepClone() } };
-            patchedWorkload = await api.TryOutMergeAsync(
-                KubernetesResource.Of(workload.Kind),
+            patchedWorkload = await api.DryRunMergeAsync(
+                KubernetesResource.FromKind(workload.Kind),
                 workload.Namespace,
                 workload.Name,
                 workloadPatch,

@@ -134,7 +134,7 @@ internal sealed class LogReplay(
                 Input = input,
             };
             await command.RunAsync(
-                ["sh", "-c", ShellScript.Command("log-replay.sh"), folder, .. arguments],
+                ["sh", "-c", ShellScript.ReadWithoutComments("log-replay.sh"), folder, .. arguments],
                 snapshot,
                 cancellationToken
             );

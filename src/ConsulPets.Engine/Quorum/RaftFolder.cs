@@ -68,7 +68,7 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     {
         snapshot.Position = 0;
         return RunAsync(
-            ShellScript.Command("store-snapshot.sh"),
+            ShellScript.ReadWithoutComments("store-snapshot.sh"),
             [EndOf(server), snapshot.Length.ToString(CultureInfo.InvariantCulture)],
             snapshot,
             Stream.Null,

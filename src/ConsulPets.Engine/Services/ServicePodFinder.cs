@@ -189,5 +189,5 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     private bool HasPodAddress(CatalogInstance instance) =>
         instance is { Pod: null, UsesNodeAddress: false }
         && NetworkAddress.Parse(instance.Address) is { } address
-        && view.Set.Pods.Any(server => address.IsNear(NetworkAddress.Parse(server.PodIP)));
+        && view.Set.Pods.Any(server => address.IsInSameNetwork(NetworkAddress.Parse(server.PodIP)));
 }

@@ -134,7 +134,7 @@ internal sealed class ServiceReads(
                 ("sinceSeconds", "3600"),
                 ("tailLines", "2000"),
             ];
-            await foreach (string line in cluster.Api.LogAsync(namespaceName, pod, options, cancellationToken))
+            await foreach (string line in cluster.Api.ReadLogAsync(namespaceName, pod, options, cancellationToken))
             {
                 if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
                 {

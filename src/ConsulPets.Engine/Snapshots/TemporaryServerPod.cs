@@ -63,7 +63,7 @@ internal static class TemporaryServerPod
 
         // A deletion then does not wait for the kubelet, and the next test can use the name at once.
         spec["terminationGracePeriodSeconds"] = 0;
-        JsonObject owner = HelperPod.CreateOwnerReference(KubernetesResource.Of(workload.Kind), json);
+        JsonObject owner = HelperPod.CreateOwnerReference(KubernetesResource.FromKind(workload.Kind), json);
         return Sidecars.DisableInjection(HelperPod.Build(name, workload.Namespace, owner, template, spec));
     }
 

@@ -25,9 +25,9 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
         [
             .. claims
                 .Where(claim =>
-                    templates.Any(template => PetName.ClaimOrdinal(claim.Name(), template, setName) is not null)
+                    templates.Any(template => PodNaming.ParseClaimOrdinal(claim.Name(), template, setName) is not null)
                 )
-                .OrderBy(KubernetesJson.Name, PetNameOrder.Instance),
+                .OrderBy(KubernetesJson.Name, PodNameComparer.Instance),
         ];
     }
 

@@ -69,7 +69,7 @@ internal sealed class StorageUpdater(
                 // A policy can refuse a new object that it tolerates once it exists.
                 try
                 {
-                    await api.TryOutCreateAsync(KubernetesResource.StatefulSets, set, cancellationToken);
+                    await api.DryRunCreateAsync(KubernetesResource.StatefulSets, set, cancellationToken);
                 }
                 catch (ConsulPetsException exception) when (!exception.IsTemporary)
                 {
@@ -221,7 +221,7 @@ internal sealed class StorageUpdater(
         return
         [
             .. from claim in claims
-            let ordinal = PetName.ClaimOrdinal(claim.Name(), template, Workload.Name)
+            let ordinal = PodNaming.ParseClaimOrdinal(claim.Name(), template, Workload.Name)
             where ordinal is not null && Workload.Wants(ordinal.Value)
             select (claim, ordinal.Value),
         ];
@@ -271,7 +271,7 @@ internal sealed class StorageUpdater(
         {
             try
             {
-                await api.TryOutMergeAsync(
+                await api.DryRunMergeAsync(
                     KubernetesResource.Claims,
                     Workload.Namespace,
                     claim,

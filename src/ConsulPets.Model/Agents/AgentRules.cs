@@ -65,7 +65,7 @@ internal static class AgentRules
         ];
         HashSet<string> aliveNames = [.. aliveMembers.Select(static member => member.Name)];
         IEnumerable<KnownAgent> absentAgents = knownAgents.Where(agent =>
-            !aliveNames.Contains(agent.Name) && PetName.Ordinal(agent.Name, set.Workload.Name) is null
+            !aliveNames.Contains(agent.Name) && PodNaming.ParseOrdinal(agent.Name, set.Workload.Name) is null
         );
         KnownAgent[] agents = [.. absentAgents, .. KnownAgent.FromObservation(set)];
         IEnumerable<KnownAgent> recentAgents = agents.Where(static agent => agent.IsRecent);

@@ -208,7 +208,7 @@ internal static class StateProjection
             .. observation
                 .Pods.Zip(serverInfos, CreateServerState)
                 .Concat(serversWithoutPod)
-                .OrderBy(static server => server.Name, PetNameOrder.Instance),
+                .OrderBy(static server => server.Name, PodNameComparer.Instance),
         ];
 
         long? FindLastIndex(ConsulPet serverInfo) =>

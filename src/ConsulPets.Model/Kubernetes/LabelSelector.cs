@@ -13,7 +13,7 @@ internal sealed record LabelSelector(
     /// them from others.
     /// </summary>
     /// <returns>Null if no label distinguishes them.</returns>
-    public static LabelSelector? ForAll(IReadOnlyList<IReadOnlyDictionary<string, string>> pods)
+    public static LabelSelector? FindCommonSelector(IReadOnlyList<IReadOnlyDictionary<string, string>> pods)
     {
         LabelRequirement[] labels =
         [
@@ -34,10 +34,10 @@ internal sealed record LabelSelector(
         return new LabelSelector(sharedLabels, [distinguishingLabel]);
     }
 
-    public bool Fits(IReadOnlyDictionary<string, string> labels)
+    public bool Matches(IReadOnlyDictionary<string, string> labels)
     {
         return Labels.All(label => labels.GetValueOrDefault(label.Key) == label.Value)
-            && Requirements.All(requirement => requirement.Fits(labels));
+            && Requirements.All(requirement => requirement.Matches(labels));
     }
 }
 
@@ -47,7 +47,7 @@ internal sealed record LabelRequirement(string Key, string Operator, IReadOnlyLi
     /// <summary>
     /// Returns whether labels match. A missing label matches NotIn (k8s.io/apimachinery, pkg/labels/selector.go).
     /// </summary>
-    public bool Fits(IReadOnlyDictionary<string, string> labels)
+    public bool Matches(IReadOnlyDictionary<string, string> labels)
     {
         string? value = labels.GetValueOrDefault(Key);
         return Operator switch

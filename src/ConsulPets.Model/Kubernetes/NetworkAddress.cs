@@ -24,7 +24,7 @@ internal sealed record NetworkAddress(IPAddress Value)
     /// <summary>
     /// Returns whether two Pods of one cluster can have these addresses: they share a /16 of IPv4, or a /48 of IPv6.
     /// </summary>
-    public bool IsNear(NetworkAddress? other)
+    public bool IsInSameNetwork(NetworkAddress? other)
     {
         if (other is null || Value.AddressFamily != other.Value.AddressFamily)
         {

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Kubernetes;
 
 /// <summary>The form of a parameter's value.</summary>
-internal enum PodValue
+internal enum PodValueKind
 {
     Text,
 
@@ -31,7 +31,7 @@ internal sealed record PodSetting(
     string Parameter,
     string Owner,
     string Field,
-    PodValue Form,
+    PodValueKind Form,
     string HelmValue,
     string Noun
 )
@@ -39,12 +39,19 @@ internal sealed record PodSetting(
     /// <summary>Stands for the Consul container.</summary>
     public const string Container = "container";
 
-    public static readonly PodSetting Image = new("Image", Container, "image", PodValue.Text, "global.image", "image");
+    public static readonly PodSetting Image = new(
+        "Image",
+        Container,
+        "image",
+        PodValueKind.Text,
+        "global.image",
+        "image"
+    );
     public static readonly PodSetting Resources = new(
         "Resources",
         Container,
         "resources",
-        PodValue.Json,
+        PodValueKind.Json,
         "server.resources",
         "resources"
     );
@@ -52,7 +59,7 @@ internal sealed record PodSetting(
         "Label",
         "metadata",
         "labels",
-        PodValue.Entries,
+        PodValueKind.Entries,
         "server.extraLabels",
         "label"
     );
@@ -61,12 +68,26 @@ internal sealed record PodSetting(
     [
         Image,
         Resources,
-        new("NodeSelector", "spec", "nodeSelector", PodValue.Map, "server.nodeSelector", "node selector"),
-        new("Toleration", "spec", "tolerations", PodValue.Json, "server.tolerations", "tolerations"),
+        new("NodeSelector", "spec", "nodeSelector", PodValueKind.Map, "server.nodeSelector", "node selector"),
+        new("Toleration", "spec", "tolerations", PodValueKind.Json, "server.tolerations", "tolerations"),
         Label,
-        new("Annotation", "metadata", "annotations", PodValue.Entries, "server.annotations", "annotation"),
-        new("PriorityClass", "spec", "priorityClassName", PodValue.Text, "server.priorityClassName", "priority class"),
-        new("ImagePullSecret", "spec", "imagePullSecrets", PodValue.Names, "global.imagePullSecrets", "pull secrets"),
+        new("Annotation", "metadata", "annotations", PodValueKind.Entries, "server.annotations", "annotation"),
+        new(
+            "PriorityClass",
+            "spec",
+            "priorityClassName",
+            PodValueKind.Text,
+            "server.priorityClassName",
+            "priority class"
+        ),
+        new(
+            "ImagePullSecret",
+            "spec",
+            "imagePullSecrets",
+            PodValueKind.Names,
+            "global.imagePullSecrets",
+            "pull secrets"
+        ),
     ];
 
     /// <summary>Returns whether a value removes the field.</summary>
@@ -74,18 +95,18 @@ internal sealed record PodSetting(
         value is JsonObject { Count: 0 } or JsonArray { Count: 0 } || (value is JsonValue && $"{value}".Length == 0);
 
     /// <summary>Returns the path in a Pod template, as differences name it.</summary>
-    public string PathIn(string container) =>
+    public string GetPath(string container) =>
         Owner == Container ? $"spec.containers[{container}].{Field}" : $"{Owner}.{Field}";
 
     /// <summary>Returns the content of the field for a value of the parameter.</summary>
     public JsonNode ToField(JsonNode value) =>
-        Form == PodValue.Names
+        Form == PodValueKind.Names
             ? new JsonArray([.. value.AsArray().Select(static name => new JsonObject { ["name"] = name!.DeepClone() })])
             : value.DeepClone();
 
     /// <summary>Returns the value of the parameter for the content of the field.</summary>
     public JsonNode ToValue(JsonNode field) =>
-        Form == PodValue.Names
+        Form == PodValueKind.Names
             ? new JsonArray([.. field.AsArray().Select(static item => item?["name"]?.DeepClone())])
             : field.DeepClone();
 }

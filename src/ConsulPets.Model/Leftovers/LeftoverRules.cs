@@ -134,7 +134,7 @@ internal static class LeftoverRules
             bool isFromThisCluster =
                 cluster.Nodes.Contains(member.Name)
                 || cluster.PodNetworks.Any(network => network.Contains(address.Value));
-            if (!isFromThisCluster && !clusterAddresses.Any(address.IsNear))
+            if (!isFromThisCluster && !clusterAddresses.Any(address.IsInSameNetwork))
             {
                 return null;
             }

@@ -44,7 +44,9 @@ internal sealed record TemplateChange
         foreach ((PodSetting setting, JsonNode value) in Ordered)
         {
             JsonNode newValue =
-                setting.Form == PodValue.Entries ? Merged(baseChange.Values.GetValueOrDefault(setting), value) : value;
+                setting.Form == PodValueKind.Entries
+                    ? Merged(baseChange.Values.GetValueOrDefault(setting), value)
+                    : value;
             values = values.SetItem(setting, newValue);
         }
 

@@ -188,7 +188,7 @@ internal sealed record ObservedPod
     public DateTimeOffset Started => Restarted?.Time ?? Created;
 
     public int? OrdinalIn(ObservedWorkload workload) =>
-        workload.Kind == PetSetKind.StatefulSet ? PetName.Ordinal(Name, workload.Name) : null;
+        workload.Kind == PetSetKind.StatefulSet ? PodNaming.ParseOrdinal(Name, workload.Name) : null;
 }
 
 /// <param name="Status">The status as kubectl shows it: Evicted, Init:0/1, OOMKilled.</param>

@@ -54,7 +54,7 @@ internal sealed record AffectedApplications(
     {
         IEnumerable<IGrouping<string, ObservedSession>> sessionsByServer = Sessions
             .GroupBy(static session => session.Node)
-            .OrderBy(static group => group.Key, PetNameOrder.Instance);
+            .OrderBy(static group => group.Key, PodNameComparer.Instance);
         foreach (IGrouping<string, ObservedSession> sessions in sessionsByServer)
         {
             string ends = sessions.Count() == 1 ? "It ends" : "They end";

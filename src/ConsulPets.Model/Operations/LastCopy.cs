@@ -152,7 +152,7 @@ internal static class LastCopy
             peer.IsVoter
             && view.Consul!.IsHealthy(peer.Id)
             && !state.InitialServers.Contains(peer.Id)
-            && PetName.Ordinal(peer.Name, view.Workload.Name) is null
+            && PodNaming.ParseOrdinal(peer.Name, view.Workload.Name) is null
         );
         return otherVoters > 0 && (state.LeavesOnTerminate || otherVoters >= RaftQuorum.Majority(view.Quorum!.Voters));
     }

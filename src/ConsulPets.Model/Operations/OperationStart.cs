@@ -195,7 +195,7 @@ internal static class OperationStart
         foreach (string voterId in newestServer.Voters)
         {
             ObservedMember? voter = newestServer.Members.FirstOrDefault(member => member.NodeId == voterId);
-            int? ordinal = voter is null ? null : PetName.Ordinal(voter.Name, view.Workload.Name);
+            int? ordinal = voter is null ? null : PodNaming.ParseOrdinal(voter.Name, view.Workload.Name);
             if (ordinal is not null && ordinal.Value >= view.Workload.FirstOrdinal + targetSize)
             {
                 yield return voterId;
@@ -263,7 +263,7 @@ internal static class OperationStart
         }
 
         bool exists = view.IsStatefulSet
-            ? PetName.Ordinal(canary, view.Workload.Name) is { } ordinal && view.Workload.Wants(ordinal)
+            ? PodNaming.ParseOrdinal(canary, view.Workload.Name) is { } ordinal && view.Workload.Wants(ordinal)
             : view.Pets.Any(pod => pod.Name == canary);
         return exists ? null : OperationDecision.Refuse(ConsulPreconditions.RefuseUnknownServer(canary, view.Set));
     }

@@ -243,7 +243,9 @@ internal sealed class PredictedSet
     // The server belongs to another set in the same Consul cluster.
     private bool IsInAnotherSet(string id, ObservedConsul consul) =>
         Now.Set.Workload is { Kind: PetSetKind.StatefulSet } workload
-        && consul.Members.Any(member => member.NodeId == id && PetName.Ordinal(member.Name, workload.Name) is null);
+        && consul.Members.Any(member =>
+            member.NodeId == id && PodNaming.ParseOrdinal(member.Name, workload.Name) is null
+        );
 
     // The Pod is stopping, or the controller was told to replace it.
     private bool IsBeingReplaced(ObservedPod pod)

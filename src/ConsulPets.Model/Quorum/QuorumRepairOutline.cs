@@ -26,7 +26,7 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
 
     /// <summary>The data of each server.</summary>
     public IEnumerable<string> Data =>
-        observation.Set.Servers.OrderBy(static server => server.Pod, PetNameOrder.Instance).Select(DescribeData);
+        observation.Set.Servers.OrderBy(static server => server.Pod, PodNameComparer.Instance).Select(DescribeData);
 
     public IReadOnlyList<ConsulPetStep> Steps
     {

@@ -176,7 +176,7 @@ internal static class LeaderTransferPlanner
             .OrderBy(dataCheck.Rank)
             .ThenBy(peer => GetOlderServers(observation.Consul, peer).Length)
             .ThenByDescending(static peer => peer.LastIndex ?? 0)
-            .ThenBy(static peer => peer.Name, PetNameOrder.Instance)
+            .ThenBy(static peer => peer.Name, PodNameComparer.Instance)
             .FirstOrDefault();
 
     private static string[] GetOlderServers(ObservedConsul consul, ObservedPeer server) =>

@@ -126,7 +126,7 @@ internal static class RemoveRaftPeerPlanner
             .. observation.Neighbors.Select(static neighbor => neighbor.Workload),
         ];
         string? expectedPodName = names.FirstOrDefault(name =>
-            sets.Any(set => PetName.Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal))
+            sets.Any(set => PodNaming.ParseOrdinal(name, set.Name) is { } ordinal && set.Wants(ordinal))
         );
         if (expectedPodName is not null)
         {

@@ -62,7 +62,7 @@ internal sealed record SnapshotContent
         new()
         {
             Path = path,
-            PetSet = PetName.SetOf(Servers),
+            PetSet = PodNaming.FindSetName(Servers),
             Datacenter = Datacenter,
             ConsulVersion = ConsulVersion?.ToString(),
             Time = Time?.LocalDateTime,

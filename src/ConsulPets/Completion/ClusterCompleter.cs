@@ -130,5 +130,5 @@ public sealed class ContextCompleter : ClusterCompleter
     protected override Task<IReadOnlyList<string>> RequestAsync(
         CompletionScope scope,
         CancellationToken cancellationToken
-    ) => Task.FromResult(KubeConfigLoader.ContextNames(new ClusterChoice(scope?.KubeConfig, null)));
+    ) => Task.FromResult(KubeConfigLoader.ReadContextNames(new ClusterChoice(scope?.KubeConfig, null)));
 }

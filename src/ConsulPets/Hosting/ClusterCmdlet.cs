@@ -156,7 +156,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             await CheckSessionClusterAsync(session!.ToSession());
         }
 
-        scope = connection.ScopeOf(Namespace ?? session?.Namespace ?? connection.Namespace);
+        scope = connection.GetCommandScope(Namespace ?? session?.Namespace ?? connection.Namespace);
         await WarnAboutSkippedCheckAsync();
         var api = new KubernetesApi(connection) { OnRequest = Trace };
         var cluster = new ClusterConnection(api)
@@ -362,7 +362,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         string? namespaceName = isRow ? commandLineLocation.Namespace : null;
         namespaceName ??= reference?.Namespace ?? Namespace;
         namespaceName ??= CurrentSession()?.Namespace ?? cluster.Api.Connection.Namespace;
-        scope = cluster.Api.Connection.ScopeOf(namespaceName);
+        scope = cluster.Api.Connection.GetCommandScope(namespaceName);
 
         // The next command in the pipeline must know how the namespace was chosen, even if this command sends nothing
         // to Consul.

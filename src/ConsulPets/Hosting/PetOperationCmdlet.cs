@@ -118,7 +118,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             // The Pod of a StatefulSet can be missing for a moment.
             bool isExpected =
                 set.Kind == PetSetKind.StatefulSet
-                && PetName.Ordinal(name, set.Name) is { } ordinal
+                && PodNaming.ParseOrdinal(name, set.Name) is { } ordinal
                 && set.Wants(ordinal);
             if (isExpected)
             {

@@ -318,7 +318,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             return [];
         }
 
-        CommandScope scope = cluster.Api.Connection.ScopeOf(item.Namespace());
+        CommandScope scope = cluster.Api.Connection.GetCommandScope(item.Namespace());
         return CheckController(item.Name(), $"{item.Namespace()}/{item.Name()}", scope, controller, [write], force);
     }
 

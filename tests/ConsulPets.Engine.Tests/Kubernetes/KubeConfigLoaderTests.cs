@@ -57,8 +57,8 @@ public sealed class KubeConfigLoaderTests : IDisposable
             "http://first",
             KubeConfigLoader.Load(choice with { Context = "a" }).Endpoint.Server.ToString().TrimEnd('/')
         );
-        Assert.Equal(["a", "b"], KubeConfigLoader.ContextNames(choice));
-        Assert.Equal([Path.Combine(folder, "none"), first, second, third], KubeConfigLoader.Files(choice));
+        Assert.Equal(["a", "b"], KubeConfigLoader.ReadContextNames(choice));
+        Assert.Equal([Path.Combine(folder, "none"), first, second, third], KubeConfigLoader.GetFiles(choice));
     }
 
     [Fact]

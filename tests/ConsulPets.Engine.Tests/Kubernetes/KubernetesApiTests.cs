@@ -220,8 +220,8 @@ public class KubernetesApiTests : FakeClusterTest
             200,
             """{"preferredVersion":{"version":"v1"},"versions":[{"version":"v1beta1"},{"version":"v1"}]}"""
         );
-        Assert.Equal(["v1", "v1beta1"], await Lab.Api.ServedVersionsAsync("policy", Token));
-        Assert.Empty(await Lab.Api.ServedVersionsAsync("nothing.example", Token));
+        Assert.Equal(["v1", "v1beta1"], await Lab.Api.ListVersionsAsync("policy", Token));
+        Assert.Empty(await Lab.Api.ListVersionsAsync("nothing.example", Token));
     }
 
     [Theory]

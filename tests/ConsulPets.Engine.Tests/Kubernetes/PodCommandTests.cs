@@ -35,7 +35,7 @@ public sealed class PodCommandTests : FakeClusterTest
         var command = new PodCommand(Lab.Connection, "default", "consul-0", "consul")
         {
             Input = input,
-            LongestSilence = TimeSpan.FromMilliseconds(100),
+            IdleTimeout = TimeSpan.FromMilliseconds(100),
         };
 
         ConsulPetsException failed = await FailsAsync(ErrorId.PodCommandFailed, () =>

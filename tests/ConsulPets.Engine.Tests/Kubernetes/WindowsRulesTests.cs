@@ -18,7 +18,7 @@ public sealed class WindowsRulesTests : IDisposable
     public void Quotation_marks_in_KUBECONFIG_are_removed(string list, string expected) =>
         Assert.Equal(
             expected.Split('|').Select(static file => Path.GetFullPath(file)),
-            KubeConfigFiles.InList(list, isWindows: true)
+            KubeConfigFiles.ParseList(list, isWindows: true)
         );
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class WindowsRulesTests : IDisposable
             ("HOMEPATH", $"{Path.DirectorySeparatorChar}drive"),
             ("USERPROFILE", Path.Combine(folder, "profile"))
         );
-        Assert.Equal([files[0]], KubeConfigFiles.InHome(isWindows: true));
+        Assert.Equal([files[0]], KubeConfigFiles.FindInHome(isWindows: true));
     }
 
     [Fact]

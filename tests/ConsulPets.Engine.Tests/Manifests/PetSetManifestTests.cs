@@ -262,7 +262,7 @@ public class PetSetManifestTests
         Assert.Null(One(Plain, "StatefulSet")["spec"]!["volumeClaimTemplates"]![0]!["spec"]!["storageClassName"]);
         Assert.Equal(
             ["spec.minReadySeconds", "spec.persistentVolumeClaimRetentionPolicy"],
-            PetSetManifest.Build(Plain, "v1")[^1].Optional
+            PetSetManifest.Build(Plain, "v1")[^1].OptionalFields
         );
     }
 

@@ -695,7 +695,7 @@ public class WorkloadChecksTests
     public void Gt_compares_numbers(string value, string bound, bool fits) =>
         Assert.Equal(
             fits,
-            new LabelRequirement("n", "Gt", [bound]).Fits(new Dictionary<string, string> { ["n"] = value })
+            new LabelRequirement("n", "Gt", [bound]).Matches(new Dictionary<string, string> { ["n"] = value })
         );
 
     [Fact]

@@ -13,5 +13,5 @@ public sealed class NetworkAddressTests
     [InlineData("10.244.1.7", "af4::", false)]
     [InlineData("10.244.1.7", "consul-0", false)]
     public void Addresses_of_one_cluster_share_a_network(string address, string other, bool isNear) =>
-        Assert.Equal(isNear, NetworkAddress.Parse(address)!.IsNear(NetworkAddress.Parse(other)));
+        Assert.Equal(isNear, NetworkAddress.Parse(address)!.IsInSameNetwork(NetworkAddress.Parse(other)));
 }

@@ -21,7 +21,7 @@ public class PetNameTests
     [InlineData("Consul-1", "consul", null)]
     [InlineData("consul-٣", "consul", null)]
     public void Ordinal_is_read_only_from_names_of_the_set(string pod, string set, int? ordinal) =>
-        Assert.Equal(ordinal, PetName.Ordinal(pod, set));
+        Assert.Equal(ordinal, PodNaming.ParseOrdinal(pod, set));
 
     [Fact]
     public void Every_ordinal_of_a_set_is_read()
@@ -30,11 +30,11 @@ public class PetNameTests
         {
             Assert.Equal(
                 ordinal,
-                PetName.Ordinal(string.Create(CultureInfo.InvariantCulture, $"consul-{ordinal}"), "consul")
+                PodNaming.ParseOrdinal(string.Create(CultureInfo.InvariantCulture, $"consul-{ordinal}"), "consul")
             );
             Assert.Equal(
                 ordinal,
-                PetName.ClaimOrdinal(
+                PodNaming.ParseClaimOrdinal(
                     string.Create(CultureInfo.InvariantCulture, $"data-consul-{ordinal}"),
                     "data",
                     "consul"
@@ -50,7 +50,7 @@ public class PetNameTests
     [InlineData("data-other-1", "data", "consul", null)]
     [InlineData("data-consul-one", "data", "consul", null)]
     public void Ordinal_of_a_claim_requires_template_and_set(string claim, string template, string set, int? ordinal) =>
-        Assert.Equal(ordinal, PetName.ClaimOrdinal(claim, template, set));
+        Assert.Equal(ordinal, PodNaming.ParseClaimOrdinal(claim, template, set));
 
     [Theory]
     [InlineData("cattle-wkhkr", true)]
@@ -63,7 +63,7 @@ public class PetNameTests
     [InlineData("battle-bcdfg", false)]
     [InlineData("cattle-BCDFG", false)]
     public void Pod_name_of_a_DaemonSet_ends_with_five_characters_of_Kubernetes_alphabet(string name, bool expected) =>
-        Assert.Equal(expected, PetName.IsFromDaemonSet(name, "cattle"));
+        Assert.Equal(expected, PodNaming.IsFromDaemonSet(name, "cattle"));
 
     [Theory]
     [InlineData("consul-2", "consul-10")]
@@ -72,8 +72,8 @@ public class PetNameTests
     [InlineData("a-10", "b-2")]
     public void Names_are_sorted_by_number(string first, string second)
     {
-        Assert.True(PetNameOrder.Instance.Compare(first, second) < 0);
-        Assert.True(PetNameOrder.Instance.Compare(second, first) > 0);
+        Assert.True(PodNameComparer.Instance.Compare(first, second) < 0);
+        Assert.True(PodNameComparer.Instance.Compare(second, first) > 0);
     }
 
     [Fact]
@@ -97,16 +97,18 @@ public class PetNameTests
         {
             foreach (string b in names)
             {
-                int ab = Math.Sign(PetNameOrder.Instance.Compare(a, b));
+                int ab = Math.Sign(PodNameComparer.Instance.Compare(a, b));
                 Assert.True(
-                    ab == -Math.Sign(PetNameOrder.Instance.Compare(b, a)),
+                    ab == -Math.Sign(PodNameComparer.Instance.Compare(b, a)),
                     $"seed {Seed}: '{a}', '{b}': not antisymmetric"
                 );
                 Assert.True((ab == 0) == (a == b), $"seed {Seed}: '{a}', '{b}': equal only if the same");
                 foreach (string c in names)
                 {
                     bool isTransitive =
-                        ab > 0 || PetNameOrder.Instance.Compare(b, c) > 0 || PetNameOrder.Instance.Compare(a, c) <= 0;
+                        ab > 0
+                        || PodNameComparer.Instance.Compare(b, c) > 0
+                        || PodNameComparer.Instance.Compare(a, c) <= 0;
                     Assert.True(isTransitive, $"seed {Seed}: '{a}' <= '{b}' <= '{c}', and not '{a}' <= '{c}'");
                 }
             }

@@ -81,7 +81,7 @@ internal sealed partial class SimHistory
         {
             foreach (string server in request.Pets!)
             {
-                rules.NamedClaims.Add(PetName.Ordinal(server, "consul")!.Value);
+                rules.NamedClaims.Add(PodNaming.ParseOrdinal(server, "consul")!.Value);
             }
         }
     }

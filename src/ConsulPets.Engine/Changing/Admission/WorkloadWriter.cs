@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Changing;
 /// </summary>
 internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind, string namespaceName, string name)
 {
-    private readonly KubernetesResource resource = KubernetesResource.Of(kind);
+    private readonly KubernetesResource resource = KubernetesResource.FromKind(kind);
 
     public WorkloadWriter(ClusterConnection cluster, ObservedWorkload workload)
         : this(cluster, workload.Kind, workload.Namespace, workload.Name) { }
@@ -37,7 +37,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         JsonObject renamedManifest = manifest.DeepClone().AsObject();
         renamedManifest["metadata"]!["name"] = $"{name}-dry-run";
         JsonElement? result = await RunIfAllowedAsync(() =>
-            cluster.Api.TryOutCreateAsync(resource, renamedManifest, cancellationToken)
+            cluster.Api.DryRunCreateAsync(resource, renamedManifest, cancellationToken)
         );
         if (result is null)
         {
@@ -113,7 +113,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
     /// </summary>
     public async Task CreateWithoutRolloutAsync(JsonObject manifest, CancellationToken cancellationToken)
     {
-        if (await cluster.Api.TryOutCreateAsync(resource, manifest, cancellationToken) is not { } expectedWorkload)
+        if (await cluster.Api.DryRunCreateAsync(resource, manifest, cancellationToken) is not { } expectedWorkload)
         {
             return;
         }

@@ -35,7 +35,7 @@ internal static class ApplicationPod
             HelperPod.CreateOwnerReference(workload),
             template,
             server,
-            ["sh", "-c", ShellScript.Command("applications.sh"), "sh", .. arguments],
+            ["sh", "-c", ShellScript.ReadWithoutComments("applications.sh"), "sh", .. arguments],
             (HelperPod.CreateEmptyVolume("applications"), HelperPod.CreateMount("applications", Folder))
         );
         CredentialReference? ca = workload.Credentials.CACertificate;

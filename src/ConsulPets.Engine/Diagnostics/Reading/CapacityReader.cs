@@ -36,9 +36,9 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             .Items("spec", "volumeClaimTemplates")
             .FirstOrDefault(template => set.Pods.Any(pod => pod.DataClaim == $"{template.Name()}-{pod.Name}"));
         return new ObservedLimits(
-            Quantity.Bytes(claim.TextOrNull("spec", "resources", "requests", "storage")),
-            Quantity.Bytes(resources.TextOrNull("limits", "memory")),
-            Quantity.Bytes(resources.TextOrNull("requests", "memory")),
+            Quantity.ParseBytes(claim.TextOrNull("spec", "resources", "requests", "storage")),
+            Quantity.ParseBytes(resources.TextOrNull("limits", "memory")),
+            Quantity.ParseBytes(resources.TextOrNull("requests", "memory")),
             resources.ValueKind == JsonValueKind.Object ? JsonObject.Create(resources) : null
         )
         {

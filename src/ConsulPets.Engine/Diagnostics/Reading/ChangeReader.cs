@@ -65,7 +65,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
     private static DateTimeOffset? GetWriteTime(JsonElement entry) => entry.Time("time");
 
     private bool SelectsServers(JsonElement policy) =>
-        PlacementReader.Selector(policy.Find("spec", "podSelector") ?? default).Fits(workload.TemplateLabels);
+        PlacementReader.Selector(policy.Find("spec", "podSelector") ?? default).Matches(workload.TemplateLabels);
 
     private async Task<ObservedChange?> FindTemplateChangeAsync(CancellationToken cancellationToken)
     {

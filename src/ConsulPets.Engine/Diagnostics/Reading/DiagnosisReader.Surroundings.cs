@@ -139,7 +139,7 @@ internal sealed partial class DiagnosisReader
         CancellationToken cancellationToken
     )
     {
-        if (await cluster.Api.DisruptionBudgetsAsync(cancellationToken) is not { } resource)
+        if (await cluster.Api.FindBudgetResourceAsync(cancellationToken) is not { } resource)
         {
             return (string.Empty, []);
         }

@@ -78,6 +78,6 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
             selector,
             cancellationToken
         );
-        return [.. items.Select(PlacementReader.Node).OrderBy(static node => node.Name, PetNameOrder.Instance)];
+        return [.. items.Select(PlacementReader.Node).OrderBy(static node => node.Name, PodNameComparer.Instance)];
     }
 }

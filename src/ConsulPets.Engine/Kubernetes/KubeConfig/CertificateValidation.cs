@@ -11,12 +11,12 @@ namespace ConsulPets.Engine.Kubernetes;
 internal sealed class CertificateNotTrustedException(string message) : AuthenticationException(message)
 {
     /// <summary>Finds this exception among the causes of another one.</summary>
-    public static CertificateNotTrustedException? In(Exception? exception) =>
+    public static CertificateNotTrustedException? FindIn(Exception? exception) =>
         exception switch
         {
             null => null,
             CertificateNotTrustedException error => error,
-            _ => In(exception.InnerException),
+            _ => FindIn(exception.InnerException),
         };
 }
 
@@ -28,7 +28,7 @@ internal static class CertificateValidation
     /// </summary>
     /// <param name="caCertificates">The CAs; null or empty for those of the system.</param>
     /// <param name="skipVerification">Whether to accept any certificate.</param>
-    public static void Set(
+    public static void Configure(
         SslClientAuthenticationOptions tls,
         X509Certificate2Collection? caCertificates,
         bool skipVerification

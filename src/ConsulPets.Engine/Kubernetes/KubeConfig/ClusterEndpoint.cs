@@ -24,10 +24,10 @@ internal sealed record ClusterEndpoint(
         string? tlsServerName = cluster.Text("tls-server-name");
         if (tlsServerName is not null && Uri.CheckHostName(tlsServerName) == UriHostNameType.Unknown)
         {
-            throw cluster.InvalidKey("tls-server-name", "is not a host name");
+            throw cluster.CreateKeyError("tls-server-name", "is not a host name");
         }
 
-        string text = cluster.Required("server").TrimEnd('/') + "/";
+        string text = cluster.RequireText("server").TrimEnd('/') + "/";
         bool impliesHttps =
             !text.Contains("://", StringComparison.Ordinal) && (skipVerification || caCertificates is not null);
         Uri server = ParseAddress(cluster, "server", impliesHttps ? $"https://{text}" : text, "https", "http");
@@ -44,7 +44,7 @@ internal sealed record ClusterEndpoint(
     /// <summary>Returns all certificates of a key; null if the key is missing.</summary>
     private static X509Certificate2Collection? ReadCertificates(KubeConfigSection section, string key)
     {
-        if (section.Pem(key) is not { } pem)
+        if (section.ReadPem(key) is not { } pem)
         {
             return null;
         }
@@ -55,15 +55,18 @@ internal sealed record ClusterEndpoint(
             certificates.ImportFromPem(pem);
             return certificates.Count > 0
                 ? certificates
-                : throw section.InvalidKey(section.DataOrFile(key), "contains no certificate in PEM or DER format");
+                : throw section.CreateKeyError(
+                    section.GetEffectiveKey(key),
+                    "contains no certificate in PEM or DER format"
+                );
         }
         catch (CryptographicException)
         {
-            throw section.InvalidKey(section.DataOrFile(key), "contains a damaged certificate");
+            throw section.CreateKeyError(section.GetEffectiveKey(key), "contains a damaged certificate");
         }
     }
 
-    public SocketsHttpHandler Handler(ClientCertificate? certificate)
+    public SocketsHttpHandler CreateHandler(ClientCertificate? certificate)
     {
         var handler = new SocketsHttpHandler
         {
@@ -87,7 +90,7 @@ internal sealed record ClusterEndpoint(
             UseProxy = Proxy is not null || !Server.IsLoopback,
         };
         certificate?.AddTo(handler.SslOptions);
-        CertificateValidation.Set(handler.SslOptions, CACertificates, SkipVerification);
+        CertificateValidation.Configure(handler.SslOptions, CACertificates, SkipVerification);
         return handler;
     }
 
@@ -109,7 +112,7 @@ internal sealed record ClusterEndpoint(
     {
         if (text.Any(char.IsWhiteSpace))
         {
-            throw cluster.InvalidKey(key, "has a space before, in, or after the address");
+            throw cluster.CreateKeyError(key, "has a space before, in, or after the address");
         }
 
         if (Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && schemes.Contains(address.Scheme))
@@ -118,6 +121,6 @@ internal sealed record ClusterEndpoint(
         }
 
         string schemeList = string.Join(":// or ", schemes);
-        throw cluster.InvalidKey(key, $"must be a valid address that starts with {schemeList}://");
+        throw cluster.CreateKeyError(key, $"must be a valid address that starts with {schemeList}://");
     }
 }

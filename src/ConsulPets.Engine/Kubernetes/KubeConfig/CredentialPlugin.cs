@@ -13,7 +13,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
 {
     private const int MaxMessageLength = 2000;
 
-    private string Command => exec.Required("command");
+    private string Command => exec.RequireText("command");
 
     /// <summary>
     /// Returns the path of a program in PATH; null if there is none. .NET would also search the current folder, and
@@ -41,7 +41,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         bool isInteractive = !isUnattended && mode != "Never" && !Console.IsInputRedirected;
         if (mode == "Always" && !isInteractive)
         {
-            throw Failed(
+            throw CreateError(
                 "needs a terminal, because its interactiveMode is Always",
                 "Run the command in a terminal, or use -Context to choose another account."
             );
@@ -72,7 +72,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
 
         // A browser that the plugin started can keep the pipe open.
         await Task.WhenAny(errorReader, Task.Delay(TimeSpan.FromSeconds(10)));
-        throw Failed(string.IsNullOrWhiteSpace(errorOutput) ? problem : $"{problem}: {errorOutput.Trim()}");
+        throw CreateError(string.IsNullOrWhiteSpace(errorOutput) ? problem : $"{problem}: {errorOutput.Trim()}");
 
         // A plugin that writes something and keeps running waits for a person, for example with a code to sign in.
         async Task ReadErrorOutputAsync()
@@ -99,7 +99,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         }
     }
 
-    public ConsulPetsException Failed(string problem, string? action = null) =>
+    public ConsulPetsException CreateError(string problem, string? action = null) =>
         new(
             ErrorId.CredentialPluginFailed,
             $"The credential plugin '{Command}' of context '{exec.Context}' {problem.TrimEnd('.')}.",
@@ -117,7 +117,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         string installHint = exec.Text("installHint")?.Trim()
             ?? $"Install the plugin, or correct the command of {exec.Owner} in '{exec.File}'.";
         string nameOrPath = Path.GetFileName(Command) == Command ? Command : exec.FullPath(Command);
-        string program = Find(nameOrPath) ?? throw Failed("was not found", installHint);
+        string program = Find(nameOrPath) ?? throw CreateError("was not found", installHint);
         var startInfo = new ProcessStartInfo(program, exec.Texts("args"))
         {
             // Its arguments and variables, such as AWS_CONFIG_FILE, can be relative paths.
@@ -129,7 +129,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         };
         foreach (KubeConfigSection variable in exec.Sections("env"))
         {
-            startInfo.Environment[variable.Required("name")] = variable.Text("value") ?? string.Empty;
+            startInfo.Environment[variable.RequireText("name")] = variable.Text("value") ?? string.Empty;
         }
 
         startInfo.Environment["KUBERNETES_EXEC_INFO"] = CreateExecInfo(isInteractive).ToJsonString();
@@ -145,7 +145,10 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         }
         catch (Win32Exception exception)
         {
-            throw Failed($"cannot be started: {new Win32Exception(exception.NativeErrorCode).Message}", installHint);
+            throw CreateError(
+                $"cannot be started: {new Win32Exception(exception.NativeErrorCode).Message}",
+                installHint
+            );
         }
     }
 
@@ -159,7 +162,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
                 ["server"] = cluster.Text("server"),
                 ["tls-server-name"] = cluster.Text("tls-server-name"),
                 ["insecure-skip-tls-verify"] = cluster.Flag("insecure-skip-tls-verify"),
-                ["certificate-authority-data"] = cluster.Pem("certificate-authority") is { } pem
+                ["certificate-authority-data"] = cluster.ReadPem("certificate-authority") is { } pem
                     ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem))
                     : null,
                 ["proxy-url"] = cluster.Text("proxy-url"),
@@ -172,7 +175,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
 
         return new JsonObject
         {
-            ["apiVersion"] = exec.Required("apiVersion"),
+            ["apiVersion"] = exec.RequireText("apiVersion"),
             ["kind"] = "ExecCredential",
             ["spec"] = spec,
         };

@@ -9,7 +9,7 @@ internal static partial class KubeConfigFiles
     /// Returns the full paths in a value of $KUBECONFIG. On Windows, quotation marks protect a semicolon (Go's
     /// filepath.SplitList).
     /// </summary>
-    public static string[] InList(string? list, bool isWindows)
+    public static string[] ParseList(string? list, bool isWindows)
     {
         IEnumerable<string> paths = isWindows
             ? WindowsEntry()
@@ -30,7 +30,7 @@ internal static partial class KubeConfigFiles
     /// Returns the file in the first home folder that has one (client-go, util/homedir). If none has, returns all
     /// candidates.
     /// </summary>
-    public static string[] InHome(bool isWindows)
+    public static string[] FindInHome(bool isWindows)
     {
         List<string?> homes = [FindVariable("HOME")];
         if (isWindows)

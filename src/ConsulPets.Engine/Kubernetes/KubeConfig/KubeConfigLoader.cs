@@ -10,7 +10,7 @@ internal sealed record ClusterChoice(string? KubeConfig, string? Context)
     // One string, so that equal choices share a connection.
     private readonly string environmentFiles = string.Join(
         '\0',
-        KubeConfigFiles.InList(Environment.GetEnvironmentVariable("KUBECONFIG"), OperatingSystem.IsWindows())
+        KubeConfigFiles.ParseList(Environment.GetEnvironmentVariable("KUBECONFIG"), OperatingSystem.IsWindows())
     );
 
     /// <summary>
@@ -59,10 +59,10 @@ internal static class KubeConfigLoader
     ];
 
     /// <summary>Returns the full paths of the files to read. They need not exist.</summary>
-    public static IReadOnlyList<string> Files(ClusterChoice choice) =>
+    public static IReadOnlyList<string> GetFiles(ClusterChoice choice) =>
         choice.NamedFiles is { Length: > 0 } namedFiles
             ? namedFiles
-            : KubeConfigFiles.InHome(OperatingSystem.IsWindows());
+            : KubeConfigFiles.FindInHome(OperatingSystem.IsWindows());
 
     /// <summary>Reads the kubeconfig. A credential plugin runs only with the first request.</summary>
     /// <param name="isInPod">
@@ -70,7 +70,7 @@ internal static class KubeConfigLoader
     /// </param>
     public static ClusterAccess Load(ClusterChoice choice, bool? isInPod = null)
     {
-        IReadOnlyList<string> files = Files(choice);
+        IReadOnlyList<string> files = GetFiles(choice);
         string[] existingFiles = [.. files.Where(System.IO.Path.Exists)];
         if (existingFiles.Length == 0)
         {
@@ -103,7 +103,7 @@ internal static class KubeConfigLoader
 
         // As in kubectl, credentials need TLS.
         bool isPlainHttp = endpoint.Server.Scheme == Uri.UriSchemeHttp;
-        ICredentialSource credentials = KubeConfigUser.Credentials(
+        ICredentialSource credentials = KubeConfigUser.ReadCredentials(
             isPlainHttp ? user with { Node = [] } : user,
             cluster
         );
@@ -112,13 +112,13 @@ internal static class KubeConfigLoader
             credentials,
             name,
             context.Text("namespace") ?? "default",
-            KubeConfigUser.Impersonation(user),
+            KubeConfigUser.ReadImpersonation(user),
             OmitsCredentials: isPlainHttp && user.Keys.Intersect(CredentialKeys).Any()
         );
     }
 
-    public static IReadOnlyList<string> ContextNames(ClusterChoice choice) =>
-        GetNames(Files(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read), "context");
+    public static IReadOnlyList<string> ReadContextNames(ClusterChoice choice) =>
+        GetNames(GetFiles(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read), "context");
 
     private static ClusterAccess LoadInCluster()
     {
@@ -164,14 +164,14 @@ internal static class KubeConfigLoader
         string kind
     )
     {
-        string name = context.Required(kind);
+        string name = context.RequireText(kind);
         if (Find(roots, kind, name, context.Context!) is { } section)
         {
             return section;
         }
 
         string[] knownNames = GetNames(roots, kind);
-        throw context.Invalid(
+        throw context.CreateError(
             $"there is no {kind} '{name}'",
             knownNames.Length > 0
                 ? $"Add the {kind}, or change the context to one of these: {string.Join(", ", knownNames)}."

@@ -30,25 +30,25 @@ internal sealed record KubeConfigSection(
             yaml.Load(
                 new LimitedParser(
                     text,
-                    (mark, problem) => file.Invalid($"{FormatPosition(mark)}: {problem}"),
-                    problem => file.Invalid(problem)
+                    (mark, problem) => file.CreateError($"{FormatPosition(mark)}: {problem}"),
+                    problem => file.CreateError(problem)
                 )
             );
         }
         catch (YamlException exception)
         {
-            throw file.Invalid(
+            throw file.CreateError(
                 $"{FormatPosition(exception.Start)}: {exception.Message.TrimEnd('.')}{FindPasteHint(text)}"
             );
         }
         catch (Exception exception) when (exception is InvalidOperationException or ArgumentException)
         {
             // YamlDotNet throws these without a position, for example if a bracket is not closed.
-            throw file.Invalid($"the text is not valid YAML{FindPasteHint(text)}");
+            throw file.CreateError($"the text is not valid YAML{FindPasteHint(text)}");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw file.Invalid(Directory.Exists(path) ? "it is a folder" : exception.Message);
+            throw file.CreateError(Directory.Exists(path) ? "it is a folder" : exception.Message);
         }
 
         return yaml.Documents.Count == 0 || IsNull(yaml.Documents[0].RootNode)
@@ -65,7 +65,7 @@ internal sealed record KubeConfigSection(
     public string? Text(string key) =>
         Find(Node, key) is { } value && Text(key, value) is { Length: > 0 } text ? text : null;
 
-    public string Required(string key) => Text(key) ?? throw InvalidKey(key, "is missing");
+    public string RequireText(string key) => Text(key) ?? throw CreateKeyError(key, "is missing");
 
     public string[] Texts(string key) => [.. Items(key).Select(item => Text(key, item))];
 
@@ -75,12 +75,12 @@ internal sealed record KubeConfigSection(
         {
             "true" or "yes" or "y" or "on" => true,
             "false" or "no" or "n" or "off" or null => false,
-            _ => throw InvalidKey(key, "must be true or false"),
+            _ => throw CreateKeyError(key, "must be true or false"),
         };
 
     public string FullPath(string path) =>
         path.Contains('\0', StringComparison.Ordinal)
-            ? throw Invalid("a path contains a null character")
+            ? throw CreateError("a path contains a null character")
             : Path.GetFullPath(path, Path.GetDirectoryName(File)!);
 
     public JsonNode? Json(string key) => Find(Node, key) is { } value ? Json(value, 0) : null;
@@ -88,16 +88,16 @@ internal sealed record KubeConfigSection(
     /// <summary>
     /// Returns the key with the suffix <c>-data</c> if it has a value, because it takes precedence over the file.
     /// </summary>
-    public string DataOrFile(string key) => Text($"{key}-data") is null ? key : $"{key}-data";
+    public string GetEffectiveKey(string key) => Text($"{key}-data") is null ? key : $"{key}-data";
 
     /// <summary>Returns a certificate or a key, which is embedded or in a file; null if there is none.</summary>
-    public string? Pem(string key)
+    public string? ReadPem(string key)
     {
-        string effectiveKey = DataOrFile(key);
+        string effectiveKey = GetEffectiveKey(key);
         string? value = Text(effectiveKey);
         if (value is "DATA+OMITTED" or "REDACTED")
         {
-            throw Redacted(effectiveKey);
+            throw CreateRedactedError(effectiveKey);
         }
 
         if (value is null)
@@ -107,18 +107,20 @@ internal sealed record KubeConfigSection(
 
         try
         {
-            return effectiveKey == key ? PemText.Read(FullPath(value)) : PemText.Of(Convert.FromBase64String(value));
+            return effectiveKey == key
+                ? PemText.Read(FullPath(value))
+                : PemText.FromBytes(Convert.FromBase64String(value));
         }
         catch (FormatException)
         {
-            throw InvalidKey(effectiveKey, "is not valid base64");
+            throw CreateKeyError(effectiveKey, "is not valid base64");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The value must not appear in the message if it is a private key. "LS0t" is the start of PEM in base64.
             if (value.Contains("-----", StringComparison.Ordinal) || value.StartsWith("LS0t", StringComparison.Ordinal))
             {
-                throw InvalidKey(
+                throw CreateKeyError(
                     key,
                     "must be the path of a file",
                     $"To embed the content, use {key}-data with base64."
@@ -127,28 +129,28 @@ internal sealed record KubeConfigSection(
 
             if (!OperatingSystem.IsWindows() && value.Contains('\\', StringComparison.Ordinal))
             {
-                throw InvalidKey(
+                throw CreateKeyError(
                     key,
                     $"is the Windows path '{value}'",
                     "Correct the path. To embed the files instead, run on Windows: kubectl config view --flatten"
                 );
             }
 
-            throw InvalidKey(key, $"names the file '{value}', which cannot be read: {exception.Message}");
+            throw CreateKeyError(key, $"names the file '{value}', which cannot be read: {exception.Message}");
         }
     }
 
-    public ConsulPetsException Redacted(string key) =>
-        InvalidKey(
+    public ConsulPetsException CreateRedactedError(string key) =>
+        CreateKeyError(
             key,
             "is a placeholder of kubectl",
             Advice.Run("To copy a kubeconfig with its credentials", $"kubectl config view --raw")
         );
 
-    public ConsulPetsException InvalidKey(string key, string problem, Advice? action = null) =>
-        Invalid(Owner is null ? $"{key} {problem}" : $"{key} of {Owner} {problem}", action);
+    public ConsulPetsException CreateKeyError(string key, string problem, Advice? action = null) =>
+        CreateError(Owner is null ? $"{key} {problem}" : $"{key} of {Owner} {problem}", action);
 
-    public ConsulPetsException Invalid(string problem, Advice? action = null)
+    public ConsulPetsException CreateError(string problem, Advice? action = null)
     {
         string contextSuffix = Context is null ? string.Empty : $" for context '{Context}'";
         return new ConsulPetsException(
@@ -210,7 +212,7 @@ internal sealed record KubeConfigSection(
     private JsonNode? Json(YamlNode node, int depth) =>
         node switch
         {
-            _ when depth > 32 => throw Invalid($"{FormatPosition(node.Start)}: the values are nested too deeply"),
+            _ when depth > 32 => throw CreateError($"{FormatPosition(node.Start)}: the values are nested too deeply"),
             _ when IsNull(node) => null,
             YamlMappingNode map => new JsonObject(
                 map.Select(pair => KeyValuePair.Create(pair.Key.ToString(), Json(pair.Value, depth + 1)))
@@ -260,5 +262,5 @@ internal sealed record KubeConfigSection(
         FormattableString.Invariant($"line {mark.Line}, column {mark.Column}");
 
     private ConsulPetsException CreateTypeError(string key, YamlNode value, string expectedType) =>
-        InvalidKey(key, $"must be {expectedType} ({FormatPosition(value.Start)})");
+        CreateKeyError(key, $"must be {expectedType} ({FormatPosition(value.Start)})");
 }

@@ -10,7 +10,7 @@ internal static class KubeConfigUser
     /// <summary>
     /// Returns the source of the credentials. As in kubectl, a plugin runs only if the user has no other credentials.
     /// </summary>
-    public static ICredentialSource Credentials(KubeConfigSection user, KubeConfigSection cluster)
+    public static ICredentialSource ReadCredentials(KubeConfigSection user, KubeConfigSection cluster)
     {
         TokenFile? tokenFile = user.Text("tokenFile") is { } path ? new TokenFile(user.FullPath(path)) : null;
         var storedCredentials = new StoredCredentials(ReadAuthorization(user), tokenFile, () => ReadCertificate(user));
@@ -33,7 +33,7 @@ internal static class KubeConfigUser
     }
 
     /// <summary>Returns the headers of the impersonation. No value contains a line break.</summary>
-    public static Dictionary<string, string[]> Impersonation(KubeConfigSection user)
+    public static Dictionary<string, string[]> ReadImpersonation(KubeConfigSection user)
     {
         var headers = new Dictionary<string, string[]>();
         Add("Group", "as-groups", user.Texts("as-groups"));
@@ -50,7 +50,7 @@ internal static class KubeConfigUser
         }
         else if (headers.Count > 0)
         {
-            throw user.InvalidKey(
+            throw user.CreateKeyError(
                 "as",
                 "is missing",
                 "Add the key 'as', or remove as-groups, as-uid, and as-user-extra."
@@ -73,7 +73,7 @@ internal static class KubeConfigUser
         string? token = user.Text("token")?.Trim();
         if (token == "REDACTED")
         {
-            throw user.Redacted("token");
+            throw user.CreateRedactedError("token");
         }
 
         if (!string.IsNullOrEmpty(token))
@@ -94,18 +94,18 @@ internal static class KubeConfigUser
     {
         try
         {
-            if (user.Pem("client-certificate") is not { } pem)
+            if (user.ReadPem("client-certificate") is not { } pem)
             {
                 return null;
             }
 
-            string key = user.Pem("client-key") ?? throw user.InvalidKey("client-key", "is missing");
+            string key = user.ReadPem("client-key") ?? throw user.CreateKeyError("client-key", "is missing");
             return new ClientCertificate(pem, key);
         }
         catch (CryptographicException exception)
         {
-            throw user.InvalidKey(
-                $"{user.DataOrFile("client-certificate")} and {user.DataOrFile("client-key")}",
+            throw user.CreateKeyError(
+                $"{user.GetEffectiveKey("client-certificate")} and {user.GetEffectiveKey("client-key")}",
                 $"cannot be used: {exception.Message}"
             );
         }
@@ -117,7 +117,7 @@ internal static class KubeConfigUser
         string? name = provider.Text("name");
         if (name != "oidc")
         {
-            throw provider.InvalidKey(
+            throw provider.CreateKeyError(
                 "auth-provider",
                 $"is '{name}', which kubectl and this module do not support",
                 "Get a kubeconfig with a credential plugin, for example gke-gcloud-auth-plugin for GKE "
@@ -131,7 +131,7 @@ internal static class KubeConfigUser
         string? token = provider.Section("config")?.Text("id-token")?.Trim();
         if (token is null || IsExpired(token))
         {
-            throw provider.InvalidKey("id-token", "is missing or has expired", $"To renew it, run: {renewCommand}");
+            throw provider.CreateKeyError("id-token", "is missing or has expired", $"To renew it, run: {renewCommand}");
         }
 
         return RequireSingleLine(provider, "id-token", token);
@@ -155,6 +155,6 @@ internal static class KubeConfigUser
 
     private static string RequireSingleLine(KubeConfigSection user, string key, string value) =>
         value.Any(char.IsControl)
-            ? throw user.InvalidKey(key, "contains a line break or another control character")
+            ? throw user.CreateKeyError(key, "contains a line break or another control character")
             : value;
 }

@@ -11,9 +11,9 @@ internal static class PemText
 {
     private const byte SequenceTag = 0x30;
 
-    public static string Read(string path) => Of(UserFile.Read(path));
+    public static string Read(string path) => FromBytes(UserFile.Read(path));
 
-    public static string Of(byte[] content)
+    public static string FromBytes(byte[] content)
     {
         using var text = new StreamReader(new MemoryStream(content));
         return content is [SequenceTag, ..] && FindPemLabel(content) is { } label

@@ -57,7 +57,7 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
             bool hasInvalidToken = token is not null && token.Any(char.IsControl);
             if (hasNoCredentials || hasInvalidToken)
             {
-                throw plugin.Failed("returned an ExecCredential without a valid token or client certificate");
+                throw plugin.CreateError("returned an ExecCredential without a valid token or client certificate");
             }
 
             DateTimeOffset expiry = answer.Time("status", "expirationTimestamp") ?? DateTimeOffset.MaxValue;
@@ -76,11 +76,11 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
         }
         catch (JsonException)
         {
-            throw plugin.Failed("did not return an ExecCredential as JSON");
+            throw plugin.CreateError("did not return an ExecCredential as JSON");
         }
         catch (CryptographicException exception)
         {
-            throw plugin.Failed($"returned a client certificate that cannot be used: {exception.Message}");
+            throw plugin.CreateError($"returned a client certificate that cannot be used: {exception.Message}");
         }
     }
 

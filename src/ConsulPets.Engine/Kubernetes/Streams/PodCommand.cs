@@ -27,7 +27,7 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     /// How long a command with <see cref="Input"/> can neither read nor write. It can have been killed with unread
     /// input.
     /// </summary>
-    public TimeSpan LongestSilence { get; init; } = TimeSpan.FromMinutes(3);
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(3);
 
     /// <summary>Runs the command, and returns its output.</summary>
     public async Task<string> ReadAsync(IEnumerable<string> command, CancellationToken cancellationToken)
@@ -58,7 +58,7 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
                 cancellationToken
             );
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            void OnProgress() => cancellation.CancelAfter(Input is null ? Timeout.InfiniteTimeSpan : LongestSilence);
+            void OnProgress() => cancellation.CancelAfter(Input is null ? Timeout.InfiniteTimeSpan : IdleTimeout);
             OnProgress();
             Task sendTask = Input is null
                 ? Task.CompletedTask

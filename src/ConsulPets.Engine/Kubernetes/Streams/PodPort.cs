@@ -40,7 +40,11 @@ internal sealed class PodPort(
         }
         catch (WebSocketException exception)
         {
-            throw PodPortStream.Unreachable(pod, exception.InnerException?.Message ?? exception.Message, exception);
+            throw PodPortStream.CreateUnreachableError(
+                pod,
+                exception.InnerException?.Message ?? exception.Message,
+                exception
+            );
         }
     }
 }

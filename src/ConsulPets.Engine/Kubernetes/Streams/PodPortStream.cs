@@ -40,7 +40,7 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
         set => throw new NotSupportedException();
     }
 
-    public static ConsulPetsException Unreachable(string pod, string problem, Exception? cause = null) =>
+    public static ConsulPetsException CreateUnreachableError(string pod, string problem, Exception? cause = null) =>
         new(
             ErrorId.PodUnreachable,
             $"The port-forward to Pod '{pod}' failed: {problem.Trim().TrimEnd('.')}.",
@@ -162,7 +162,10 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
         if (channel == ErrorChannel && offset < result.Count)
         {
             throw new IOException(
-                Unreachable(pod, Encoding.UTF8.GetString(receiveBuffer, offset, result.Count - offset)).Message
+                CreateUnreachableError(
+                    pod,
+                    Encoding.UTF8.GetString(receiveBuffer, offset, result.Count - offset)
+                ).Message
             );
         }
 

@@ -21,7 +21,7 @@ internal sealed class PodProxyHandler(KubernetesConnection connection, string na
 
         // The API server reports its own errors as Status objects. Consul's errors are plain text.
         string body = await response.Content.ReadAsStringAsync(cancellationToken);
-        if (KubernetesErrors.StatusMessage(body) is not { } problem)
+        if (KubernetesErrors.FindStatusMessage(body) is not { } problem)
         {
             return response;
         }

@@ -167,13 +167,13 @@ internal static class ExpectedObjects
         }
 
         // An older cluster drops optional fields.
-        foreach (string field in item.Optional.Where(field => liveObject?.Json.Find(field.Split('.')) is null))
+        foreach (string field in item.OptionalFields.Where(field => liveObject?.Json.Find(field.Split('.')) is null))
         {
             int lastDot = field.LastIndexOf('.');
             desiredObject.ObjectsAt(field[..lastDot]).Single().Remove(field[(lastDot + 1)..]);
         }
 
-        if (item.Resource != KubernetesResource.Of(workload.Kind))
+        if (item.Resource != KubernetesResource.FromKind(workload.Kind))
         {
             return desiredObject;
         }

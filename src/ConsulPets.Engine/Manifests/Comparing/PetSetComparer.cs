@@ -49,7 +49,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
         foreach ((JsonObject desired, JsonObject? original) in manifest)
         {
             PreparedManifest.CheckNamespace(desired, workload.Namespace);
-            KubernetesResource resource = await cluster.Api.ResourceAsync(
+            KubernetesResource resource = await cluster.Api.GetResourceAsync(
                 (string)desired["apiVersion"]!,
                 (string)desired["kind"]!,
                 cancellationToken

@@ -150,7 +150,7 @@ internal static class PetSetManifest
         }
 
         JsonObject workload = Object(
-            KubernetesResource.Of(specification.Kind),
+            KubernetesResource.FromKind(specification.Kind),
             specification,
             specification.Name,
             new JsonObject { ["spec"] = spec }
@@ -162,7 +162,7 @@ internal static class PetSetManifest
 
         // StatefulSets support minReadySeconds since Kubernetes 1.22, and the retention policy since 1.23.
         return new ManifestObject(
-            KubernetesResource.Of(specification.Kind),
+            KubernetesResource.FromKind(specification.Kind),
             workload,
             isStatefulSet ? ["spec.minReadySeconds", "spec.persistentVolumeClaimRetentionPolicy"] : []
         );
@@ -174,7 +174,7 @@ internal static class PetSetManifest
             ["apiVersion"] = "v1",
             ["kind"] = "PersistentVolumeClaim",
             ["metadata"] = new JsonObject { ["name"] = PetSetVolumes.DataVolume },
-            ["spec"] = KubernetesJson.ClaimSpec(specification.StorageSize, specification.StorageClass),
+            ["spec"] = KubernetesJson.CreateClaimSpec(specification.StorageSize, specification.StorageClass),
         };
 
     // Servers must find each other before they are ready, because they become ready when they vote.

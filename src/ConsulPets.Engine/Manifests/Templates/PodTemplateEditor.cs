@@ -32,7 +32,7 @@ internal static class PodTemplateEditor
             {
                 values[setting] = setting.ToValue(field);
             }
-            else if (setting is { Owner: PodSetting.Container, Form: PodValue.Json })
+            else if (setting is { Owner: PodSetting.Container, Form: PodValueKind.Json })
             {
                 values[setting] = setting.ToValue(new JsonObject());
             }
@@ -56,7 +56,7 @@ internal static class PodTemplateEditor
             JsonObject parent = OwnerOf(newTemplate, setting);
             JsonNode? oldValue = parent[setting.Field];
             JsonNode newValue =
-                setting.Form == PodValue.Entries ? TemplateChange.Merged(oldValue, value) : setting.ToField(value);
+                setting.Form == PodValueKind.Entries ? TemplateChange.Merged(oldValue, value) : setting.ToField(value);
             bool keepsEquivalentImage =
                 setting == PodSetting.Image
                 && !change.RespellsImage
@@ -102,7 +102,7 @@ internal static class PodTemplateEditor
     public static JsonObject Patch(ObservedWorkload workload, JsonObject template) =>
         new()
         {
-            ["apiVersion"] = KubernetesResource.Of(workload.Kind).ApiVersion,
+            ["apiVersion"] = KubernetesResource.FromKind(workload.Kind).ApiVersion,
             ["kind"] = $"{workload.Kind}",
             ["metadata"] = new JsonObject { ["name"] = workload.Name },
             ["spec"] = new JsonObject { ["template"] = template },

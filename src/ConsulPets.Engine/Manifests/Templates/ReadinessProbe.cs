@@ -109,7 +109,7 @@ internal static class ReadinessProbe
     private static string BuildVoterScript(string request, string tokenFiles) =>
         UnsetProxyLine
         + ShellScript
-            .Command("ready-when-voting.sh")
+            .ReadWithoutComments("ready-when-voting.sh")
             .Replace("@TOKEN_FILES@", tokenFiles, StringComparison.Ordinal)
             .Replace("@VOTE@", ConsulContainer.Vote, StringComparison.Ordinal)
             .Replace("@REQUEST@", request, StringComparison.Ordinal);

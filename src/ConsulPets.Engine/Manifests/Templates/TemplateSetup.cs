@@ -135,7 +135,7 @@ internal static class TemplateSetup
             : SortKeys(node)!.ToJsonString(JsonObjects.Readable);
 
     private static IEnumerable<SetupKey> GetKeys(PodSetting setting, JsonNode value) =>
-        setting.Form == PodValue.Entries
+        setting.Form == PodValueKind.Entries
             ? value.AsObject().Select(entry => new SetupKey(setting.Noun, entry.Key))
             : [new SetupKey(setting.Noun)];
 

@@ -12,7 +12,7 @@ namespace ConsulPets.Engine.Manifests;
 internal sealed partial class ManifestJson(ManifestErrors errors)
 {
     public static JsonElement Element(ManifestNode node, ManifestErrors errors) =>
-        JsonWriting.Element(writer => new ManifestJson(errors).Write(node, writer));
+        JsonWriting.CreateElement(writer => new ManifestJson(errors).Write(node, writer));
 
     private void Write(ManifestNode node, Utf8JsonWriter writer)
     {

@@ -70,7 +70,7 @@ internal sealed class TemplateReferences(JsonElement workload)
     /// Returns whether a disruption budget selects the Pods. Kubernetes evicts no Pod that two budgets select.
     /// </summary>
     public bool IsLimitedBy(JsonElement budget, string policyVersion) =>
-        PlacementReader.Budget(budget, policyVersion).Selector is { } selector && selector.Fits(labels);
+        PlacementReader.Budget(budget, policyVersion).Selector is { } selector && selector.Matches(labels);
 
     private IEnumerable<JsonElement> VolumeSources =>
         podSpec.Items("volumes").SelectMany(static volume => volume.Items("projected", "sources").Append(volume));

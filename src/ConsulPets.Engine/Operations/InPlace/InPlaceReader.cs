@@ -119,7 +119,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             : cluster.TryAsync(
                 "cannot try a new Pod",
                 () =>
-                    cluster.Api.TryOutCreateAsync(
+                    cluster.Api.DryRunCreateAsync(
                         KubernetesResource.Pods,
                         ReturnReader.Pod(workload, workloadJson, desiredTemplate),
                         cancellationToken

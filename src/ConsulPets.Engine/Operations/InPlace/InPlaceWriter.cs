@@ -101,7 +101,7 @@ internal sealed class InPlaceWriter(
 
         if (change.Update.NeedsFiles)
         {
-            List<string> arguments = [ShellScript.Command("wait-for-files.sh"), "sh"];
+            List<string> arguments = [ShellScript.ReadWithoutComments("wait-for-files.sh"), "sh"];
             foreach ((string folder, string digest) in change.Folders)
             {
                 arguments.Add(folder);

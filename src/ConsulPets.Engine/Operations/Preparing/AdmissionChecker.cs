@@ -178,7 +178,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
     private Task<JsonElement?> DryRunCreateAsync(JsonObject pod, CancellationToken cancellationToken) =>
         cluster.TryAsync(
             "cannot try a new Pod",
-            () => cluster.Api.TryOutCreateAsync(KubernetesResource.Pods, pod, cancellationToken),
+            () => cluster.Api.DryRunCreateAsync(KubernetesResource.Pods, pod, cancellationToken),
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );

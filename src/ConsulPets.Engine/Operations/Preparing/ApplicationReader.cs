@@ -17,7 +17,7 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
         var reader = new LargeReader(cluster, set);
         var services = new Dictionary<string, IReadOnlyList<string>>();
         IEnumerable<string> removedServers = stops.Keys.Where(server => stops[server] == ServerStop.ForGood);
-        foreach (string server in removedServers.Order(PetNameOrder.Instance))
+        foreach (string server in removedServers.Order(PodNameComparer.Instance))
         {
             services[server] = await reader.ReadOptionalAsync(
                 $"services of {server}",

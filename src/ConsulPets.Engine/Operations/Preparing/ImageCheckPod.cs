@@ -38,7 +38,7 @@ internal static class ImageCheckPod
             [
                 "sh",
                 "-c",
-                ShellScript.Command("image-check.sh"),
+                ShellScript.ReadWithoutComments("image-check.sh"),
                 "sh",
                 ConsulSigns.ProgramOf(server),
                 .. ConsulContainer.ConfigurationPaths(server),

@@ -50,5 +50,5 @@ internal static class MemoryReader
         return new LowerMemoryLimit(newLimit, [.. loads.OfType<ObservedLoad>()]);
     }
 
-    private static long? FindLimit(ServerSetup setup) => Quantity.Bytes(setup[SetupKey.MemoryLimit]);
+    private static long? FindLimit(ServerSetup setup) => Quantity.ParseBytes(setup[SetupKey.MemoryLimit]);
 }

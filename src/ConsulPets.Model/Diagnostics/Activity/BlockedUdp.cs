@@ -47,7 +47,7 @@ internal static partial class BlockedUdp
         }
 
         // A member that receives no UDP gets no answers either, so it is a part of each pair.
-        string[] members = [.. pairs.SelectMany(static pair => pair).Distinct().Order(PetNameOrder.Instance)];
+        string[] members = [.. pairs.SelectMany(static pair => pair).Distinct().Order(PodNameComparer.Instance)];
         string[] membersInAllPairs = [.. members.Where(member => pairs.All(pair => pair.Contains(member)))];
         int port = set.Servers.Max(static server => server.Number("SerfPortLAN")) ?? 8301;
         string problem = membersInAllPairs is [var blockedMember]

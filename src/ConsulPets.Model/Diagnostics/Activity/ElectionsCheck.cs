@@ -59,7 +59,7 @@ internal static class ElectionsCheck
             return CheckVerdict.Passed("No repeated elections in the last hour, apart from restarts and transfers.");
         }
 
-        string[] leaders = [.. losses.Select(static loss => loss.Leader).Distinct().Order(PetNameOrder.Instance)];
+        string[] leaders = [.. losses.Select(static loss => loss.Leader).Distinct().Order(PodNameComparer.Instance)];
         string minutes = Phrases.Count((int)Math.Ceiling((set.Taken - losses[0].Time).TotalMinutes), "minute");
         string detail =
             $"{Phrases.Count(losses.Length, "election")} in {minutes} without a restart, "

@@ -23,7 +23,9 @@ internal static class BudgetChecks
 
         ObservedBudget[] budgets =
         [
-            .. allBudgets.Where(budget => budget.Selector is not null && budget.Selector.Fits(workload.TemplateLabels)),
+            .. allBudgets.Where(budget =>
+                budget.Selector is not null && budget.Selector.Matches(workload.TemplateLabels)
+            ),
         ];
         if (budgets.Length == 0)
         {
@@ -188,11 +190,11 @@ internal static class BudgetChecks
     }
 
     private static bool Protects(ObservedBudget budget, ObservedNeighbor neighbor) =>
-        budget.Selector!.Fits(neighbor.Workload.TemplateLabels);
+        budget.Selector!.Matches(neighbor.Workload.TemplateLabels);
 
     // With a budget for each set, a drain can stop a server of each at the same time.
     private static CheckVerdict? CheckNeighborsAreProtected(CheckSubject subject, ObservedBudget budget) =>
-        subject.Observation.SetsInNamespace.All(set => budget.Selector!.Fits(set.TemplateLabels))
+        subject.Observation.SetsInNamespace.All(set => budget.Selector!.Matches(set.TemplateLabels))
             ? null
             : CheckVerdict.Warning(
                 $"'{budget.Name}' does not protect the other servers of the Consul cluster, "
@@ -209,7 +211,7 @@ internal static class BudgetChecks
             return null;
         }
 
-        var commonSelector = LabelSelector.ForAll([.. sets.Select(static set => set.SelectedLabels)]);
+        var commonSelector = LabelSelector.FindCommonSelector([.. sets.Select(static set => set.SelectedLabels)]);
         if (commonSelector is not { Requirements: [var requirement] })
         {
             return null;

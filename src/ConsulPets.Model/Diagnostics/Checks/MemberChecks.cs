@@ -272,7 +272,7 @@ internal static class MemberChecks
 
         ObservedMember[] membersWithSameId =
         [
-            .. duplicate.OrderBy(static member => member.Name, PetNameOrder.Instance),
+            .. duplicate.OrderBy(static member => member.Name, PodNameComparer.Instance),
         ];
         string[] names = [.. membersWithSameId.Select(static member => member.Name)];
         return CheckVerdict.Failed(
@@ -318,7 +318,7 @@ internal static class MemberChecks
         }
 
         // A server outside the set can return. Only its owner knows.
-        return PetName.Ordinal(member.Name, subject.Name) is { } ordinal && subject.Workload.Wants(ordinal)
+        return PodNaming.ParseOrdinal(member.Name, subject.Name) is { } ordinal && subject.Workload.Wants(ordinal)
             ? subject.SuggestWait()
             : SuggestShowMembers(subject, [member]);
     }
@@ -339,7 +339,7 @@ internal static class MemberChecks
         bool CanBeExternalServer(StalePet entry) =>
             entry is { Kind: StalePetKind.Member, MemberStatus: nameof(ConsulMemberStatus.Failed) }
             && set.Workload.Kind == PetSetKind.StatefulSet
-            && !set.Claims.Any(claim => claim.Ordinal == PetName.Ordinal(entry.Name, set.Workload.Name));
+            && !set.Claims.Any(claim => claim.Ordinal == PodNaming.ParseOrdinal(entry.Name, set.Workload.Name));
     }
 
     private static Suggestion.Show SuggestShowMembers(CheckSubject subject, IEnumerable<ObservedMember> members)

@@ -251,7 +251,7 @@ internal static class UpdateChecks
             .. servers
                 .Select(subject.Matcher.Pod)
                 .OfType<ObservedPod>()
-                .OrderByDescending(static pod => pod.Name, PetNameOrder.Instance),
+                .OrderByDescending(static pod => pod.Name, PodNameComparer.Instance),
         ];
         if (pods.Length == 0 || FindOutdatedPods(subject.Observation).Count > 0)
         {

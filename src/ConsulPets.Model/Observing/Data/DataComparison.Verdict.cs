@@ -32,7 +32,7 @@ internal sealed partial record DataComparison
     /// The servers that lack data. A server that has only assigned other virtual IP addresses is not among them.
     /// </summary>
     public IReadOnlyList<string> Incomplete =>
-        [.. Losses.Select(static gap => gap.Server).Distinct().Order(PetNameOrder.Instance)];
+        [.. Losses.Select(static gap => gap.Server).Distinct().Order(PodNameComparer.Instance)];
 
     /// <summary>The servers that are certainly right: they lack nothing, and cannot have missed a deletion.</summary>
     public IEnumerable<string> Whole => Compared.Except(Incomplete).Where(server => !IsOutvoted(server));

@@ -41,7 +41,7 @@ internal static class AutopilotProjection
             [
                 .. servers
                     .Select(server => server.NodeId == unreportedLeaderId ? server with { IsLeader = true } : server)
-                    .OrderBy(static server => server.Name, PetNameOrder.Instance),
+                    .OrderBy(static server => server.Name, PodNameComparer.Instance),
             ],
         };
 

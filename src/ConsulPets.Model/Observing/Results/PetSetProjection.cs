@@ -105,7 +105,7 @@ internal static class PetSetProjection
         );
         string? datacenter = consul.Members.Count > 0 ? consul.Members[0].Datacenter : null;
         IReadOnlyList<ObservedMember> members = (wan ? consul.WanMembers : consul.Members) ?? [];
-        return [.. members.OrderBy(static member => member.Name, PetNameOrder.Instance).Select(ToMember)];
+        return [.. members.OrderBy(static member => member.Name, PodNameComparer.Instance).Select(ToMember)];
 
         ConsulMember ToMember(ObservedMember member)
         {
@@ -166,7 +166,7 @@ internal static class PetSetProjection
         return
         [
             .. (consul.Peers ?? [])
-                .OrderBy(static peer => peer.Name, PetNameOrder.Instance)
+                .OrderBy(static peer => peer.Name, PodNameComparer.Instance)
                 .Select(peer => new ConsulRaftPeer
                 {
                     Name = peer.Name,
@@ -257,6 +257,8 @@ internal static class PetSetProjection
     // A Pod can mount other claims too.
     private static string? FindDataClaim(ObservedWorkload workload, ObservedPod pod) =>
         pod.Claims.FirstOrDefault(claim =>
-            workload.ClaimTemplates.Any(template => PetName.ClaimOrdinal(claim, template, workload.Name) is not null)
+            workload.ClaimTemplates.Any(template =>
+                PodNaming.ParseClaimOrdinal(claim, template, workload.Name) is not null
+            )
         ) ?? pod.Claims.FirstOrDefault();
 }

@@ -19,7 +19,7 @@ internal sealed record JoinName(string Host, string? Service, bool NamesPod, boo
 
         string host = address.Split(':')[0];
         string[] labels = host.Split('.');
-        bool namesPod = PetName.Ordinal(labels[0], workload.Name) is not null;
+        bool namesPod = PodNaming.ParseOrdinal(labels[0], workload.Name) is not null;
         string[] serviceLabels = namesPod ? labels[1..] : labels;
         if (serviceLabels.Length == 0)
         {

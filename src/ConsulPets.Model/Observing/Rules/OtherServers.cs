@@ -34,5 +34,8 @@ internal static class OtherServers
 
     private static bool IsFailedServerOfSet(ObservedMember member, ObservedWorkload workload) =>
         member.Status == ConsulMemberStatus.Failed
-        && (PetName.Ordinal(member.Name, workload.Name) is not null || PetName.CanBelongTo(member.Name, workload));
+        && (
+            PodNaming.ParseOrdinal(member.Name, workload.Name) is not null
+            || PodNaming.CanBelongTo(member.Name, workload)
+        );
 }

@@ -16,7 +16,7 @@ internal static class PlacementRules
             node.Labels.GetValueOrDefault(label.Key) == label.Value
         );
         bool matchesAffinity =
-            placement.NodeAffinity.Count == 0 || placement.NodeAffinity.Any(term => term.Fits(node.Labels));
+            placement.NodeAffinity.Count == 0 || placement.NodeAffinity.Any(term => term.Matches(node.Labels));
         return matchesSelector && matchesAffinity && node.Taints.All(taint => AllowsPods(taint, placement));
     }
 

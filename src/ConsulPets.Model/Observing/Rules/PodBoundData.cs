@@ -21,7 +21,7 @@ internal sealed class PodBoundData
 
     public PodBoundData(IReadOnlyList<ObservedPod> pods, IReadOnlyList<ObservedClaim> claims)
     {
-        ObservedPod[] sortedPods = [.. pods.OrderBy(static pod => pod.Name, PetNameOrder.Instance)];
+        ObservedPod[] sortedPods = [.. pods.OrderBy(static pod => pod.Name, PodNameComparer.Instance)];
         ObservedPod[] podsWithPersistentData =
         [
             .. sortedPods.Where(static pod => pod is { KeepsData: true, HasTemporaryFolder: false }),

@@ -100,7 +100,7 @@ internal static class StaleRules
             return false;
         }
 
-        int? ordinal = PetName.Ordinal(member.Name, observation.Workload.Name);
+        int? ordinal = PodNaming.ParseOrdinal(member.Name, observation.Workload.Name);
         if (ordinal is not null && observation.Claims.Any(claim => claim.Ordinal == ordinal))
         {
             return false;
@@ -113,7 +113,9 @@ internal static class StaleRules
     private static bool HaveSimilarAddresses(ObservedMember first, ObservedMember second)
     {
         var address = NetworkAddress.Parse(first.Address);
-        return first.Port == second.Port && address is not null && address.IsNear(NetworkAddress.Parse(second.Address));
+        return first.Port == second.Port
+            && address is not null
+            && address.IsInSameNetwork(NetworkAddress.Parse(second.Address));
     }
 
     // Two StatefulSets of one name, for example in two Kubernetes clusters, can share the ordinals of a Consul cluster.
@@ -125,13 +127,13 @@ internal static class StaleRules
         );
 
     private static bool HasUnusedOrdinal(string name, ObservedWorkload workload) =>
-        PetName.Ordinal(name, workload.Name) is { } ordinal && !workload.Wants(ordinal);
+        PodNaming.ParseOrdinal(name, workload.Name) is { } ordinal && !workload.Wants(ordinal);
 
     private static bool IsUnusedName(string name, ObservedWorkload workload) =>
         workload.Kind switch
         {
             // With the host's network, a member has the name of its node, and the DaemonSet can return to that node.
-            PetSetKind.DaemonSet => !workload.HostNetwork && PetName.IsFromDaemonSet(name, workload.Name),
+            PetSetKind.DaemonSet => !workload.HostNetwork && PodNaming.IsFromDaemonSet(name, workload.Name),
             _ => HasUnusedOrdinal(name, workload),
         };
 

@@ -31,7 +31,7 @@ internal sealed class Survivors
         [
             .. FindRecoverableServers(set)
                 .Except(set.LostServers, StringComparer.OrdinalIgnoreCase)
-                .Order(PetNameOrder.Instance),
+                .Order(PodNameComparer.Instance),
         ];
     }
 

@@ -41,7 +41,7 @@ internal static class Dependents
     private static bool IsAddressOfSet(ObservedWorkload set, string address, string defaultNamespace)
     {
         string[] labels = address.Split(':')[0].Split('.');
-        bool startsWithPodName = labels.Length > 1 && PetName.Ordinal(labels[0], set.Name) is not null;
+        bool startsWithPodName = labels.Length > 1 && PodNaming.ParseOrdinal(labels[0], set.Name) is not null;
         if (startsWithPodName)
         {
             labels = labels[1..];

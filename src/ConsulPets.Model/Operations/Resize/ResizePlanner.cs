@@ -155,7 +155,7 @@ internal static class ResizePlanner
         bool isConfirmed =
             view.Operation.ConfirmedClaims is null || view.Operation.ConfirmedClaims.Contains(claim.Name);
         bool isFromTemplate = view.Workload.ClaimTemplates.Any(template =>
-            PetName.ClaimOrdinal(claim.Name, template, view.Workload.Name) == ordinal
+            PodNaming.ParseClaimOrdinal(claim.Name, template, view.Workload.Name) == ordinal
         );
         return isOfRemovedServer && isConfirmed && isFromTemplate;
     }

@@ -32,7 +32,7 @@ internal sealed record RolloutChange(
             orderby displayRank
             select affectedServers.Key with
             {
-                Servers = [.. affectedServers.Order(PetNameOrder.Instance)],
+                Servers = [.. affectedServers.Order(PodNameComparer.Instance)],
             },
         ];
 

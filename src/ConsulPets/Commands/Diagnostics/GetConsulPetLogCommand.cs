@@ -128,7 +128,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Severity > level);
 
     private static bool IsExpectedServer(string name, ObservedWorkload set) =>
-        Kubernetes.PetName.Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
+        Kubernetes.PodNaming.ParseOrdinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
 
     // If no pet set has the name, the user might mean a server.
     private async Task<(ObservedWorkload Set, string? Server)> ResolveSetOrServerAsync(
@@ -148,7 +148,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
                 null,
                 StopToken
             );
-            if (sets.FirstOrDefault(set => PetName.CanBelongTo(reference.Name, set)) is { } owner)
+            if (sets.FirstOrDefault(set => PodNaming.CanBelongTo(reference.Name, set)) is { } owner)
             {
                 return (owner, reference.Name);
             }

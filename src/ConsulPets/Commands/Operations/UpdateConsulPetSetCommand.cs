@@ -244,7 +244,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
 
         string applyCommand = workload.Scope.FormatCommand(
-            $"kubectl patch {KubernetesResource.Of(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml"
+            $"kubectl patch {KubernetesResource.FromKind(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml"
         );
         string nextStep = workload.Controller is null
             ? $"To apply it, run: {applyCommand}"

@@ -19,7 +19,7 @@ internal static class JsonValues
         ?? JsonSerializer.Serialize(Element(value, parameter), SerializerOptions);
 
     public static JsonElement Element(object value, string parameter) =>
-        JsonWriting.Element(writer => Write(writer, value, parameter, 0));
+        JsonWriting.CreateElement(writer => Write(writer, value, parameter, 0));
 
     /// <summary>Returns labels, sorted by name.</summary>
     public static IReadOnlyDictionary<string, string> Map(Hashtable table)

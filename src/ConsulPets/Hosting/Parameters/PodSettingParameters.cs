@@ -23,7 +23,7 @@ internal static class PodSettingParameters
 
     /// <summary>Returns what the plan says about the values.</summary>
     public static IEnumerable<string> Notes(TemplateChange change) =>
-        Quantity.RequestNotes(change.Values.GetValueOrDefault(PodSetting.Resources));
+        Quantity.DescribeMistypedRequests(change.Values.GetValueOrDefault(PodSetting.Resources));
 
     private static TemplateChange Read(Func<string, object?> getArgument, bool isNew)
     {
@@ -49,9 +49,13 @@ internal static class PodSettingParameters
     private static JsonNode ToJson(PodSetting setting, object argument, bool isNew) =>
         setting.Form switch
         {
-            PodValue.Text => JsonValue.Create((string)argument),
-            PodValue.Entries when !isNew => JsonSerializer.SerializeToNode(JsonValues.Changes((Hashtable)argument))!,
-            PodValue.Entries or PodValue.Map => JsonSerializer.SerializeToNode(JsonValues.Map((Hashtable)argument))!,
+            PodValueKind.Text => JsonValue.Create((string)argument),
+            PodValueKind.Entries when !isNew => JsonSerializer.SerializeToNode(
+                JsonValues.Changes((Hashtable)argument)
+            )!,
+            PodValueKind.Entries or PodValueKind.Map => JsonSerializer.SerializeToNode(
+                JsonValues.Map((Hashtable)argument)
+            )!,
             _ => ParseAndValidate(setting, argument),
         };
 

@@ -1,11 +1,11 @@
 namespace ConsulPets.Kubernetes;
 
 /// <summary>Sorts <c>consul-2</c> before <c>consul-10</c>.</summary>
-internal sealed class PetNameOrder : IComparer<string>
+internal sealed class PodNameComparer : IComparer<string>
 {
-    public static readonly PetNameOrder Instance = new();
+    public static readonly PodNameComparer Instance = new();
 
-    private PetNameOrder() { }
+    private PodNameComparer() { }
 
     public int Compare(string? x, string? y)
     {

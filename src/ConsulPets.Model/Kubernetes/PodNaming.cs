@@ -4,12 +4,12 @@ using System.Globalization;
 namespace ConsulPets.Kubernetes;
 
 /// <summary>The names that Kubernetes gives to Pods and claims.</summary>
-internal static class PetName
+internal static class PodNaming
 {
     private static readonly SearchValues<char> SafeAlphabet = SearchValues.Create("bcdfghjklmnpqrstvwxz2456789");
 
     /// <summary>Returns 2 for <c>consul-2</c>. Null if the name does not belong to the StatefulSet.</summary>
-    public static int? Ordinal(string pod, string set)
+    public static int? ParseOrdinal(string pod, string set)
     {
         bool hasSetPrefix =
             pod.Length > set.Length + 1 && pod.StartsWith(set, StringComparison.Ordinal) && pod[set.Length] == '-';
@@ -17,9 +17,9 @@ internal static class PetName
     }
 
     /// <summary>Returns 2 for <c>data-consul-2</c>. Null if the name does not belong to the claim template.</summary>
-    public static int? ClaimOrdinal(string claim, string template, string set)
+    public static int? ParseClaimOrdinal(string claim, string template, string set)
     {
-        return Ordinal(claim, $"{template}-{set}");
+        return ParseOrdinal(claim, $"{template}-{set}");
     }
 
     /// <summary>
@@ -38,19 +38,19 @@ internal static class PetName
     public static bool CanBelongTo(string name, ObservedWorkload set) =>
         set.Kind == PetSetKind.DaemonSet
             ? IsFromDaemonSet(name, set.Name)
-            : Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
+            : ParseOrdinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
 
     /// <summary>
     /// Returns <c>consul</c> for <c>consul-0</c> and <c>consul-1</c>. Null if the names do not belong to one
     /// StatefulSet.
     /// </summary>
-    public static string? SetOf(IReadOnlyCollection<string> pods)
+    public static string? FindSetName(IReadOnlyCollection<string> pods)
     {
         string[] sets =
         [
             .. pods.Select(static pod => pod[..Math.Max(pod.LastIndexOf('-'), 0)]).Distinct(StringComparer.Ordinal),
         ];
-        return sets is [{ Length: > 0 } set] && pods.All(pod => Ordinal(pod, set) is not null) ? set : null;
+        return sets is [{ Length: > 0 } set] && pods.All(pod => ParseOrdinal(pod, set) is not null) ? set : null;
     }
 
     // Ordinals have no leading zeros.

@@ -4,7 +4,7 @@ namespace ConsulPets.Engine.Kubernetes;
 /// Lets a change refuse each of its requests to Kubernetes and to Consul at the last moment, also those that it cannot
 /// cancel.
 /// </summary>
-internal static class RequestGuard
+internal static class RequestPrecondition
 {
     private static readonly AsyncLocal<Action?> Current = new();
 
@@ -12,5 +12,5 @@ internal static class RequestGuard
     public static void Set(Action check) => Current.Value = check;
 
     /// <exception cref="ConsulPetsException">The check refuses the request.</exception>
-    public static void Pass() => Current.Value?.Invoke();
+    public static void Enforce() => Current.Value?.Invoke();
 }
