@@ -24,7 +24,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     /// <summary>Whether ACLs are known to hide none of the nodes and instances that were read.</summary>
     public bool IsComplete => reportsAclFiltering == true && !IsFiltered;
 
-    public async Task<IReadOnlyList<VirtualNode>> NodesAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<VirtualNode>> ReadNodesAsync(CancellationToken cancellationToken)
     {
         reportsAclFiltering ??= await agent.CanDetectFilteringAsync(set.Consul!.Members, cancellationToken);
         (JsonElement list, bool isFiltered) = await reader.ReadAsync(
@@ -106,13 +106,13 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             name,
             node.Text("Address"),
             node.Number("ModifyIndex") ?? 0,
-            [.. list.Items("Services").Select(Instance)],
+            [.. list.Items("Services").Select(ParseInstance)],
             isComplete
         );
     }
 
     /// <summary>Returns the tokens that Pods of this cluster got by a login.</summary>
-    public async Task<IReadOnlyList<LoginToken>> TokensAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<LoginToken>> ReadPodTokensAsync(CancellationToken cancellationToken)
     {
         var tokens = new List<LoginToken>();
         foreach (JsonElement authMethod in await agent.ReadKubernetesAuthMethodsAsync(cancellationToken))
@@ -127,7 +127,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             }
 
             // A global token can come from a method with the same name in another datacenter.
-            IEnumerable<LoginToken> methodTokens = await LoginsAsync(method, cancellationToken);
+            IEnumerable<LoginToken> methodTokens = await ReadLoginTokensAsync(method, cancellationToken);
             tokens.AddRange(methodTokens.Where(static token => token is { IsGlobal: false, IsShared: false }));
         }
 
@@ -135,7 +135,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     }
 
     /// <summary>Returns the tokens of an auth method that name a Pod, an API gateway, or a component.</summary>
-    public async Task<IEnumerable<LoginToken>> LoginsAsync(string method, CancellationToken cancellationToken)
+    public async Task<IEnumerable<LoginToken>> ReadLoginTokensAsync(string method, CancellationToken cancellationToken)
     {
         cluster.OnWaiting?.Invoke($"reading the tokens of the auth method '{method}'");
         (IReadOnlyList<TokenEntry> entries, DateTimeOffset now) = await reader.ReadAsync(
@@ -144,10 +144,10 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             consul => consul.ReadTokensAsync(method, stale, cancellationToken),
             cancellationToken
         );
-        return entries.Select(entry => Login(entry, now)).OfType<LoginToken>();
+        return entries.Select(entry => ParseLoginToken(entry, now)).OfType<LoginToken>();
     }
 
-    public static ServiceInstance Instance(JsonElement service)
+    public static ServiceInstance ParseInstance(JsonElement service)
     {
         JsonElement meta = service.Find("Meta") ?? default;
         bool belongsToPod =
@@ -167,7 +167,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     }
 
     /// <summary>Returns null unless the token names a Pod, an API gateway, or a component.</summary>
-    public static LoginToken? Login(TokenEntry entry, DateTimeOffset now)
+    public static LoginToken? ParseLoginToken(TokenEntry entry, DateTimeOffset now)
     {
         try
         {
@@ -179,7 +179,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
 
             NamedPod? pod = NamedPod.Parse(meta.Text("pod"), meta.Text("pod-uid"));
             NamedPod? gateway = NamedPod.Parse(meta.Text("gateway"), null);
-            NamedPod? owner = pod ?? gateway ?? NamedPod.OfComponent(meta.Text("component"));
+            NamedPod? owner = pod ?? gateway ?? NamedPod.FromComponent(meta.Text("component"));
             if (owner is null)
             {
                 return null;

@@ -68,7 +68,7 @@ internal sealed class InventoryReader(ClusterConnection cluster)
 
         return new Inventory(pods, nodes)
         {
-            Ended = endedPodUids,
+            EndedPodUids = endedPodUids,
             Agents = agents,
             PodNetworks = networks,
             NodeAddresses = addresses,
@@ -119,7 +119,7 @@ internal sealed class InventoryReader(ClusterConnection cluster)
 
         var pods = new Dictionary<string, string> { [pod.FullName] = item.Uid() };
         HashSet<string> endedPodUids = HasEnded(item) ? [item.Uid()] : [];
-        return new Inventory(pods, new HashSet<string>()) { Ended = endedPodUids };
+        return new Inventory(pods, new HashSet<string>()) { EndedPodUids = endedPodUids };
     }
 
     /// <summary>

@@ -73,10 +73,10 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
             );
         }
 
-        return [.. leftovers.Where(ShouldList).Select(static leftover => leftover.Item)];
+        return [.. leftovers.Where(ShouldList).Select(static leftover => leftover.CreateItem)];
     }
 
-    private bool ShouldList(Leftover leftover) => leftover.IsOurs || isOnlyCluster;
+    private bool ShouldList(Leftover leftover) => leftover.IsFromThisCluster || isOnlyCluster;
 
     private async Task<IReadOnlyList<Leftover>> FindOnceAsync(
         ObservedWorkload workload,
@@ -91,12 +91,12 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
             stale: ReadOrder.Healthy(set).Length > 0
         );
         IReadOnlyList<VirtualNode> nodes = kinds.Any(static kind => kind is StalePetKind.Service or StalePetKind.Node)
-            ? await catalog.NodesAsync(cancellationToken)
+            ? await catalog.ReadNodesAsync(cancellationToken)
             : [];
         IReadOnlyList<LoginToken> tokens = [];
         try
         {
-            tokens = kinds.Contains(StalePetKind.Token) ? await catalog.TokensAsync(cancellationToken) : [];
+            tokens = kinds.Contains(StalePetKind.Token) ? await catalog.ReadPodTokensAsync(cancellationToken) : [];
         }
         catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.PermissionDenied)
         {
@@ -104,7 +104,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
         }
 
         isFiltered |= catalog.IsFiltered || set.Consul!.FilteredByAcls;
-        bool hasClients = kinds.Contains(StalePetKind.Client) && LeftoverRules.FailedClients(set).Any();
+        bool hasClients = kinds.Contains(StalePetKind.Client) && LeftoverRules.GetFailedClients(set).Any();
         if (nodes.Count + tokens.Count == 0 && !hasClients)
         {
             return [];

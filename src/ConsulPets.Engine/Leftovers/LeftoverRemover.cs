@@ -184,19 +184,21 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
 
     private static bool IsStillDead(ObservedMember member, PetSetObservation observation, Inventory inventory) =>
         member.Status == ConsulMemberStatus.Left
-        || LeftoverRules.Clients(observation, inventory).Any(leftover => leftover.Item.Name == member.Name);
+        || LeftoverRules
+            .FindStaleClients(observation, inventory)
+            .Any(leftover => leftover.CreateItem.Name == member.Name);
 
     private static bool IsSameInstance(ServiceInstance instance, StalePet item) =>
         instance.Id == item.Name && instance.Pod?.FullName == item.Pod;
 
     private async Task<HashSet<string>> ReadAccessorIdsAsync(CancellationToken cancellationToken) =>
-        tokens ??= [.. (await catalog.TokensAsync(cancellationToken)).Select(static token => token.AccessorId)];
+        tokens ??= [.. (await catalog.ReadPodTokensAsync(cancellationToken)).Select(static token => token.AccessorId)];
 
     private async Task EnsurePodIsDeadAsync(StalePet item, CancellationToken cancellationToken)
     {
         NamedPod pod = NamedPod.Parse(item.Pod, item.PodUid) ?? throw CreateNotStaleError(item, "it names no Pod");
         Inventory podInventory = await kubernetes.ReadAsync(pod, cancellationToken);
-        if (LeftoverRules.Reason(pod, podInventory) is null)
+        if (LeftoverRules.FindStaleReason(pod, podInventory) is null)
         {
             throw CreateNotStaleError(item, $"the Pod {pod.FullName} exists");
         }

@@ -93,7 +93,7 @@ internal sealed class MeshPodReader
             LoginDatacenter = FindOption(arguments, "-login-datacenter")
                 ?? FindVariable(client, "CONSUL_LOGIN_DATACENTER"),
             Gateway = gateway,
-            Component = NamedPod.OfComponent(login.GetValueOrDefault("component")),
+            Component = NamedPod.FromComponent(login.GetValueOrDefault("component")),
             HasNamelessToken = namesPod && login["pod"].EndsWith('/'),
             Service = pod.TextOrNull("metadata", "annotations", "consul.hashicorp.com/kubernetes-service"),
             Started = status.Time("state", "running", "startedAt"),

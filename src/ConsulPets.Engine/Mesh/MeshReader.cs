@@ -311,7 +311,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         IEnumerable<string> methodNames = methods.Select(static method => method.Text("Name"));
         foreach (string method in methodNames.Where(name => usedMethods.Contains(name) || !view.HasAllPods))
         {
-            tokens.AddRange(await catalog.LoginsAsync(method, cancellationToken));
+            tokens.AddRange(await catalog.ReadLoginTokensAsync(method, cancellationToken));
         }
 
         return view with
@@ -326,7 +326,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<VirtualNode> nodes = await catalog.NodesAsync(cancellationToken);
+        IReadOnlyList<VirtualNode> nodes = await catalog.ReadNodesAsync(cancellationToken);
         if (!catalog.IsComplete)
         {
             return null;

@@ -109,7 +109,7 @@ internal sealed class LoginReader(ServiceReads reads)
             "acl:read",
             list =>
                 list.Items()
-                    .Select(token => CatalogEntries.Login(token.Deserialize<TokenEntry>()!, view.Set.Taken))
+                    .Select(token => CatalogEntries.ParseLoginToken(token.Deserialize<TokenEntry>()!, view.Set.Taken))
                     .OfType<LoginToken>()
                     .ToArray()
         );
@@ -126,7 +126,7 @@ internal sealed class LoginReader(ServiceReads reads)
         var tokens = new List<LoginToken>();
         foreach (string method in AuthMethods.UsedIn(mesh))
         {
-            IEnumerable<LoginToken> methodTokens = await catalog.LoginsAsync(method, cancellationToken);
+            IEnumerable<LoginToken> methodTokens = await catalog.ReadLoginTokensAsync(method, cancellationToken);
             tokens.AddRange(methodTokens.Where(token => names.Contains(token.Pod.FullName)));
         }
 

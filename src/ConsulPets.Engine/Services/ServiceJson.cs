@@ -11,7 +11,7 @@ internal static class ServiceJson
     public static CatalogInstance Instance(JsonElement entry, string? datacenter)
     {
         JsonElement service = entry.Find("Service") ?? default;
-        ServiceInstance instance = CatalogEntries.Instance(service);
+        ServiceInstance instance = CatalogEntries.ParseInstance(service);
         return new CatalogInstance(
             instance.Id,
             entry.Text("Node", "Node"),

@@ -161,7 +161,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
                         Local: true,
                         snapshotTime ?? DateTimeOffset.MaxValue
                     );
-                    if (CatalogEntries.Login(entry, entry.CreateTime) is { } login)
+                    if (CatalogEntries.ParseLoginToken(entry, entry.CreateTime) is { } login)
                     {
                         Tokens.Add(login);
                     }
@@ -169,7 +169,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
                 case SnapshotRecordType.Register:
                     JsonElement service = default;
                     reader.Fields(name => name == "Service" ? service = ReadFields(reader, "Meta") : null);
-                    if (CatalogEntries.Instance(service).Pod is { } pod)
+                    if (CatalogEntries.ParseInstance(service).Pod is { } pod)
                     {
                         Registered.Add(pod);
                     }

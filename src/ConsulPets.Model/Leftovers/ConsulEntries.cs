@@ -29,7 +29,7 @@ internal sealed record NamedPod(string Namespace, string Name, string? Uid)
     }
 
     /// <summary>Returns the name that the Pods of a component of the chart share. No Pod can have this name.</summary>
-    public static NamedPod? OfComponent(string? component) =>
+    public static NamedPod? FromComponent(string? component) =>
         string.IsNullOrEmpty(component) ? null : new("(component)", component, null);
 }
 
@@ -84,7 +84,7 @@ internal sealed record ConsulEntries(IReadOnlyList<VirtualNode> Nodes, IReadOnly
 internal sealed record Inventory(IReadOnlyDictionary<string, string> Pods, IReadOnlySet<string> Nodes)
 {
     /// <summary>The UIDs of the Pods in the phase Succeeded or Failed, which never run again.</summary>
-    public IReadOnlySet<string> Ended { get; init; } = new HashSet<string>();
+    public IReadOnlySet<string> EndedPodUids { get; init; } = new HashSet<string>();
 
     /// <summary>The Pods that contain a Consul agent. Only read if a client has failed.</summary>
     public IReadOnlyList<AgentPod> Agents { get; init; } = [];

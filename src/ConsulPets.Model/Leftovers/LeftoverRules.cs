@@ -1,10 +1,10 @@
 namespace ConsulPets.Leftovers;
 
 /// <summary>An entry without a Pod or a node in this cluster.</summary>
-/// <param name="IsOurs">
+/// <param name="IsFromThisCluster">
 /// Whether it is known to come from this cluster. Otherwise, its Pod can run in another one.
 /// </param>
-internal sealed record Leftover(StalePet Item, bool IsOurs);
+internal sealed record Leftover(StalePet CreateItem, bool IsFromThisCluster);
 
 /// <summary>
 /// Finds what dead Pods have left in Consul: service instances, nodes, login tokens, and client agents.
@@ -21,7 +21,7 @@ internal static class LeftoverRules
     ];
 
     /// <summary>consul-k8s gets this time to delete a token itself.</summary>
-    public static readonly TimeSpan YoungestToken = TimeSpan.FromMinutes(3);
+    public static readonly TimeSpan MinTokenAge = TimeSpan.FromMinutes(3);
 
     /// <summary>Returns what looks stale in one observation.</summary>
     public static IEnumerable<Leftover> Find(
@@ -37,11 +37,14 @@ internal static class LeftoverRules
             .SelectMany(node => FindOnNode(set, node, cluster, kinds));
         IEnumerable<Leftover> tokens =
             from token in entries.Tokens
-            where token.Age >= YoungestToken
-            let reason = Reason(token.Pod, cluster)
+            where token.Age >= MinTokenAge
+            let reason = FindStaleReason(token.Pod, cluster)
             where reason is not null
-            select new Leftover(CreateItem(set, StalePetKind.Token, token.AccessorId, reason, token.Pod), IsOurs: true);
-        IEnumerable<Leftover> clients = kinds.Contains(StalePetKind.Client) ? Clients(set, cluster) : [];
+            select new Leftover(
+                CreateItem(set, StalePetKind.Token, token.AccessorId, reason, token.Pod),
+                IsFromThisCluster: true
+            );
+        IEnumerable<Leftover> clients = kinds.Contains(StalePetKind.Client) ? FindStaleClients(set, cluster) : [];
         return catalog.Concat(tokens).Concat(clients);
     }
 
@@ -55,16 +58,16 @@ internal static class LeftoverRules
     )
     {
         string evidence = FormattableString.Invariant($"2 observations, {interval.TotalSeconds:0} s apart");
-        HashSet<StalePet> earlierItems = [.. firstResults.Select(static leftover => leftover.Item)];
+        HashSet<StalePet> earlierItems = [.. firstResults.Select(static leftover => leftover.CreateItem)];
 
         // A node can only be removed after its services, which is the order of the kinds.
         return
         [
             .. secondResults
-                .Where(leftover => earlierItems.Contains(leftover.Item))
-                .OrderBy(static leftover => GetRemovalOrder(leftover.Item))
-                .ThenBy(static leftover => leftover.Item.Name, StringComparer.Ordinal)
-                .Select(leftover => leftover with { Item = leftover.Item with { Evidence = evidence } }),
+                .Where(leftover => earlierItems.Contains(leftover.CreateItem))
+                .OrderBy(static leftover => GetRemovalOrder(leftover.CreateItem))
+                .ThenBy(static leftover => leftover.CreateItem.Name, StringComparer.Ordinal)
+                .Select(leftover => leftover with { CreateItem = leftover.CreateItem with { Evidence = evidence } }),
         ];
     }
 
@@ -72,7 +75,7 @@ internal static class LeftoverRules
     /// Returns why a Pod is dead. Null if it can be alive: a StatefulSet reuses names, so an entry without a UID can
     /// belong to the new Pod.
     /// </summary>
-    public static string? Reason(NamedPod pod, Inventory cluster)
+    public static string? FindStaleReason(NamedPod pod, Inventory cluster)
     {
         if (!cluster.Pods.TryGetValue(pod.FullName, out string? uid))
         {
@@ -84,7 +87,7 @@ internal static class LeftoverRules
             return $"the Pod {pod.FullName} was replaced";
         }
 
-        return cluster.Ended.Contains(uid) ? $"the Pod {pod.FullName} has ended" : null;
+        return cluster.EndedPodUids.Contains(uid) ? $"the Pod {pod.FullName} has ended" : null;
     }
 
     /// <summary>Returns an instance with the sidecars of the same Pod.</summary>
@@ -93,14 +96,14 @@ internal static class LeftoverRules
         IEnumerable<ServiceInstance> nodeInstances
     ) => [instance, .. nodeInstances.Where(candidate => IsSidecar(candidate, instance))];
 
-    public static IEnumerable<ObservedMember> FailedClients(PetSetObservation set) =>
+    public static IEnumerable<ObservedMember> GetFailedClients(PetSetObservation set) =>
         set.Consul!.Members.Where(static member => member is { IsServer: false, Status: ConsulMemberStatus.Failed });
 
     /// <summary>
     /// Returns the failed clients that no Pod can bring back. A client has the name of its Pod, or in HashiCorp's chart
     /// that of its node.
     /// </summary>
-    public static IEnumerable<Leftover> Clients(PetSetObservation set, Inventory cluster)
+    public static IEnumerable<Leftover> FindStaleClients(PetSetObservation set, Inventory cluster)
     {
         HashSet<string> aliveAgents = GetAliveAgentNames(set);
         HashSet<string?> namesAndAddressesInUse =
@@ -115,7 +118,7 @@ internal static class LeftoverRules
             .. cluster.NodeAddresses.Concat(set.Pods.Select(static pod => pod.PodIP)).Select(NetworkAddress.Parse),
         ];
 
-        return FailedClients(set).Select(CheckClient).OfType<Leftover>();
+        return GetFailedClients(set).Select(CheckClient).OfType<Leftover>();
 
         Leftover? CheckClient(ObservedMember member)
         {
@@ -158,7 +161,7 @@ internal static class LeftoverRules
     private static int GetRemovalOrder(StalePet item) => Kinds.TakeWhile(kind => kind != item.Kind).Count();
 
     private static bool HasDeadPod(ServiceInstance instance, Inventory cluster) =>
-        instance.Pod is not null && Reason(instance.Pod, cluster) is not null;
+        instance.Pod is not null && FindStaleReason(instance.Pod, cluster) is not null;
 
     private static HashSet<string> GetAliveAgentNames(PetSetObservation set) =>
         [
@@ -192,7 +195,7 @@ internal static class LeftoverRules
                 set,
                 StalePetKind.Service,
                 instance.Id,
-                Reason(instance.Pod!, cluster) + sidecarNote,
+                FindStaleReason(instance.Pod!, cluster) + sidecarNote,
                 instance.Pod
             );
             yield return new Leftover(
@@ -219,7 +222,14 @@ internal static class LeftoverRules
                 node.Name,
                 $"the node {node.KubernetesNode} does not exist"
             );
-            yield return new Leftover(item with { Address = node.Address, Index = node.Index }, IsOurs: false);
+            yield return new Leftover(
+                item with
+                {
+                    Address = node.Address,
+                    Index = node.Index,
+                },
+                IsFromThisCluster: false
+            );
         }
     }
 

@@ -32,8 +32,11 @@ public class LeftoverRulesTests
         Leftover[] found = Find(
             new ConsulEntries([Node("node-1", Instance("web", named))], [new("accessor", TimeSpan.FromHours(1), named)])
         );
-        Assert.Equal(reason is null ? [] : [reason, reason], found.Select(static leftover => leftover.Item.Reason));
-        Assert.All(found, leftover => Assert.Equal((true, pod), (leftover.IsOurs, leftover.Item.Pod)));
+        Assert.Equal(
+            reason is null ? [] : [reason, reason],
+            found.Select(static leftover => leftover.CreateItem.Reason)
+        );
+        Assert.All(found, leftover => Assert.Equal((true, pod), (leftover.IsFromThisCluster, leftover.CreateItem.Pod)));
     }
 
     [Theory]
@@ -60,13 +63,15 @@ public class LeftoverRulesTests
         Assert.Equal(
             [("Service", "web", false), ("Node", "east-1-virtual", false)],
             Find(Node("east-1", Instance("web", Dead())))
-                .Select(static leftover => (leftover.Item.Kind, leftover.Item.Name, leftover.IsOurs))
+                .Select(static leftover =>
+                    (leftover.CreateItem.Kind, leftover.CreateItem.Name, leftover.IsFromThisCluster)
+                )
         );
 
     [Fact]
     public void An_instance_and_its_sidecar_are_one_item()
     {
-        StalePet item = Assert.Single(Find(Node("node-1", Sidecar("web", Dead()), Instance("web", Dead())))).Item;
+        StalePet item = Assert.Single(Find(Node("node-1", Sidecar("web", Dead()), Instance("web", Dead())))).CreateItem;
         Assert.Equal(("web", "node-1-virtual"), (item.Name, item.Node));
         Assert.EndsWith("sidecar included", item.Reason, StringComparison.Ordinal);
     }
@@ -138,7 +143,7 @@ public class LeftoverRulesTests
             .Healthy()
             .Pod("consul-0", static pod => pod with { PodIP = "10.244.0.5" })
             .Plus(Client(name, address));
-        Assert.Equal(isOurs, Find(new ConsulEntries([], []), set).SingleOrDefault()?.IsOurs);
+        Assert.Equal(isOurs, Find(new ConsulEntries([], []), set).SingleOrDefault()?.IsFromThisCluster);
     }
 
     [Theory]
@@ -147,7 +152,7 @@ public class LeftoverRulesTests
     [InlineData(ConsulMemberStatus.Left)]
     public void Only_failed_clients_are_stale(ConsulMemberStatus status) =>
         Assert.Empty(
-            LeftoverRules.Clients(
+            LeftoverRules.FindStaleClients(
                 Given.Healthy().Is("consul-1", ConsulMemberStatus.Failed).Plus(Client("node-1", "10.244.1.7", status)),
                 Cluster
             )
@@ -167,7 +172,7 @@ public class LeftoverRulesTests
         Assert.Equal(
             isStale,
             LeftoverRules
-                .Clients(
+                .FindStaleClients(
                     Given.Healthy().Plus(Client("node-1", "10.244.1.7")),
                     Cluster with
                     {
@@ -183,7 +188,7 @@ public class LeftoverRulesTests
         ServiceInstance[] both = [Instance("same", Dead()), Instance("changed", Dead())];
         Leftover[] first = Find(Node("node-1", [.. both, Instance("first", Dead())]));
         Leftover[] second = Find(Node("node-1", both[0], both[1] with { Index = 8 }, Instance("second", Dead())));
-        StalePet item = Assert.Single(LeftoverRules.Confirm(first, second, TimeSpan.FromSeconds(5))).Item;
+        StalePet item = Assert.Single(LeftoverRules.Confirm(first, second, TimeSpan.FromSeconds(5))).CreateItem;
         Assert.Equal(("same", "2 observations, 5 s apart"), (item.Name, item.Evidence));
     }
 
@@ -193,7 +198,9 @@ public class LeftoverRulesTests
         Leftover[] found = Find(Node("node-1", Instance("web", Dead()), Instance("api", Dead())));
         Assert.Equal(
             ["api", "web"],
-            LeftoverRules.Confirm(found, found, TimeSpan.FromSeconds(5)).Select(static leftover => leftover.Item.Name)
+            LeftoverRules
+                .Confirm(found, found, TimeSpan.FromSeconds(5))
+                .Select(static leftover => leftover.CreateItem.Name)
         );
     }
 
@@ -217,7 +224,7 @@ public class LeftoverRulesTests
     ) => Given.Member(name, status, address: address).Tagged("role", "node");
 
     private static IEnumerable<string> Names(params VirtualNode[] nodes) =>
-        Find(nodes).Select(static leftover => leftover.Item.Name);
+        Find(nodes).Select(static leftover => leftover.CreateItem.Name);
 
     private static Leftover[] Find(params VirtualNode[] nodes) => Find(new ConsulEntries(nodes, []));
 

@@ -121,7 +121,7 @@ internal static class MemberChecks
 
     private static string? DescribeFailedClients(CheckSubject subject)
     {
-        int count = LeftoverRules.FailedClients(subject.Observation).Count();
+        int count = LeftoverRules.GetFailedClients(subject.Observation).Count();
         if (count == 0)
         {
             return null;
