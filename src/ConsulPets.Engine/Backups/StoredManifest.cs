@@ -160,7 +160,7 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
 
     private static string Render(ObservedWorkload currentWorkload, PetSetObjects objects, bool encryptsGossip)
     {
-        var export = PetSetExport.Of(objects, withSecrets: false);
+        var export = PetSetExport.Create(objects, withSecrets: false);
         if (HasGeneratedSecrets(currentWorkload, objects))
         {
             export = export.WithNewSecrets(
@@ -169,12 +169,12 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
             );
         }
 
-        return ExportedFile.Of([export], ManifestLayout.File)[0].Text;
+        return ExportedFile.CreateFiles([export], ManifestLayout.File)[0].Text;
     }
 
     // A secondary datacenter needs the keys of its primary, so its manifest only names the Secrets.
     private static bool HasGeneratedSecrets(ObservedWorkload currentWorkload, PetSetObjects objects) =>
         ExpectedObjects.IsFromParameters(currentWorkload)
         && objects.Secrets.Contains(SecretNames.ServerSecrets(currentWorkload.Name))
-        && NewServerConfiguration.OtherPrimary(ExpectedObjects.SpecificationOf(currentWorkload, objects)) is null;
+        && NewServerConfiguration.FindOtherPrimary(ExpectedObjects.ReadSpecification(currentWorkload, objects)) is null;
 }

@@ -27,7 +27,7 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
         JsonObject? secret = FindSecret(name);
         using X509Certificate2? copiedCertificate = secret is null
             ? null
-            : ReadCertificate(PreparedManifest.Element(secret));
+            : ReadCertificate(PreparedManifest.ToElement(secret));
         if (
             copiedCertificate?.Subject.Split('.') is not ["CN=server", var datacenter, "consul"]
             || copiedCertificate.MatchesHostname(Host)
@@ -116,7 +116,7 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
 
     private SuppliedCA? FindExportedCA()
     {
-        JsonElement secret = PreparedManifest.Element(
+        JsonElement secret = PreparedManifest.ToElement(
             FindSecret(SecretNames.CA(setName)) ?? FindSecret(SecretNames.FirstCA(setName)) ?? []
         );
         string? certificate = SecretData.Entry(secret, SecretNames.CACertificateEntry);
@@ -131,6 +131,6 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
 
     private JsonObject? FindSecret(string name) =>
         manifest.Objects.FirstOrDefault(item =>
-            PreparedManifest.KindOf(item) == "Secret" && PreparedManifest.NameOf(item) == name
+            PreparedManifest.GetKind(item) == "Secret" && PreparedManifest.GetName(item) == name
         );
 }

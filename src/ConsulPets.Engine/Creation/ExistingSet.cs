@@ -66,7 +66,7 @@ internal sealed class ExistingSet
 
     /// <summary>Returns the specified values that the set does not have.</summary>
     public async Task<IReadOnlyList<SettingDifference>> FindDifferencesAsync(
-        GivenSettings parameters,
+        SpecifiedSettings parameters,
         CancellationToken cancellationToken
     )
     {
@@ -160,18 +160,18 @@ internal sealed class ExistingSet
 
     /// <summary>Returns the specification of a creation that continues.</summary>
     public async Task<PetSetSpecification> MergeSpecificationAsync(
-        GivenSettings parameters,
+        SpecifiedSettings parameters,
         CancellationToken cancellationToken
     )
     {
-        PetSetSpecification specification = ExpectedObjects.SpecificationOf(Workload, objects);
+        PetSetSpecification specification = ExpectedObjects.ReadSpecification(Workload, objects);
         bool encrypts = false;
         if (specification.Security.IsAny)
         {
             // If the Secret cannot be read, assume that it has a key.
             encrypts = await HasGossipKeyAsync(cancellationToken) ?? true;
         }
-        return parameters.Over(
+        return parameters.ApplyTo(
             specification with
             {
                 Security = specification.Security with { GossipEncryption = encrypts },
@@ -189,7 +189,7 @@ internal sealed class ExistingSet
             return [];
         }
 
-        PetSetSpecification specification = ExpectedObjects.SpecificationOf(Workload, objects);
+        PetSetSpecification specification = ExpectedObjects.ReadSpecification(Workload, objects);
         return [.. PetSetManifest.Build(specification, policyVersion).Where(IsMissingServiceOrBudget)];
     }
 
@@ -295,7 +295,7 @@ internal sealed class ExistingSet
     {
         // After an update of the configuration, the ConfigMap has another name.
         bool isServerConfigMap = item.Json["data"]?[ServerConfigMaps.File] is not null;
-        if (isServerConfigMap && ExpectedObjects.ConfigMap(objects) is { } configMap)
+        if (isServerConfigMap && ExpectedObjects.FindServerConfigMap(objects) is { } configMap)
         {
             return configMap.Json;
         }

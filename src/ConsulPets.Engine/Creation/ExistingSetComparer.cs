@@ -16,7 +16,7 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
     private readonly JsonObject liveWorkload = JsonObject.Create(set.Workload.Json)!.DeepClone().AsObject();
 
     /// <summary>Compares parameters.</summary>
-    public IReadOnlyList<SettingDifference> Compare(GivenSettings parameters)
+    public IReadOnlyList<SettingDifference> Compare(SpecifiedSettings parameters)
     {
         var differences = new List<SettingDifference>();
         if (
@@ -96,7 +96,7 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
         JsonObject normalizedDesired = ObjectNormalizer.Normalize(resource, desired, forComparing: true);
         JsonObject normalizedLive = ObjectNormalizer.Normalize(
             resource,
-            StartGuard.AsIn(desired, liveObject),
+            StartGuard.AlignWithManifest(desired, liveObject),
             forComparing: true
         );
         string[] fields =
@@ -169,7 +169,7 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
 
     private JsonElement Container => ConsulContainer.Find(set.Workload.Json.PodSpec());
 
-    private void CompareVolumes(GivenSettings parameters, List<SettingDifference> differences)
+    private void CompareVolumes(SpecifiedSettings parameters, List<SettingDifference> differences)
     {
         JsonElement template = set.Workload.Json.Items("spec", "volumeClaimTemplates").FirstOrDefault();
         bool isEphemeral = template.ValueKind == JsonValueKind.Undefined;
@@ -257,10 +257,12 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
         var labelsToIgnore = new JsonObject(
             PetSetLabels.All(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null))
         );
-        foreach ((PodSetting setting, JsonNode specifiedValue) in change.Ordered)
+        foreach ((PodSetting setting, JsonNode specifiedValue) in change.OrderedValues)
         {
             JsonNode value =
-                setting == PodSetting.Label ? TemplateChange.Merged(specifiedValue, labelsToIgnore) : specifiedValue;
+                setting == PodSetting.Label
+                    ? TemplateChange.MergeEntries(specifiedValue, labelsToIgnore)
+                    : specifiedValue;
             var singleChange = new TemplateChange { Values = change.Values.Clear().Add(setting, value) };
             if (WouldChangeTemplate(singleChange))
             {

@@ -19,7 +19,7 @@ internal sealed partial class PetSetCreator
     /// </param>
     public Task<CreationPlan> PlanAsync(
         PetSetSpecification specification,
-        GivenSettings parameters,
+        SpecifiedSettings parameters,
         CreationOptions options,
         CancellationToken cancellationToken
     )
@@ -33,11 +33,11 @@ internal sealed partial class PetSetCreator
         PreparedManifest manifest,
         CreationOptions options,
         CancellationToken cancellationToken
-    ) => PlanAsync(manifest.Specification, new GivenSettings(), manifest, options, cancellationToken);
+    ) => PlanAsync(manifest.Specification, new SpecifiedSettings(), manifest, options, cancellationToken);
 
     private async Task<CreationPlan> PlanAsync(
         PetSetSpecification specification,
-        GivenSettings parameters,
+        SpecifiedSettings parameters,
         PreparedManifest? manifest,
         CreationOptions options,
         CancellationToken cancellationToken
@@ -188,7 +188,7 @@ internal sealed partial class PetSetCreator
             deletingClaims,
             secrets
         );
-        string? joinNote = NewServerConfiguration.JoinNote(specification);
+        string? joinNote = NewServerConfiguration.FindJoinNote(specification);
         var admission = new AdmissionDryRun(cluster, specification, existingSet?.Workload, manifest is not null);
         string? rejection = await admission.CheckAsync(objects[^1].Json, objects, cancellationToken);
         return new CreationPlan(
@@ -409,7 +409,7 @@ internal sealed partial class PetSetCreator
             objects.Add(new ManifestObject(resource, item, []));
         }
 
-        if (policyVersion is not null && manifest.MissingBudget(policyVersion) is { } budget)
+        if (policyVersion is not null && manifest.CreateBudgetIfMissing(policyVersion) is { } budget)
         {
             objects.Insert(
                 objects.Count - 1,

@@ -56,7 +56,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
         IReadOnlyList<ManifestObject> objects = plan.Objects;
         if (caCertificate is not null)
         {
-            objects = [PetSetManifest.CAConfigMap(specification, caCertificate), .. objects];
+            objects = [PetSetManifest.BuildCAConfigMap(specification, caCertificate), .. objects];
         }
 
         IReadOnlyList<string> adoptedClaims = options.AdoptVolumes ? plan.LeftoverClaims : [];

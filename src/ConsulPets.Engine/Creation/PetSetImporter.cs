@@ -20,7 +20,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
             cancellationToken
         );
         string? tokenSecret = await FindTokenSecretAsync(workload, cancellationToken);
-        ImportChanges changes = ImportChanges.Of(set, tokenSecret);
+        ImportChanges changes = ImportChanges.Plan(set, tokenSecret);
         if (changes.Budget is { } budget)
         {
             await ExtendBudgetToClusterAsync(budget, workload, cancellationToken);
@@ -197,7 +197,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
     {
         string[] previousManagers =
         [
-            .. ImportChanges.OtherManagers(writtenObject).Select(static entry => entry.GetRawText()),
+            .. ImportChanges.GetOtherManagers(writtenObject).Select(static entry => entry.GetRawText()),
         ];
         if (previousManagers.Length == 0)
         {
@@ -209,7 +209,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
             .Select(static entry => entry.GetRawText())
             .Except(previousManagers)
             .Select(static entry => JsonNode.Parse(entry));
-        JsonObject patch = new FieldOwners(writtenObject).Patch(remainingManagers);
+        JsonObject patch = new FieldOwners(writtenObject).CreatePatch(remainingManagers);
         if (
             !await api.TryMergeAsync(
                 liveObject.Resource,

@@ -313,7 +313,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         var targets = new List<RemovalTarget>();
         foreach ((KubernetesResource resource, IReadOnlyList<JsonElement> items) in resources.Zip(lists))
         {
-            foreach (JsonElement item in items.Where(item => OwnObjects.BelongsTo(item, name)))
+            foreach (JsonElement item in items.Where(item => ManagedObjects.BelongsTo(item, name)))
             {
                 bool isShared = otherSets.Any(otherSet => otherSet.Include(item, resource.Kind));
                 if (!isShared)

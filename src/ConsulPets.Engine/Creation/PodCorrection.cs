@@ -36,7 +36,7 @@ internal sealed class PodCorrection(
             CreatePatch(),
             cancellationToken
         );
-        List<string> changedSettings = [.. change.Ordered.Select(static entry => entry.Setting.Noun)];
+        List<string> changedSettings = [.. change.OrderedValues.Select(static entry => entry.Setting.Noun)];
         if (SecurityContextSource is not null)
         {
             changedSettings.Add("security context");

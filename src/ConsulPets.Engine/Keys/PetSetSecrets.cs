@@ -335,7 +335,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
                 return existingSecret;
             }
 
-            JsonObject secret = PetSetManifest.Object(
+            JsonObject secret = PetSetManifest.BuildObject(
                 KubernetesResource.Secrets,
                 specification,
                 name,

@@ -52,7 +52,9 @@ internal static class SecretEntries
             // Consul 1.11 renamed "master" to initial_management, but supports both names. A secondary datacenter
             // copies all tokens from the primary instead. It uses the management token for that, because a token that
             // can replicate others can create any token.
-            string tokenSetting = NewServerConfiguration.OtherPrimary(specification) is null ? "master" : "replication";
+            string tokenSetting = NewServerConfiguration.FindOtherPrimary(specification) is null
+                ? "master"
+                : "replication";
             configuration["acl"] = new JsonObject
             {
                 ["tokens"] = new JsonObject

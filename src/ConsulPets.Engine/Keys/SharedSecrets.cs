@@ -101,7 +101,7 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
                 .Where(requirement => requirement.IsMissing && !existingSecrets.Contains(requirement.Secret))
                 .Select(static requirement => requirement.Argument),
         ];
-        string? primary = NewServerConfiguration.OtherPrimary(set);
+        string? primary = NewServerConfiguration.FindOtherPrimary(set);
         if (primary is not null && missingArguments.Length > 0)
         {
             throw new ConsulPetsException(

@@ -8,7 +8,7 @@ internal sealed record ExportedFile(string? Name, string Text, bool IsSecret)
     /// <summary>
     /// Distributes the objects of sets over files. An object that several sets share is written once.
     /// </summary>
-    public static IReadOnlyList<ExportedFile> Of(IReadOnlyList<PetSetExport> sets, ManifestLayout layout)
+    public static IReadOnlyList<ExportedFile> CreateFiles(IReadOnlyList<PetSetExport> sets, ManifestLayout layout)
     {
         string[] missingSecrets =
         [

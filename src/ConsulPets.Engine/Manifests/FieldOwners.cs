@@ -16,15 +16,15 @@ internal sealed class FieldOwners(JsonElement item)
         .. item.Items("metadata", "managedFields").Where(static entry => !IsModuleUpdate(entry)),
     ];
 
-    public static string[] Replicas { get; } = ["f:spec", "f:replicas"];
+    public static string[] ReplicasPath { get; } = ["f:spec", "f:replicas"];
 
-    public static string[] Image(string container) =>
+    public static string[] GetImagePath(string container) =>
         ["f:spec", "f:template", "f:spec", "f:containers", $$"""k:{"name":"{{container}}"}""", "f:image"];
 
     /// <summary>
     /// Returns whether this module has written a field, and no tool has applied the same value since.
     /// </summary>
-    public bool IsOnlyOurs(string[] field) => HasField(moduleEntries, field) && !HasField(otherEntries, field);
+    public bool IsOwnedOnlyByModule(string[] field) => HasField(moduleEntries, field) && !HasField(otherEntries, field);
 
     /// <summary>
     /// Returns the patch that releases this module's ownership of the fields in <c>spec</c> and <c>data</c>. Null if
@@ -33,7 +33,7 @@ internal sealed class FieldOwners(JsonElement item)
     /// <param name="keptFields">
     /// The fields that this module keeps, so that a conflict stops the tool from reverting them.
     /// </param>
-    public JsonObject? GiveBack(IEnumerable<string[]> keptFields)
+    public JsonObject? CreateReleasePatch(IEnumerable<string[]> keptFields)
     {
         JsonObject remainingFields = [];
         foreach (string[] field in keptFields.Where(field => HasField(moduleEntries, field)))
@@ -58,11 +58,11 @@ internal sealed class FieldOwners(JsonElement item)
         }
 
         moduleOwners[0]["fieldsV1"] = remainingFields;
-        return Patch(remainingFields.Count == 0 ? otherOwners : [.. otherOwners, moduleOwners[0]]);
+        return CreatePatch(remainingFields.Count == 0 ? otherOwners : [.. otherOwners, moduleOwners[0]]);
     }
 
     /// <summary>Returns the patch that replaces all entries.</summary>
-    public JsonObject Patch(IEnumerable<JsonNode?> owners) =>
+    public JsonObject CreatePatch(IEnumerable<JsonNode?> owners) =>
         new()
         {
             ["metadata"] = new JsonObject

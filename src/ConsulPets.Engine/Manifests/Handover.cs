@@ -29,7 +29,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
         }
 
         JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
-        if (Patch(liveWorkload) is not { } patch)
+        if (CreatePatch(liveWorkload) is not { } patch)
         {
             return null;
         }
@@ -87,7 +87,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
             JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
-            JsonObject? patch = Patch(liveWorkload);
+            JsonObject? patch = CreatePatch(liveWorkload);
             if (patch is null)
             {
                 return;
@@ -100,7 +100,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
     /// Returns the patch that deletes from the Pod template what only this module owns, and gives up the rest. Null if
     /// the controller and this module have not both applied the workload.
     /// </summary>
-    internal static JsonObject? Patch(JsonElement liveWorkload)
+    internal static JsonObject? CreatePatch(JsonElement liveWorkload)
     {
         if (!IsShared(liveWorkload))
         {
@@ -120,7 +120,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
             Prune(template, moduleFields.AsObject(), otherFieldSets, lastAppliedNode);
         }
 
-        StartGuard.Complete(template);
+        StartGuard.RestoreMissingScript(template);
         JsonObject patch = CreateReleasePatch(liveWorkload);
         patch["spec"] = new JsonObject
         {
@@ -151,7 +151,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
         ];
 
     private static JsonObject CreateReleasePatch(JsonElement item) =>
-        new FieldOwners(item).Patch(
+        new FieldOwners(item).CreatePatch(
             GetManagedFields(item)
                 .Where(static entry => !IsModuleApply(entry))
                 .Select(static entry => JsonObject.Create(entry))

@@ -16,11 +16,11 @@ internal static class HelmHooks
     /// <summary>
     /// Returns the objects that <c>helm install</c> creates, with its hooks in their order. Notes the others.
     /// </summary>
-    public static JsonObject[] OfInstallation(IReadOnlyList<JsonObject> objects, ManifestChanges changes)
+    public static JsonObject[] SelectInstalledObjects(IReadOnlyList<JsonObject> objects, ManifestChanges changes)
     {
         foreach (JsonObject item in objects.Where(static item => !IsInstalled(item)))
         {
-            changes.Note(
+            changes.AddNote(
                 item,
                 $"metadata.annotations['{Annotation}']",
                 "Helm does not create this object during an installation, "

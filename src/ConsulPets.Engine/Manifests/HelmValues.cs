@@ -36,7 +36,7 @@ internal static class HelmValues
     /// False for other charts and tools, whose values are unknown. The result then names fields.
     /// </param>
     /// <param name="values">The values that the user has set.</param>
-    public static IReadOnlyList<string> ToSet(
+    public static IReadOnlyList<string> GetValuesToSet(
         IEnumerable<ConsulPetSetDifference> differences,
         string containerName,
         bool isOfChart,
@@ -77,7 +77,7 @@ internal static class HelmValues
     /// <summary>Returns how to change the settings of the servers with Helm.</summary>
     /// <param name="currentValue">The current value. It is JSON or HCL.</param>
     /// <param name="settings">The settings to change, as JSON.</param>
-    public static string ExtraConfig(string currentValue, string settings)
+    public static string DescribeExtraConfigChange(string currentValue, string settings)
     {
         bool isJson = ServerConfiguration.TryParse(currentValue) is not null;
         JsonObject changes = ServerConfigText.Parse(settings);

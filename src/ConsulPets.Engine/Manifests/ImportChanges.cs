@@ -26,7 +26,7 @@ internal sealed record ImportChanges(
     /// <param name="tokenSecret">
     /// The Secret with the set's ACL token, if the set has no annotation that names it.
     /// </param>
-    public static ImportChanges Of(PetSetObjects set, string? tokenSecret)
+    public static ImportChanges Plan(PetSetObjects set, string? tokenSecret)
     {
         JsonElement workload = set.Workload.Json;
         string name = set.Workload.Name;
@@ -46,7 +46,7 @@ internal sealed record ImportChanges(
         if (set.Workload.Resource.Kind == "StatefulSet" && !set.HasBudget)
         {
             JsonNode selector = JsonNode.Parse(workload.Find("spec", "selector")!.Value.GetRawText())!;
-            budget = PreparedManifest.Budget(name, workload.Namespace(), selector);
+            budget = PreparedManifest.CreateDisruptionBudget(name, workload.Namespace(), selector);
             steps.Add(new ConsulPetStep("create the PodDisruptionBudget", name, "one server unavailable at a time"));
         }
 
@@ -73,7 +73,7 @@ internal sealed record ImportChanges(
     /// <summary>
     /// Returns the entries of <c>managedFields</c> from other tools, except those of controllers that write the status.
     /// </summary>
-    public static IEnumerable<JsonElement> OtherManagers(JsonElement item) =>
+    public static IEnumerable<JsonElement> GetOtherManagers(JsonElement item) =>
         item.Items("metadata", "managedFields")
             .Where(static entry =>
                 entry.Text("manager") != KubernetesApi.FieldManager
@@ -163,7 +163,7 @@ internal sealed record ImportChanges(
         List<ConsulPetStep> steps
     )
     {
-        string[] managers = [.. OtherManagers(item.Json).Select(static entry => entry.Text("manager")).Distinct()];
+        string[] managers = [.. GetOtherManagers(item.Json).Select(static entry => entry.Text("manager")).Distinct()];
         ManifestCompleter.AddLabels(desiredObject, set, changes);
         if (changes.All.Count == 0 && managers.Length == 0)
         {

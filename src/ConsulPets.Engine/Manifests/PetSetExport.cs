@@ -19,7 +19,7 @@ internal sealed record PetSetExport(
     /// <exception cref="ConsulPetsException">
     /// ManifestContainsSecret, if an object other than a Secret contains a secret value.
     /// </exception>
-    public static PetSetExport Of(PetSetObjects set, bool withSecrets)
+    public static PetSetExport Create(PetSetObjects set, bool withSecrets)
     {
         LiveObject[] exportedObjects = [.. set.Objects.Where(item => withSecrets || item.Resource.Kind != "Secret")];
         JsonObject[] objects =
@@ -93,7 +93,7 @@ internal sealed record PetSetExport(
     {
         JsonObject workload = Objects[^1].DeepClone().AsObject();
         JsonObject annotations = GetOrAddAnnotations(workload);
-        annotations[PreparedManifest.NewSecretsAnnotation] = PreparedManifest.NewSecrets(security);
+        annotations[PreparedManifest.NewSecretsAnnotation] = PreparedManifest.FormatNewSecrets(security);
         if (security.Tls)
         {
             annotations[SecretNames.CAAnnotation] = SecretNames.CA(set.Name);

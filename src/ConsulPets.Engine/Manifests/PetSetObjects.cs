@@ -25,7 +25,7 @@ internal sealed record PetSetObjects(IReadOnlyList<LiveObject> Objects, IReadOnl
     /// The Services that have a temporary selector, as they are. In <see cref="Objects"/>, they have their normal
     /// selector.
     /// </summary>
-    public IReadOnlyList<LiveObject> Narrowed { get; init; } = [];
+    public IReadOnlyList<LiveObject> ServicesWithTemporarySelector { get; init; } = [];
 
     public LiveObject? Find(string kind, string name) =>
         Objects.FirstOrDefault(item => item.Resource.Kind == kind && item.Name == name);
@@ -99,7 +99,10 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         )
         {
             HasBudget = hasBudget,
-            Narrowed = [.. liveServices.Where(static service => ServiceSelectors.Temporary(service.Json) is not null)],
+            ServicesWithTemporarySelector =
+            [
+                .. liveServices.Where(static service => ServiceSelectors.Temporary(service.Json) is not null),
+            ],
         };
     }
 

@@ -16,7 +16,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
     /// <summary>
     /// Whether an image or a size that this module has written counts as a difference if the source is not readable.
     /// </summary>
-    public bool Guesses { get; init; }
+    public bool InfersFromFieldOwners { get; init; }
 
     /// <param name="template">The Pod template that an operation will write. Null for the present one.</param>
     /// <param name="replicas">The size that an operation will write. Null for the present one.</param>
@@ -34,7 +34,8 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
 
         JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
         (JsonObject? helmWorkload, JsonElement values) = await ReadHelmReleaseAsync(cancellationToken);
-        JsonObject source = helmWorkload ?? (Guesses ? InferSource(liveWorkload) : JsonObject.Create(liveWorkload)!);
+        JsonObject source = helmWorkload
+            ?? (InfersFromFieldOwners ? InferSource(liveWorkload) : JsonObject.Create(liveWorkload)!);
         JsonObject plannedWorkload = JsonObject.Create(liveWorkload)!;
         foreach (JsonObject set in (JsonObject[])[source, plannedWorkload])
         {
@@ -61,7 +62,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             JsonSerializer.SerializeToElement(plannedWorkload),
             source
         );
-        IReadOnlyList<string> valuesToSet = HelmValues.ToSet(
+        IReadOnlyList<string> valuesToSet = HelmValues.GetValuesToSet(
             differences,
             GetConsulContainer(liveWorkload).Text("name"),
             workload.IsOfChart,
@@ -78,7 +79,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
     /// <summary>
     /// Lets the tool change all fields again, except for an image or a size that its source does not have.
     /// </summary>
-    public async Task GiveBackAsync(CancellationToken cancellationToken)
+    public async Task ReleaseFieldsAsync(CancellationToken cancellationToken)
     {
         if (workload.Tool is null)
         {
@@ -102,7 +103,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             foreach (string name in new TemplateReferences(patchedWorkload).ConfigMaps)
             {
                 await PatchWithRetriesAsync(KubernetesResource.ConfigMaps, name, static map =>
-                    ManagingTool.Of(map) is null ? null : new FieldOwners(map).GiveBack([])
+                    ManagingTool.Of(map) is null ? null : new FieldOwners(map).CreateReleasePatch([])
                 );
             }
         }
@@ -156,13 +157,13 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         string? liveReplicas = liveWorkload.Find("spec", "replicas")?.ToString();
         if (sourceReplicas != liveReplicas)
         {
-            keptFields.Add(FieldOwners.Replicas);
+            keptFields.Add(FieldOwners.ReplicasPath);
         }
 
         string sourceImage = GetConsulContainer(JsonSerializer.SerializeToElement(source)).Text("image");
         if (sourceImage != container.Text("image"))
         {
-            keptFields.Add(FieldOwners.Image(container.Text("name")));
+            keptFields.Add(FieldOwners.GetImagePath(container.Text("name")));
         }
 
         ObservedWorkload currentWorkload = WorkloadReader.Workload(liveWorkload, workload.Kind);
@@ -173,7 +174,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             return null;
         }
 
-        return new FieldOwners(liveWorkload).GiveBack(keptFields);
+        return new FieldOwners(liveWorkload).CreateReleasePatch(keptFields);
     }
 
     private static JsonElement GetConsulContainer(JsonElement set) => ConsulContainer.Find(set.PodSpec());
@@ -184,12 +185,12 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         JsonObject source = JsonObject.Create(liveWorkload)!;
         var owners = new FieldOwners(liveWorkload);
         string containerName = GetConsulContainer(liveWorkload).Text("name");
-        if (owners.IsOnlyOurs(FieldOwners.Replicas))
+        if (owners.IsOwnedOnlyByModule(FieldOwners.ReplicasPath))
         {
             source["spec"]!["replicas"] = -1;
         }
 
-        if (owners.IsOnlyOurs(FieldOwners.Image(containerName)))
+        if (owners.IsOwnedOnlyByModule(FieldOwners.GetImagePath(containerName)))
         {
             JsonObject consulContainer = source
                 .ObjectsAt("spec.template.spec.containers[]")

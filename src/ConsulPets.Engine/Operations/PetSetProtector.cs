@@ -119,7 +119,10 @@ internal sealed class PetSetProtector(
                 return StepResult.Done;
             }
 
-            PetSetSpecification specification = ExpectedObjects.SpecificationOf(observation.Set.Workload, objects) with
+            PetSetSpecification specification = ExpectedObjects.ReadSpecification(
+                observation.Set.Workload,
+                objects
+            ) with
             {
                 Security = stages.AddedBy(nextStages),
             };
@@ -180,7 +183,7 @@ internal sealed class PetSetProtector(
             withSecrets: false,
             cancellationToken
         );
-        LiveObject configMap = ExpectedObjects.ConfigMap(objects) ?? throw CreateNotManagedError();
+        LiveObject configMap = ExpectedObjects.FindServerConfigMap(objects) ?? throw CreateNotManagedError();
         PetSetObservation settledSet = await new PetSetWaiter(cluster).WaitForControllerAsync(
             workload,
             cancellationToken
@@ -207,16 +210,18 @@ internal sealed class PetSetProtector(
         PetSetSecurity security = loadsSecrets ? new PetSetSecurity(hasGossipKey, hasTls, hasAcls) : default;
         ProtectionStages stages = currentWorkload.Protection ?? ProtectionStages.Of(security);
 
-        List<string> conflicts = [.. ProtectionSettings.Conflicts(configuration, stages, request.Features)];
+        List<string> conflicts = [.. ProtectionSettings.FindConflicts(configuration, stages, request.Features)];
         List<SecurityFeature> pendingFeatures =
         [
             .. request.Features.Where(feature => stages[feature] != ProtectionStage.Required),
         ];
         if (pendingFeatures.Count > 0)
         {
-            conflicts.AddRange(ProtectedObjects.Conflicts(container, pendingFeatures.Contains(SecurityFeature.Tls)));
-            PetSetSpecification specification = ExpectedObjects.SpecificationOf(currentWorkload, objects);
-            if (NewServerConfiguration.OtherPrimary(specification) is not null)
+            conflicts.AddRange(
+                ProtectedObjects.FindConflicts(container, pendingFeatures.Contains(SecurityFeature.Tls))
+            );
+            PetSetSpecification specification = ExpectedObjects.ReadSpecification(currentWorkload, objects);
+            if (NewServerConfiguration.FindOtherPrimary(specification) is not null)
             {
                 conflicts.Add("primary_datacenter");
             }
@@ -232,12 +237,12 @@ internal sealed class PetSetProtector(
     {
         if (await secrets.AddAsync(specification, cluster.Clock.GetUtcNow(), cancellationToken) is { } certificate)
         {
-            ManifestObject map = PetSetManifest.CAConfigMap(specification, certificate);
+            ManifestObject map = PetSetManifest.BuildCAConfigMap(specification, certificate);
             await cluster.Api.ApplyAsync(map.Resource, map.Json, force: false, dryRun: false, cancellationToken);
             cluster.OnWritten?.Invoke($"{map.Resource.Kind} {SecretNames.CA(workload.Name)}");
         }
 
-        if (PetSetManifest.CredentialAnnotations(specification) is { Count: > 0 } annotations)
+        if (PetSetManifest.BuildCredentialAnnotations(specification) is { Count: > 0 } annotations)
         {
             await cluster.AnnotateAsync(workload, annotations, cancellationToken);
             cluster.OnWritten?.Invoke($"{workload.Kind} {workload.Name}");
@@ -306,5 +311,8 @@ internal sealed class PetSetProtector(
     private IEnumerable<(string Service, JsonObject Patch)> CreateServicePatches(
         PetSetObjects objects,
         ProtectionStages stages
-    ) => request.Features.Contains(SecurityFeature.Tls) ? ProtectedObjects.ServicePatches(objects, stages.Tls) : [];
+    ) =>
+        request.Features.Contains(SecurityFeature.Tls)
+            ? ProtectedObjects.CreateServicePatches(objects, stages.Tls)
+            : [];
 }

@@ -18,13 +18,13 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
         JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
         JsonElement container = ConsulContainer.Find(podSpec);
         ApiPorts ports = await ApiPorts.ReadAsync(cluster, workload.Namespace, podSpec, cancellationToken);
-        if (workload.IsReadyWhenVoting && !ReadinessProbe.IsCutOff(container, ports))
+        if (workload.IsReadyWhenVoting && !ReadinessProbe.UsesOnlyDisabledPort(container, ports))
         {
             return null;
         }
 
         await EnsureColdStartWorksAsync(cancellationToken);
-        return ManifestWriter.Write(ReadinessProbe.Patch(workload, container.Text("name"), ports.Port));
+        return ManifestWriter.Write(ReadinessProbe.CreatePatch(workload, container.Text("name"), ports.Port));
     }
 
     /// <summary>
@@ -65,7 +65,7 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
         ConsulPort port = ports.Port;
         if (!ExpectedObjects.IsFromParameters(workload))
         {
-            return ReadinessProbe.For(port);
+            return ReadinessProbe.Create(port);
         }
 
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
@@ -73,8 +73,8 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
             withSecrets: false,
             cancellationToken
         );
-        PetSetSpecification specification = ExpectedObjects.SpecificationOf(workload, objects);
-        return ReadinessProbe.For(
+        PetSetSpecification specification = ExpectedObjects.ReadSpecification(workload, objects);
+        return ReadinessProbe.Create(
             specification with
             {
                 ReadyWhenVoting = true,

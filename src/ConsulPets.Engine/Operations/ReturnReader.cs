@@ -71,7 +71,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
             ),
             CheckNodesAsync(set, PlacementReader.Placement(workloadJson), cancellationToken)
         );
-        return StartGuard.Refusal(set.Workload, GetDesiredTemplate(workloadJson))
+        return StartGuard.CheckScriptExists(set.Workload, GetDesiredTemplate(workloadJson))
             ?? refusals.OfType<PlanRefusal>().FirstOrDefault();
     }
 

@@ -189,13 +189,13 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     private async Task<ServerSetup> ReadSetupAsync(JsonObject template, CancellationToken cancellationToken)
     {
         string? name = PodTemplateEditor
-            .ConfigMaps(template)
+            .GetRequiredConfigMaps(template)
             .FirstOrDefault(mapName =>
                 configurations.ContainsKey(mapName) || ServerConfigMaps.IsOwn(mapName, workload.Name)
             );
         if (name is null)
         {
-            return TemplateSetup.Of(template, null);
+            return TemplateSetup.Flatten(template, null);
         }
 
         if (!configurations.ContainsKey(name))
@@ -211,6 +211,6 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         }
 
         JsonObject? settings = configurations[name];
-        return TemplateSetup.Of(template, settings is null ? null : (name, settings));
+        return TemplateSetup.Flatten(template, settings is null ? null : (name, settings));
     }
 }

@@ -43,7 +43,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         JsonObject newTemplate = PodTemplateEditor.Apply(template, change, mapNames);
         if (change.ReadyWhenVoting && !workload.IsReadyWhenVoting)
         {
-            JsonNode container = PodTemplateEditor.OwnerOf(newTemplate, PodSetting.Image);
+            JsonNode container = PodTemplateEditor.GetParentObject(newTemplate, PodSetting.Image);
             container["readinessProbe"] = await new ProbePreparer(cluster, workload).ProbeAsync(
                 workloadJson,
                 cancellationToken
@@ -51,9 +51,9 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         }
 
         bool isFromParameters = ExpectedObjects.IsFromParameters(workload);
-        if (configMap is not null && ServerPorts.AreIn(change.ServerConfigJson!) && isFromParameters)
+        if (configMap is not null && ServerPorts.AreConfiguredIn(change.ServerConfigJson!) && isFromParameters)
         {
-            ServerPorts.Follow(newTemplate, (string)configMap["data"]![ServerConfigMaps.File]!);
+            ServerPorts.ApplyConfiguration(newTemplate, (string)configMap["data"]![ServerConfigMaps.File]!);
         }
 
         if (newMap is not null && isFromParameters)
@@ -61,7 +61,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             SettingsOverlay.AddTo(newTemplate);
         }
 
-        StartGuard.Complete(newTemplate);
+        StartGuard.RestoreMissingScript(newTemplate);
         bool? hasGuard = await ShouldOmitGuardForScriptsAsync(workload, workloadJson, change, cancellationToken)
             ? false
             : change.HasGuard;
@@ -83,7 +83,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
         // A pipeline that repeats the values of a set writes nothing, so it gets no change from a webhook either.
         bool repeatsValues =
-            TemplateSetup.Named(change).Any() && JsonNode.DeepEquals(newTemplate, Template(workloadJson));
+            TemplateSetup.GetSpecifiedKeys(change).Any() && JsonNode.DeepEquals(newTemplate, Template(workloadJson));
         bool writesNothing = repeatsValues && workload is { HasOperation: false, IsRolledOut: true };
         PreparedTemplate preparedTemplate = await DryRunAsync(
             workload,
@@ -111,7 +111,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             return DryRunAsync(workload, workloadJson, Template(workloadJson), null, cancellationToken);
         }
 
-        LiveObject currentMap = ExpectedObjects.ConfigMap(objects)!;
+        LiveObject currentMap = ExpectedObjects.FindServerConfigMap(objects)!;
         JsonObject configuration = ServerConfigText.Parse(currentMap.Json.Text("data", ServerConfigMaps.File));
         ProtectionSettings.Apply(configuration, from, to);
         JsonObject map = ServerConfigMaps.Replace(
@@ -125,7 +125,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             new TemplateChange(),
             (currentMap.Name, name)
         );
-        ProtectedObjects.ChangeTemplate(template, ExpectedObjects.SpecificationOf(workload, objects), from, to);
+        ProtectedObjects.ChangeTemplate(template, ExpectedObjects.ReadSpecification(workload, objects), from, to);
         return DryRunAsync(workload, workloadJson, template, name == currentMap.Name ? null : map, cancellationToken);
     }
 
@@ -150,7 +150,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                 .EnumerateObject()
                 .Select(static field => field.Value.GetRawText()),
         ];
-        foreach (string name in PodTemplateEditor.ConfigMaps(Template(workloadJson)))
+        foreach (string name in PodTemplateEditor.GetRequiredConfigMaps(Template(workloadJson)))
         {
             JsonElement configMap = await GetConfigMapAsync(workload, name, cancellationToken);
             settings.AddRange(configMap.Map("data").Values);
@@ -211,7 +211,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         JsonElement revisionJson = revisions.First(candidate => candidate.Name() == targetRevision.Name);
         JsonObject previousTemplate = Template(revisionJson.GetProperty("data"));
         previousTemplate.Remove("$patch");
-        foreach (string name in PodTemplateEditor.ConfigMaps(previousTemplate))
+        foreach (string name in PodTemplateEditor.GetRequiredConfigMaps(previousTemplate))
         {
             // Throws an exception if the ConfigMap no longer exists.
             await GetConfigMapAsync(workload, name, cancellationToken);
@@ -252,7 +252,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         JsonElement[] mapsFromUpdates =
         [
             .. maps.Where(map =>
-                ServerConfigMaps.IsFromUpdate(map.Name(), workload.Name) && OwnObjects.BelongsTo(map, workload.Name)
+                ServerConfigMaps.IsFromUpdate(map.Name(), workload.Name) && ManagedObjects.BelongsTo(map, workload.Name)
             ),
         ];
         if (mapsFromUpdates.Length == 0)
@@ -373,12 +373,12 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             "Change the configuration in your Helm values or manifests. To apply the change afterwards",
             new Suggestion.Restart().ToCommand(workload.Name)
         );
-        foreach (string name in PodTemplateEditor.ConfigMaps(template))
+        foreach (string name in PodTemplateEditor.GetRequiredConfigMaps(template))
         {
             JsonElement map = await GetConfigMapAsync(workload, name, cancellationToken);
             if (map.TextOrNull("data", HelmValues.ExtraConfigFile) is { } extraConfig)
             {
-                action = HelmValues.ExtraConfig(extraConfig, serverConfig);
+                action = HelmValues.DescribeExtraConfigChange(extraConfig, serverConfig);
             }
 
             if (PetSetLabels.IsOurs(map) && map.Find("data", ServerConfigMaps.File) is not null)

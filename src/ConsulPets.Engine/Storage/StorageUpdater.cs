@@ -202,7 +202,7 @@ internal sealed class StorageUpdater(
         }
 
         JsonElement liveSet = await Cluster.GetAsync(Workload, cancellationToken);
-        JsonObject patch = new FieldOwners(liveSet).Patch(owners);
+        JsonObject patch = new FieldOwners(liveSet).CreatePatch(owners);
         return await new WorkloadWriter(Cluster, Workload).PatchWithoutRolloutAsync(patch, cancellationToken);
     }
 

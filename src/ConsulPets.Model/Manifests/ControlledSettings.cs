@@ -4,18 +4,18 @@ using System.Net;
 namespace ConsulPets.Manifests;
 
 /// <summary>A change of the configuration file that all servers of a set read.</summary>
-/// <param name="Before">Returns a setting by its path, in lowercase. Null if it is missing or empty.</param>
-/// <param name="HasOwnObjects">
+/// <param name="GetOldValue">Returns a setting by its path, in lowercase. Null if it is missing or empty.</param>
+/// <param name="HasGeneratedObjects">
 /// Whether the module wrote the command line, the probe, and the Services. Those of a manifest are unknown.
 /// </param>
 internal sealed record SettingsChange(
-    Func<string, string?> Before,
-    Func<string, string?> After,
+    Func<string, string?> GetOldValue,
+    Func<string, string?> GetNewValue,
     int Servers,
-    bool HasOwnObjects
+    bool HasGeneratedObjects
 )
 {
-    public bool HasTls => Before("cert_file") is not null;
+    public bool HasTls => GetOldValue("cert_file") is not null;
 
     /// <summary>The API that the readiness probe uses.</summary>
     public string Api => HasTls ? "https" : "http";
@@ -55,14 +55,24 @@ internal static class ControlledSettings
             static (value, _) => value is not (null or "3"),
             "a server that gets a new address needs version 3"
         ),
-        new("node_name", IsSet, "each server needs its own name, and uses that of its Pod", Effect.OneServer),
-        new("node_id", IsSet, "each server needs its own ID, and keeps it in its volume", Effect.OneServer),
+        new(
+            "node_name",
+            IsSet,
+            "each server needs its own name, and uses that of its Pod",
+            Effect.RefusalUnlessSingleServer
+        ),
+        new(
+            "node_id",
+            IsSet,
+            "each server needs its own ID, and keeps it in its volume",
+            Effect.RefusalUnlessSingleServer
+        ),
         new(
             "advertise_addr_wan advertise_addr_ipv4 advertise_addr_ipv6 advertise_addr_wan_ipv4 "
                 + "advertise_addr_wan_ipv6",
             IsFixedAddress,
             AddressReason,
-            Effect.OneServer
+            Effect.RefusalUnlessSingleServer
         ),
         new("serf_lan serf_wan", IsFixedAddress, AddressReason),
         new(
@@ -122,7 +132,7 @@ internal static class ControlledSettings
     private enum Effect
     {
         Refusal,
-        OneServer,
+        RefusalUnlessSingleServer,
         Remark,
     }
 
@@ -139,7 +149,9 @@ internal static class ControlledSettings
         List<string> refusedPaths = [];
         foreach ((string path, Rule rule) in FindViolations(change).DistinctBy(static violation => violation.Path))
         {
-            bool isRefused = rule.Effect == Effect.Refusal || (rule.Effect == Effect.OneServer && change.Servers != 1);
+            bool isRefused =
+                rule.Effect == Effect.Refusal
+                || (rule.Effect == Effect.RefusalUnlessSingleServer && change.Servers != 1);
             if (isRefused)
             {
                 errors.Add($"-ServerConfig cannot set '{path}' to this value: {rule.Reason}.");
@@ -166,13 +178,13 @@ internal static class ControlledSettings
 
     private static IEnumerable<(string Path, Rule Rule)> FindViolations(SettingsChange change)
     {
-        Rule[] rules = change.HasOwnObjects ? [.. Rules, .. GeneratedObjectRules] : Rules;
+        Rule[] rules = change.HasGeneratedObjects ? [.. Rules, .. GeneratedObjectRules] : Rules;
         foreach (Rule rule in rules)
         {
             foreach (string path in rule.Paths.Split(' '))
             {
-                string? value = change.After(path);
-                if (value != change.Before(path) && rule.IsProblem(value, change))
+                string? value = change.GetNewValue(path);
+                if (value != change.GetOldValue(path) && rule.IsProblem(value, change))
                 {
                     yield return (path, rule);
                 }
@@ -193,7 +205,7 @@ internal static class ControlledSettings
     private static bool IsPortInUse(string? value, SettingsChange change)
     {
         IEnumerable<string?> portsInUse = DefaultPorts.Select(port =>
-            change.After($"ports.{port.Name}") ?? port.Number
+            change.GetNewValue($"ports.{port.Name}") ?? port.Number
         );
         return ParsePort(value) > 0 && portsInUse.Count(port => port == value) > 1;
     }
@@ -207,7 +219,9 @@ internal static class ControlledSettings
 
     private static bool HidesApi(string? value, SettingsChange change)
     {
-        string listeners = change.After($"addresses.{change.Api}") ?? change.After("client_addr") ?? "127.0.0.1";
+        string listeners = change.GetNewValue($"addresses.{change.Api}")
+            ?? change.GetNewValue("client_addr")
+            ?? "127.0.0.1";
         bool hasTemplate = listeners.Contains("{{", StringComparison.Ordinal);
         bool hasLoopback =
             ParseAddresses(listeners).Any(IPAddress.IsLoopback)
@@ -218,7 +232,8 @@ internal static class ControlledSettings
     private static bool NeedsClientCertificate(string? value, SettingsChange change) =>
         change.HasTls
         && value == "true"
-        && VerifyIncomingPaths.Select(change.After).FirstOrDefault(static setting => setting is not null) == "true";
+        && VerifyIncomingPaths.Select(change.GetNewValue).FirstOrDefault(static setting => setting is not null)
+            == "true";
 
     private static bool IsWildcard(IPAddress address) =>
         address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);

@@ -84,7 +84,7 @@ internal static class PetSetSpecificationRules
     // A Pod's name is a host name with at most 63 characters. The longest suffix is a controller's hash and "-client".
     private const int MaxNameLength = 52;
 
-    public static PlanRefusal? NameRefusal(string name)
+    public static PlanRefusal? CheckName(string name)
     {
         string? problem = name switch
         {

@@ -5,8 +5,8 @@ namespace ConsulPets.Manifests;
 /// <param name="IsRead">
 /// Whether the source was read. Otherwise, the values are those that this module has written.
 /// </param>
-/// <param name="HoldsFields">Whether this module still owns fields that it can give back.</param>
-internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Values, bool IsRead, bool HoldsFields)
+/// <param name="OwnsFields">Whether this module still owns fields that it can give back.</param>
+internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Values, bool IsRead, bool OwnsFields)
 {
     /// <summary>Keeps Kubernetes from replacing the servers of HashiCorp's chart without regard to Raft.</summary>
     private const string PauseAdvice =

@@ -34,18 +34,18 @@ internal sealed record TemplateChange
     public bool RespellsImage { get; init; }
 
     /// <summary>The values in the order of <see cref="PodSetting.All"/>.</summary>
-    public IEnumerable<(PodSetting Setting, JsonNode Value)> Ordered =>
+    public IEnumerable<(PodSetting Setting, JsonNode Value)> OrderedValues =>
         PodSetting.All.Where(Values.ContainsKey).Select(setting => (setting, Values[setting]));
 
     /// <summary>Returns these changes on top of others.</summary>
-    public TemplateChange Over(TemplateChange baseChange)
+    public TemplateChange ApplyTo(TemplateChange baseChange)
     {
         ImmutableDictionary<PodSetting, JsonNode> values = baseChange.Values;
-        foreach ((PodSetting setting, JsonNode value) in Ordered)
+        foreach ((PodSetting setting, JsonNode value) in OrderedValues)
         {
             JsonNode newValue =
                 setting.Form == PodValueKind.Entries
-                    ? Merged(baseChange.Values.GetValueOrDefault(setting), value)
+                    ? MergeEntries(baseChange.Values.GetValueOrDefault(setting), value)
                     : value;
             values = values.SetItem(setting, newValue);
         }
@@ -54,7 +54,7 @@ internal sealed record TemplateChange
     }
 
     /// <summary>Returns the labels or the annotations after a change.</summary>
-    public static JsonObject Merged(JsonNode? entries, JsonNode changes)
+    public static JsonObject MergeEntries(JsonNode? entries, JsonNode changes)
     {
         JsonObject merged = entries?.DeepClone() as JsonObject ?? [];
         foreach ((string name, JsonNode? value) in changes.AsObject())

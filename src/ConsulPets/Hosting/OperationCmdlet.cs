@@ -112,7 +112,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
         finally
         {
-            await source.GiveBackAsync(StopToken);
+            await source.ReleaseFieldsAsync(StopToken);
         }
 
         if (ResizeGoal.Forgotten(operation, observation) is { } resizeWarning)
@@ -163,7 +163,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         ObservedWorkload workload = rollout.Workload;
         string target = workload.FullName;
         bool shouldReleaseFields = false;
-        if (differences is { HoldsFields: true })
+        if (differences is { OwnsFields: true })
         {
             shouldReleaseFields = await ConfirmAsync(
                 $"{target}: give changed fields back to {workload.Tool}",
@@ -174,7 +174,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         string result;
         if (shouldReleaseFields)
         {
-            await this.RecordAsync(cluster, workload, () => source.GiveBackAsync(StopToken));
+            await this.RecordAsync(cluster, workload, () => source.ReleaseFieldsAsync(StopToken));
             result = $"Gave the changed fields of {target} back to {workload.Tool}.";
         }
         else

@@ -22,7 +22,7 @@ public class ImportChangesTests
     [Fact]
     public void A_hand_written_set_is_taken_over_except_shared_objects()
     {
-        ImportChanges adoption = ImportChanges.Of(Set("{}", """{"type":"RollingUpdate"}"""), null);
+        ImportChanges adoption = ImportChanges.Plan(Set("{}", """{"type":"RollingUpdate"}"""), null);
         Assert.Equal(["Service", "StatefulSet"], adoption.Objects.Select(static item => item.Live.Resource.Kind));
         Assert.All(adoption.Objects, static item => Assert.NotNull(item.Desired));
         Assert.NotNull(adoption.Budget);
@@ -36,7 +36,7 @@ public class ImportChangesTests
     {
         const string Helm = """{"app.kubernetes.io/managed-by":"Helm"}""";
         ImportedObject only = Assert.Single(
-            ImportChanges.Of(Set(Helm, """{"type":"RollingUpdate"}"""), "consul-token").Objects
+            ImportChanges.Plan(Set(Helm, """{"type":"RollingUpdate"}"""), "consul-token").Objects
         );
         Assert.Null(only.Desired);
         Assert.Equal(
@@ -44,7 +44,7 @@ public class ImportChangesTests
             only.Patch!.ToJsonString()
         );
         Assert.Empty(
-            ImportChanges.Of(Set(Helm, """{"type":"RollingUpdate","rollingUpdate":{"partition":0}}"""), null).Objects
+            ImportChanges.Plan(Set(Helm, """{"type":"RollingUpdate","rollingUpdate":{"partition":0}}"""), null).Objects
         );
     }
 
@@ -57,7 +57,7 @@ public class ImportChangesTests
             TemplateHash = "new",
         };
         var annotations = new JsonObject { [OperationAnnotation.Name] = OperationAnnotation.Write(update) };
-        ImportChanges adoption = ImportChanges.Of(Set("{}", Paused, annotations.ToJsonString()), null);
+        ImportChanges adoption = ImportChanges.Plan(Set("{}", Paused, annotations.ToJsonString()), null);
         Assert.Equal(Paused, adoption.Objects[^1].Desired!["spec"]!["updateStrategy"]!.ToJsonString());
     }
 

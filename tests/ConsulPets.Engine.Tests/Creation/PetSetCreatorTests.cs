@@ -6,18 +6,25 @@ namespace ConsulPets.Engine.Tests.Creation;
 
 public class PetSetCreatorTests : FakeClusterTest
 {
-    private static readonly GivenSettings WithImage = new() { Template = new() { Image = "hashicorp/consul:1.21.4" } };
+    private static readonly SpecifiedSettings WithImage = new()
+    {
+        Template = new() { Image = "hashicorp/consul:1.21.4" },
+    };
     private static readonly PetSetSpecification Fresh = new() { Name = "fresh", Namespace = "default" };
     private static readonly CreationOptions NoChoices = new(false, false, false);
 
-    private Task<ObservedWorkload> CreateAsync(GivenSettings? given = null, CreationOptions? choices = null) =>
+    private Task<ObservedWorkload> CreateAsync(SpecifiedSettings? given = null, CreationOptions? choices = null) =>
         CreateAsync("fresh", given ?? new(), choices);
 
-    private async Task<ObservedWorkload> CreateAsync(string name, GivenSettings given, CreationOptions? choices = null)
+    private async Task<ObservedWorkload> CreateAsync(
+        string name,
+        SpecifiedSettings given,
+        CreationOptions? choices = null
+    )
     {
         var creator = new PetSetCreator(Lab.Cluster);
         CreationPlan plan = await creator.PlanAsync(
-            given.Over(Fresh with { Name = name }),
+            given.ApplyTo(Fresh with { Name = name }),
             given,
             choices ?? NoChoices,
             Token
@@ -26,7 +33,7 @@ public class PetSetCreatorTests : FakeClusterTest
     }
 
     // Creates a set with data.
-    private async Task BootstrapAsync(GivenSettings? given = null)
+    private async Task BootstrapAsync(SpecifiedSettings? given = null)
     {
         ObservedWorkload made = await CreateAsync(given);
         foreach (JsonObject pod in Lab.Set.Cluster.All("pods"))
@@ -48,7 +55,7 @@ public class PetSetCreatorTests : FakeClusterTest
     public async Task Plan_writes_nothing_and_creation_writes_every_object()
     {
         var creator = new PetSetCreator(Lab.Cluster);
-        CreationPlan plan = await creator.PlanAsync(Fresh, new GivenSettings(), NoChoices, Token);
+        CreationPlan plan = await creator.PlanAsync(Fresh, new SpecifiedSettings(), NoChoices, Token);
         Assert.Empty(Lab.Server.Writes);
         Assert.Equal(6, Lab.Server.Requests.Count(static request => request is { IsDryRun: true, Method: "PATCH" }));
         ObservedWorkload created = await creator.CreateAsync(plan, NoChoices, Token);
@@ -80,7 +87,7 @@ public class PetSetCreatorTests : FakeClusterTest
     [Fact]
     public async Task Repeated_creation_compares_the_license_Secret()
     {
-        var given = new GivenSettings { License = new("Secret", "license", "key") };
+        var given = new SpecifiedSettings { License = new("Secret", "license", "key") };
         await BootstrapAsync(given);
         await CreateAsync(given);
         await FailsAsync(ErrorId.PetSetExists, () =>
@@ -136,7 +143,7 @@ public class PetSetCreatorTests : FakeClusterTest
     {
         const string Image = "registry.example/infra/service-discovery:1.22.0";
         ObservedWorkload created = await CreateAsync(
-            new GivenSettings { Template = new TemplateChange { Image = Image } }
+            new SpecifiedSettings { Template = new TemplateChange { Image = Image } }
         );
         Assert.Equal(
             (Image, created.Uid),
@@ -163,7 +170,7 @@ public class PetSetCreatorTests : FakeClusterTest
                 .Replace("\"min_quorum\": 2", "\"min_quorum\": 3", StringComparison.Ordinal)
         );
         string before = ServerFile();
-        Task<ObservedWorkload> create() => CreateAsync(new GivenSettings { Replicas = replicas });
+        Task<ObservedWorkload> create() => CreateAsync(new SpecifiedSettings { Replicas = replicas });
         if (errorId is null)
         {
             await create();
@@ -187,7 +194,7 @@ public class PetSetCreatorTests : FakeClusterTest
         await BootstrapAsync();
         Lab.Set.Cluster.Change("default", "statefulsets", "fresh", static set => set["spec"]!["replicas"] = 5);
         await FailsAsync(ErrorId.PetSetExists, () =>
-            CreateAsync(new GivenSettings { Replicas = 5, Datacenter = "elsewhere" })
+            CreateAsync(new SpecifiedSettings { Replicas = 5, Datacenter = "elsewhere" })
         );
     }
 
@@ -201,7 +208,7 @@ public class PetSetCreatorTests : FakeClusterTest
             set["metadata"]!["generation"] = 2;
         });
         ConsulPetsException exception = await FailsAsync(ErrorId.PetSetExists, () =>
-            CreateAsync(new GivenSettings { Replicas = 3 })
+            CreateAsync(new SpecifiedSettings { Replicas = 3 })
         );
         Assert.Contains("Resume-ConsulPetSet fresh", exception.RecommendedAction, StringComparison.Ordinal);
     }
@@ -225,9 +232,9 @@ public class PetSetCreatorTests : FakeClusterTest
             409,
             KubernetesStatus.Conflict(".spec.replicas", managers).ToJsonString()
         );
-        var given = new GivenSettings { Replicas = 5 };
+        var given = new SpecifiedSettings { Replicas = 5 };
         Task<CreationPlan> plan() =>
-            new PetSetCreator(Lab.Cluster).PlanAsync(given.Over(Fresh), given, NoChoices, Token);
+            new PetSetCreator(Lab.Cluster).PlanAsync(given.ApplyTo(Fresh), given, NoChoices, Token);
         if (errorId is { } expected)
         {
             await FailsAsync(expected, plan);
@@ -368,7 +375,7 @@ public class PetSetCreatorTests : FakeClusterTest
     )
     {
         Task<ObservedWorkload> create() =>
-            CreateAsync(new GivenSettings { StorageClass = storageClass, Ephemeral = ephemeral });
+            CreateAsync(new SpecifiedSettings { StorageClass = storageClass, Ephemeral = ephemeral });
         if (errorId is null)
         {
             await create();
@@ -390,7 +397,7 @@ public class PetSetCreatorTests : FakeClusterTest
             403,
             KubernetesStatus.Make(403, "Forbidden", "User \"creator\" cannot get it").ToJsonString()
         );
-        await CreateAsync(new GivenSettings { StorageClass = "standard" });
+        await CreateAsync(new SpecifiedSettings { StorageClass = "standard" });
         Assert.Contains(Lab.Details, static detail =>
             detail.Contains("cannot check the StorageClass 'standard'", StringComparison.Ordinal)
         );

@@ -18,14 +18,14 @@ public class HandoverTests
     [InlineData("kubectl", OnlyContainer, null)]
     public void Fields_that_the_controller_does_not_apply_are_deleted(string manager, string fields, string? expected)
     {
-        JsonObject? patch = Handover.Patch(Set(Entry(manager, "Apply", fields)));
+        JsonObject? patch = Handover.CreatePatch(Set(Entry(manager, "Apply", fields)));
         Assert.Equal(expected, patch?["spec"]!["template"]!.ToJsonString());
         Assert.DoesNotContain("consulpets", $"{patch}", StringComparison.Ordinal);
     }
 
     [Fact]
     public void Controller_that_has_only_changed_a_field_gets_nothing() =>
-        Assert.Null(Handover.Patch(Set(Entry("argocd-controller", "Update", OnlyContainer))));
+        Assert.Null(Handover.CreatePatch(Set(Entry("argocd-controller", "Update", OnlyContainer))));
 
     [Fact]
     public void After_an_apply_on_the_client_its_annotation_shows_what_Git_has()
@@ -37,7 +37,7 @@ public class HandoverTests
         const string Applied = """{"spec":{"template":{"spec":{"containers":[{"name":"consul","args":["agent"]}]}}}}""";
         Assert.Equal(
             """{"spec":{"nodeSelector":null}}""",
-            Handover.Patch(Set(Argo, Applied))!["spec"]!["template"]!.ToJsonString()
+            Handover.CreatePatch(Set(Argo, Applied))!["spec"]!["template"]!.ToJsonString()
         );
     }
 

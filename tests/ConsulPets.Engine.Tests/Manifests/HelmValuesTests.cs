@@ -20,7 +20,7 @@ public class HelmValuesTests
                   "log_level": "DEBUG"
                 }
             """.ReplaceLineEndings("\n"),
-            HelmValues.ExtraConfig(
+            HelmValues.DescribeExtraConfigChange(
                 """{ "performance": { "raft_multiplier": 5, "leave_drain_time": "1s" } }""",
                 """{ "performance": { "raft_multiplier": 1 }, "log_level": "DEBUG" }"""
             )
@@ -30,7 +30,7 @@ public class HelmValuesTests
     public void Existing_settings_in_HCL_are_left_to_the_user() =>
         Assert.StartsWith(
             "Add these settings",
-            HelmValues.ExtraConfig("log_level = \"INFO\"", """{ "log_level": "DEBUG" }"""),
+            HelmValues.DescribeExtraConfigChange("log_level = \"INFO\"", """{ "log_level": "DEBUG" }"""),
             StringComparison.Ordinal
         );
 
@@ -51,7 +51,7 @@ server:
   extraConfig: |
     {}
 """.ReplaceLineEndings("\n"),
-            HelmValues.ExtraConfig(
+            HelmValues.DescribeExtraConfigChange(
                 "{}",
                 """{"enable_debug":true,"telemetry":{"disable_hostname":true,"enable_host_metrics":false,"prefix_filter":["+a","-b"]}}"""
             ),

@@ -108,7 +108,7 @@ public class ManifestWriterTests
             try
             {
                 JsonObject read = JsonObject.Create(
-                    ManifestJson.Element(ManifestReader.Read(written, Fault).Single(), Fault)
+                    ManifestJson.ToElement(ManifestReader.Read(written, Fault).Single(), Fault)
                 )!;
                 Assert.True(
                     JsonNode.DeepEquals(item, read),

@@ -38,7 +38,7 @@ public class PreparedManifestTests
         Assert.Equal(["Service", "StatefulSet"], prepared.Objects.Select(static item => (string)item["kind"]!));
         PreparedManifest cattle = PreparedManifest.Prepare(Objects(Examples.DaemonSet), None, "default");
         Assert.Equal((PetSetKind.DaemonSet, 3), (cattle.Specification.Kind, cattle.Specification.Replicas));
-        Assert.Null(cattle.MissingBudget("v1"));
+        Assert.Null(cattle.CreateBudgetIfMissing("v1"));
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public class PreparedManifestTests
     [Fact]
     public void A_PodDisruptionBudget_is_added_if_missing()
     {
-        JsonObject budget = PetSet().MissingBudget("v1beta1")!;
+        JsonObject budget = PetSet().CreateBudgetIfMissing("v1beta1")!;
         Assert.Equal(
             ("policy/v1beta1", 1, "consul"),
             (
@@ -86,8 +86,8 @@ public class PreparedManifestTests
                 (string?)budget["spec"]!["selector"]!["matchLabels"]!["app"]
             )
         );
-        Assert.Null(With("consul").MissingBudget("v1"));
-        Assert.NotNull(With("another").MissingBudget("v1"));
+        Assert.Null(With("consul").CreateBudgetIfMissing("v1"));
+        Assert.NotNull(With("another").CreateBudgetIfMissing("v1"));
 
         static PreparedManifest With(string app) =>
             PreparedManifest.Prepare(

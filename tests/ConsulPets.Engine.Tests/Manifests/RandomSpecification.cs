@@ -67,7 +67,7 @@ internal static class RandomSpecification
         ];
         return specification with
         {
-            Template = GivenPods.Settings($"{{{string.Join(',', settings)}}}").Over(specification.Template),
+            Template = GivenPods.Settings($"{{{string.Join(',', settings)}}}").ApplyTo(specification.Template),
         };
     }
 }

@@ -72,7 +72,7 @@ public sealed class ReadinessProbeTests
             secrets,
             """{"acl":{"tokens":{"agent_master":"recovery","master":"management"}}}"""
         );
-        JsonArray command = ReadinessProbe.For(new ConsulPort("http", agent.Address.Port))["exec"]![
+        JsonArray command = ReadinessProbe.Create(new ConsulPort("http", agent.Address.Port))["exec"]![
             "command"
         ]!.AsArray();
         string script = $"{command[2]}".Replace("/consul/secrets/secrets.json", secrets, StringComparison.Ordinal);

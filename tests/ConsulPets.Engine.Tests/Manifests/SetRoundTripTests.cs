@@ -67,7 +67,7 @@ public class SetRoundTripTests
         ObservedWorkload workload = WorkloadReader.Workload(live.Workload.Json, specification.Kind);
         Assert.Empty(
             ExpectedObjects
-                .Of(workload, live)
+                .Build(workload, live)
                 .SelectMany(item =>
                     ObjectDifferences.Between(
                         (workload.Namespace, workload.Name),
@@ -80,7 +80,7 @@ public class SetRoundTripTests
 
         // The same command finds no difference, and names each parameter that changes.
         Assert.Empty(new ExistingSetComparer(workload, live).Compare(Given(specification)));
-        GivenSettings other = new()
+        SpecifiedSettings other = new()
         {
             Replicas = specification.Replicas + 2,
             Datacenter = "other",
@@ -100,7 +100,7 @@ public class SetRoundTripTests
         Assert.Equal(("ImagePullSecret", """["new"]"""), (secrets.Parameter, secrets.Value?.ToJsonString()));
     }
 
-    private static GivenSettings Given(PetSetSpecification specification) =>
+    private static SpecifiedSettings Given(PetSetSpecification specification) =>
         new()
         {
             Kind = specification.Kind,
@@ -122,7 +122,7 @@ public class SetRoundTripTests
             .. ManifestReader
                 .Read(text, new ManifestErrors("test"))
                 .Select(static document =>
-                    JsonObject.Create(ManifestJson.Element(document, new ManifestErrors("test")))!
+                    JsonObject.Create(ManifestJson.ToElement(document, new ManifestErrors("test")))!
                 ),
         ];
 
@@ -172,7 +172,7 @@ public class SetRoundTripTests
         };
 
     private static string Text(PetSetObjects set) =>
-        ExportedFile.Of([PetSetExport.Of(set, withSecrets: false)], ManifestLayout.File).Single().Text;
+        ExportedFile.CreateFiles([PetSetExport.Create(set, withSecrets: false)], ManifestLayout.File).Single().Text;
 
     private static PetSetObjects Stored(string namespaceName, IEnumerable<JsonObject> objects)
     {

@@ -23,7 +23,7 @@ public sealed class StartGuardTests
     {
         string whole = template.ToJsonString();
         template["metadata"] = new JsonObject();
-        StartGuard.Complete(template);
+        StartGuard.RestoreMissingScript(template);
         Assert.Equal(whole, template.ToJsonString());
     }
 

@@ -73,7 +73,7 @@ public class PlaintextSecretsTests
         Assert.Empty(ServerConfiguration.Check(settings, image: null));
         Assert.Null(Refused(map));
         Assert.Equal("s3cret", Assert.Single(PlaintextSecrets.In(map)).Value.Split(' ')[^1]);
-        Assert.NotNull(SettingsOverlay.Between([], JsonNode.Parse(settings)!.AsObject()).Impossible);
+        Assert.NotNull(SettingsOverlay.Compute([], JsonNode.Parse(settings)!.AsObject()).UnsupportedSetting);
         Assert.DoesNotContain(
             "s3cret",
             JsonNode.Parse(SecretPatterns.Substitute(settings))!.ToJsonString(),

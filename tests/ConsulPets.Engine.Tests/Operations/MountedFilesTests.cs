@@ -36,7 +36,7 @@ public class MountedFilesTests
     ) =>
         Assert.Equal(
             (overlay, impossible),
-            SettingsOverlay.Between(JsonNode.Parse(mounted)!.AsObject(), JsonNode.Parse(wanted)!.AsObject())
+            SettingsOverlay.Compute(JsonNode.Parse(mounted)!.AsObject(), JsonNode.Parse(wanted)!.AsObject())
         );
 
     [Theory]

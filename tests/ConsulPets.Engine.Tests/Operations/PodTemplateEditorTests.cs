@@ -61,13 +61,13 @@ public class PodTemplateEditorTests
     public void The_ConfigMap_of_the_servers_is_replaced()
     {
         var template = JsonNode.Parse(Template)!.AsObject();
-        Assert.Equal(["consul-server"], PodTemplateEditor.ConfigMaps(template));
+        Assert.Equal(["consul-server"], PodTemplateEditor.GetRequiredConfigMaps(template));
         JsonObject changed = PodTemplateEditor.Apply(
             template,
             new TemplateChange(),
             ("consul-server", "consul-server-12345678")
         );
-        Assert.Equal(["consul-server-12345678"], PodTemplateEditor.ConfigMaps(changed));
+        Assert.Equal(["consul-server-12345678"], PodTemplateEditor.GetRequiredConfigMaps(changed));
         Assert.Contains("unrelated", changed.ToJsonString(), StringComparison.Ordinal);
         Assert.Contains("defaultMode", changed.ToJsonString(), StringComparison.Ordinal);
     }

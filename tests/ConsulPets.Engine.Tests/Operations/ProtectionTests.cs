@@ -14,7 +14,7 @@ public class ProtectionTests
         Assert.Equal(
             expected,
             string.Concat(
-                ProtectionSettings.Conflicts(
+                ProtectionSettings.FindConflicts(
                     JsonNode.Parse(configuration)!.AsObject(),
                     ProtectionStages.Of(default),
                     ProtectionStages.Features

@@ -22,7 +22,7 @@ public class SpecificationTests
     [InlineData("con sul", false)]
     public void A_name_must_be_a_valid_host_name(string name, bool isAllowed)
     {
-        PlanRefusal? refusal = PetSetSpecificationRules.NameRefusal(name);
+        PlanRefusal? refusal = PetSetSpecificationRules.CheckName(name);
         Assert.Equal(isAllowed, refusal is null);
         Assert.True(
             refusal is null
@@ -45,7 +45,7 @@ public class SpecificationTests
                     .Select(_ => random.Next(12) == 0 ? "-_.A"[random.Next(4)] : "ab09"[random.Next(4)])
             );
             bool isLabel = Regex.IsMatch(name, "^[a-z]([-a-z0-9]*[a-z0-9])?$") && name.Length <= 52;
-            Assert.True(isLabel == (PetSetSpecificationRules.NameRefusal(name) is null), $"seed {seed}: '{name}'");
+            Assert.True(isLabel == (PetSetSpecificationRules.CheckName(name) is null), $"seed {seed}: '{name}'");
         }
     }
 

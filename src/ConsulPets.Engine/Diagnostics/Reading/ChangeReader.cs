@@ -136,7 +136,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
         }
 
         static ServerSetup GetValues(HelmRevision revision) =>
-            TemplateSetup.Of(
+            TemplateSetup.Flatten(
                 SetupKey.HelmValue,
                 revision.Values.ValueKind == JsonValueKind.Object ? JsonObject.Create(revision.Values) : null
             );

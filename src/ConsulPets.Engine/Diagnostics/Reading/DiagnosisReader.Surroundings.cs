@@ -62,11 +62,10 @@ internal sealed partial class DiagnosisReader
                 ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken)
                 : []
         );
-        Task<SourceDifferences?> source = new SetSource(cluster, workload) { Guesses = true }.CompareAsync(
-            null,
-            null,
-            cancellationToken
-        );
+        Task<SourceDifferences?> source = new SetSource(cluster, workload)
+        {
+            InfersFromFieldOwners = true,
+        }.CompareAsync(null, null, cancellationToken);
         Task<Fact<ObservedWan>> wan = set.Consul?.Datacenter is { } datacenter
             ? TryReadAsync(() => ReadWanAsync(cluster.Agent(set), datacenter, cancellationToken))
             : Task.FromResult(new Fact<ObservedWan>(null, null));

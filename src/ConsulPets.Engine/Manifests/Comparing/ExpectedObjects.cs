@@ -10,12 +10,12 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal static class ExpectedObjects
 {
-    public static IReadOnlyList<(KubernetesResource Resource, JsonObject Desired)> Of(
+    public static IReadOnlyList<(KubernetesResource Resource, JsonObject Desired)> Build(
         ObservedWorkload workload,
         PetSetObjects set
     )
     {
-        LiveObject? configMap = ConfigMap(set);
+        LiveObject? configMap = FindServerConfigMap(set);
         PetSetSpecification specification = InferSpecification(
             workload,
             set.Workload.Json,
@@ -41,9 +41,9 @@ internal static class ExpectedObjects
         && item.Name() == PetSetManifest.ClientServiceName(workload.Name);
 
     /// <summary>Returns the values of an existing set, for a creation that continues.</summary>
-    public static PetSetSpecification SpecificationOf(ObservedWorkload workload, PetSetObjects set)
+    public static PetSetSpecification ReadSpecification(ObservedWorkload workload, PetSetObjects set)
     {
-        string configuration = ReadConfiguration(ConfigMap(set));
+        string configuration = ReadConfiguration(FindServerConfigMap(set));
         PetSetSpecification specification = InferSpecification(workload, set.Workload.Json, configuration) with
         {
             ServerConfigJson = null,
@@ -81,7 +81,7 @@ internal static class ExpectedObjects
     }
 
     /// <summary>Returns the ConfigMap with the servers' configuration; null if the module does not manage it.</summary>
-    public static LiveObject? ConfigMap(PetSetObjects set) =>
+    public static LiveObject? FindServerConfigMap(PetSetObjects set) =>
         set.Objects.FirstOrDefault(static item =>
             item.Resource.Kind == "ConfigMap" && item.Json.Map("data").ContainsKey(ServerConfigMaps.File)
         );
@@ -184,7 +184,7 @@ internal static class ExpectedObjects
         }
 
         JsonElement probe = ConsulContainer.Find(set.Workload.Json.PodSpec()).Find("readinessProbe") ?? default;
-        ReadinessProbe.MatchAge(
+        ReadinessProbe.MatchLegacyScript(
             desiredObject.ObjectsAt("spec.template.spec.containers[].readinessProbe").Single(),
             probe
         );

@@ -9,7 +9,7 @@ internal static class Kustomization
     /// <summary>Returns the paths of the listed files.</summary>
     /// <param name="onNamespace">Receives a warning if the configuration sets a namespace. Null to refuse that.</param>
     /// <exception cref="ConsulPetsException">ManifestNotRendered.</exception>
-    public static async Task<string[]> FilesAsync(
+    public static async Task<string[]> ListFilesAsync(
         string path,
         Action<string>? onNamespace,
         CancellationToken cancellationToken
@@ -19,7 +19,7 @@ internal static class Kustomization
         string folder = Path.GetDirectoryName(path)!;
         string text = await ManifestFile.ReadAsync(path, cancellationToken);
         ManifestMap[] maps = [.. ManifestReader.Read(text.TrimStart('\uFEFF'), errors).OfType<ManifestMap>()];
-        if (maps.Any(static map => map.Entry("namespace") is not null))
+        if (maps.Any(static map => map.FindEntry("namespace") is not null))
         {
             onNamespace?.Invoke(
                 $"The field 'namespace' in '{path}' is ignored. To apply it, specify the output of 'kubectl kustomize'."
@@ -33,7 +33,7 @@ internal static class Kustomization
             string? file = resource is ManifestScalar name ? Path.Combine(folder, name.Text) : null;
             if (file is null || !File.Exists(file))
             {
-                throw errors.NeedsKustomize(resource, "the resource is not a local file");
+                throw errors.CreateKustomizeError(resource, "the resource is not a local file");
             }
 
             files.Add(file);
@@ -50,10 +50,10 @@ internal static class Kustomization
             string key = entry.Key.Text;
             if (key is not ("apiVersion" or "kind" or "metadata" or "resources") && key != ignoredKey)
             {
-                throw errors.NeedsKustomize(entry.Key, $"only Kustomize can apply '{key}'");
+                throw errors.CreateKustomizeError(entry.Key, $"only Kustomize can apply '{key}'");
             }
         }
 
-        return map.Entry("resources")?.Content is ManifestList resources ? resources.Items : [];
+        return map.FindEntry("resources")?.Content is ManifestList resources ? resources.Items : [];
     }
 }

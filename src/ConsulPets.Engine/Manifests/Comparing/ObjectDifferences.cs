@@ -22,7 +22,7 @@ internal static class ObjectDifferences
             return [CreateDifference(string.Empty, null, "exists")];
         }
 
-        liveObject = StartGuard.AsIn(desired, liveObject);
+        liveObject = StartGuard.AlignWithManifest(desired, liveObject);
 
         JsonObject normalizedLive = ObjectNormalizer.Normalize(resource, liveObject, forComparing: true);
         JsonObject normalizedDesired = ObjectNormalizer.Normalize(resource, desired, forComparing: true);

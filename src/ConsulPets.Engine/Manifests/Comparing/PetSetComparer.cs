@@ -122,7 +122,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
         }
 
         var differences = new List<ConsulPetSetDifference>();
-        foreach ((KubernetesResource resource, JsonObject desired) in ExpectedObjects.Of(workload, set))
+        foreach ((KubernetesResource resource, JsonObject desired) in ExpectedObjects.Build(workload, set))
         {
             JsonElement? live = set.Find(resource.Kind, desired.Name())?.Json;
             differences.AddRange(
@@ -143,7 +143,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
     )
     {
         var differences = new List<ConsulPetSetDifference>();
-        foreach (LiveObject service in set.Narrowed)
+        foreach (LiveObject service in set.ServicesWithTemporarySelector)
         {
             if (await new AbandonedSelector(cluster, workload).ExistsInServiceAsync(service.Name, cancellationToken))
             {

@@ -32,7 +32,7 @@ internal static class ApiVersionRules
             _ => default((string?, string?)),
         };
         const string Reason = "current versions of Kubernetes do not serve this API version";
-        ManifestScalar version = item.Scalar(item.Root, "apiVersion")!;
+        ManifestScalar version = item.FindScalar(item.Root, "apiVersion")!;
         if (advice is not null)
         {
             item.Warn(version, "apiVersion", $"{Reason}. {advice}");
@@ -42,9 +42,9 @@ internal static class ApiVersionRules
             item.Change(version, "apiVersion", $"{newGroup}/v1", Reason);
         }
 
-        if (newGroup == "apps" && item.MapAt("spec", "template") is { } template)
+        if (newGroup == "apps" && item.FindMapAt("spec", "template") is { } template)
         {
-            WorkloadRules.ConvertSelector(item, item.MapAt("spec")!, template);
+            WorkloadRules.ConvertSelector(item, item.FindMapAt("spec")!, template);
         }
     }
 

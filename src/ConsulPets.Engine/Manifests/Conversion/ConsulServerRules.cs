@@ -27,8 +27,8 @@ internal static class ConsulServerRules
     /// <param name="configMaps">The ConfigMaps in the manifest that the workload uses.</param>
     public static void Convert(EditableObject item, int index, IReadOnlyList<JsonElement> configMaps)
     {
-        ManifestMap podSpec = item.MapAt("spec", "template", "spec")!;
-        ManifestMap container = item.Maps(podSpec, "containers")[index];
+        ManifestMap podSpec = item.FindMapAt("spec", "template", "spec")!;
+        ManifestMap container = item.GetMaps(podSpec, "containers")[index];
         string path = FormattableString.Invariant($"spec.template.spec.containers[{index}]");
         CorrectGracePeriod(item, podSpec);
         CorrectPullPolicy(item, container, path);
@@ -45,7 +45,7 @@ internal static class ConsulServerRules
 
     private static void CorrectGracePeriod(EditableObject item, ManifestMap podSpec)
     {
-        if (item.Scalar(podSpec, "terminationGracePeriodSeconds") is { Text: "0" } scalar)
+        if (item.FindScalar(podSpec, "terminationGracePeriodSeconds") is { Text: "0" } scalar)
         {
             item.Change(
                 scalar,
@@ -59,7 +59,7 @@ internal static class ConsulServerRules
 
     private static void CorrectPullPolicy(EditableObject item, ManifestMap container, string path)
     {
-        if (item.Scalar(container, "imagePullPolicy") is { Text: "Always" } scalar)
+        if (item.FindScalar(container, "imagePullPolicy") is { Text: "Always" } scalar)
         {
             item.Change(
                 scalar,
@@ -73,7 +73,7 @@ internal static class ConsulServerRules
 
     private static void CheckImage(EditableObject item, ManifestMap container, string path)
     {
-        if (item.Scalar(container, "image") is not { } image)
+        if (item.FindScalar(container, "image") is not { } image)
         {
             return;
         }
@@ -100,7 +100,7 @@ internal static class ConsulServerRules
 
     private static void RemovePublicResolvers(EditableObject item, ManifestMap container, string path)
     {
-        if (item.List(container, "args") is not { } arguments)
+        if (item.FindList(container, "args") is not { } arguments)
         {
             return;
         }
@@ -135,20 +135,20 @@ internal static class ConsulServerRules
         string path
     )
     {
-        ManifestMap[] mounts = item.Maps(container, "volumeMounts");
-        ManifestMap[] volumes = item.Maps(podSpec, "volumes");
+        ManifestMap[] mounts = item.GetMaps(container, "volumeMounts");
+        ManifestMap[] volumes = item.GetMaps(podSpec, "volumes");
         for (int index = 0; index < mounts.Length; index++)
         {
-            string? name = item.Text(mounts[index], "name");
-            int volumeIndex = Array.FindIndex(volumes, volume => item.Text(volume, "name") == name);
-            bool mountsCertificates = item.Text(mounts[index], "mountPath")?.TrimEnd('/') is SystemCertificates;
-            if (!mountsCertificates || volumeIndex < 0 || item.Map(volumes[volumeIndex], "hostPath") is null)
+            string? name = item.FindText(mounts[index], "name");
+            int volumeIndex = Array.FindIndex(volumes, volume => item.FindText(volume, "name") == name);
+            bool mountsCertificates = item.FindText(mounts[index], "mountPath")?.TrimEnd('/') is SystemCertificates;
+            if (!mountsCertificates || volumeIndex < 0 || item.FindMap(volumes[volumeIndex], "hostPath") is null)
             {
                 continue;
             }
 
             item.Remove(
-                item.List(container, "volumeMounts")!,
+                item.FindList(container, "volumeMounts")!,
                 index,
                 $"{path}.volumeMounts",
                 "the hostPath folder hides the CA certificates of the image, and its file names do not work with TLS"
@@ -156,7 +156,7 @@ internal static class ConsulServerRules
             if (GetMountedVolumes(item).Count(volumeName => volumeName == name) == 1)
             {
                 item.Remove(
-                    item.List(podSpec, "volumes")!,
+                    item.FindList(podSpec, "volumes")!,
                     volumeIndex,
                     "spec.template.spec.volumes",
                     "no container mounts the volume now, and clusters with Pod security standards "
@@ -180,7 +180,7 @@ internal static class ConsulServerRules
         string? dataFolder
     )
     {
-        ManifestMap[] mounts = item.Maps(container, "volumeMounts");
+        ManifestMap[] mounts = item.GetMaps(container, "volumeMounts");
         if (dataFolder is null)
         {
             item.Warn(
@@ -193,7 +193,7 @@ internal static class ConsulServerRules
         }
 
         ManifestMap? dataMount = Array.Find(mounts, mount =>
-            DataFolder.IsIn(dataFolder, item.Text(mount, "mountPath") ?? string.Empty)
+            DataFolder.IsIn(dataFolder, item.FindText(mount, "mountPath") ?? string.Empty)
         );
         if (dataMount is not null)
         {
@@ -205,9 +205,9 @@ internal static class ConsulServerRules
         [
             .. Enumerable
                 .Range(0, mounts.Length)
-                .Where(index => UsualDataFolders.Contains(item.Text(mounts[index], "mountPath")?.TrimEnd('/'))),
+                .Where(index => UsualDataFolders.Contains(item.FindText(mounts[index], "mountPath")?.TrimEnd('/'))),
         ];
-        if (candidates is [int mountIndex] && item.Scalar(mounts[mountIndex], "mountPath") is { } mountPath)
+        if (candidates is [int mountIndex] && item.FindScalar(mounts[mountIndex], "mountPath") is { } mountPath)
         {
             item.Change(
                 mountPath,
@@ -230,9 +230,9 @@ internal static class ConsulServerRules
 
     private static void CheckDataVolume(EditableObject item, ManifestMap podSpec, ManifestMap mount)
     {
-        ManifestMap[] volumes = item.Maps(podSpec, "volumes");
-        int index = Array.FindIndex(volumes, volume => item.Text(volume, "name") == item.Text(mount, "name"));
-        if (index >= 0 && volumes[index].Entry("emptyDir") is { } emptyDir && item.NewKind == "StatefulSet")
+        ManifestMap[] volumes = item.GetMaps(podSpec, "volumes");
+        int index = Array.FindIndex(volumes, volume => item.FindText(volume, "name") == item.FindText(mount, "name"));
+        if (index >= 0 && volumes[index].FindEntry("emptyDir") is { } emptyDir && item.NewKind == "StatefulSet")
         {
             item.Warn(
                 emptyDir.Key,

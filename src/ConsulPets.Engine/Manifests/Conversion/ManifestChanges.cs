@@ -13,7 +13,7 @@ internal sealed class ManifestChanges
         Add(item, from is null ? ManifestAction.Added : ManifestAction.Changed, path, from, to, reason);
 
     /// <summary>Adds a note, which the user sees as a warning.</summary>
-    public void Note(JsonObject item, string path, string reason) =>
+    public void AddNote(JsonObject item, string path, string reason) =>
         Add(item, ManifestAction.Noted, path, null, null, reason);
 
     private void Add(JsonObject item, string action, string path, string? from, string? to, string reason) =>
@@ -21,8 +21,8 @@ internal sealed class ManifestChanges
             new ConsulPetManifestChange
             {
                 Action = action,
-                Kind = PreparedManifest.KindOf(item),
-                Name = PreparedManifest.NameOf(item),
+                Kind = PreparedManifest.GetKind(item),
+                Name = PreparedManifest.GetName(item),
                 Path = path,
                 Line = 0,
                 From = from,

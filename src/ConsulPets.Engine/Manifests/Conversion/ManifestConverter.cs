@@ -5,13 +5,13 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Manifests;
 
 /// <param name="Text">The original text with the changes.</param>
-/// <param name="Written">
+/// <param name="Originals">
 /// The objects before the conversion, in the same order. Null for an object that has not changed.
 /// </param>
 internal sealed record ConvertedManifest(
     string Text,
     IReadOnlyList<ConsulPetManifest> Manifests,
-    IReadOnlyList<JsonElement?> Written
+    IReadOnlyList<JsonElement?> Originals
 );
 
 /// <summary>
@@ -47,7 +47,7 @@ internal static class ManifestConverter
         }
         catch (OutOfMemoryException)
         {
-            throw errors.TooLarge("The manifest needs more memory than this process has");
+            throw errors.CreateTooLargeError("The manifest needs more memory than this process has");
         }
     }
 
@@ -86,14 +86,14 @@ internal static class ManifestConverter
     }
 
     // Returns no objects if it has only expanded the aliases that need a change.
-    private static (string Text, EditedObject[]? Objects) Edit(string content, ManifestErrors errors)
+    private static (string Text, EditedObject[]? ReadValidObjects) Edit(string content, ManifestErrors errors)
     {
         var editor = new ManifestEditor(content, errors);
         IReadOnlyList<ManifestNode> documents = ManifestReader.Read(content, errors);
         EditableObject[] objects = [.. ReadValidObjects(documents, editor, errors)];
         if (objects.Length == 0)
         {
-            throw errors.Invalid(1, 1, "the manifest contains no object");
+            throw errors.CreateInvalidError(1, 1, "the manifest contains no object");
         }
 
         Convert(objects);
@@ -114,7 +114,7 @@ internal static class ManifestConverter
         [
             .. ManifestLists
                 .Objects(ManifestReader.Read(text, errors), errors)
-                .Select(map => ManifestJson.Element(map, errors)),
+                .Select(map => ManifestJson.ToElement(map, errors)),
         ];
 
     private static void Convert(EditableObject[] objects)
@@ -127,7 +127,7 @@ internal static class ManifestConverter
             JsonElement[] configMaps = item.IsWorkload
                 ? [.. new TemplateReferences(item.Json).ConfigMaps.SelectMany(name => configMapsByName[name])]
                 : [];
-            item.FindConsul(configMaps);
+            item.DetectConsulContainer(configMaps);
             RemoveApiServerFields(item);
             ApiVersionRules.Convert(item);
             if (item.IsWorkload)
@@ -154,7 +154,7 @@ internal static class ManifestConverter
             .ToLookup(static pair => pair.Label, static pair => pair.Workload);
         foreach (EditableObject service in objects)
         {
-            Dictionary<string, string>? selector = ServiceRules.Selector(service);
+            Dictionary<string, string>? selector = ServiceRules.FindSelector(service);
             if (selector is null || selector.Count == 0)
             {
                 continue;
@@ -173,16 +173,16 @@ internal static class ManifestConverter
     private static void RemoveApiServerFields(EditableObject item)
     {
         const string Reason = "the API server sets this field";
-        if (item.Root.Entry("status") is { } status)
+        if (item.Root.FindEntry("status") is { } status)
         {
             item.Remove(item.Root, status, "status", Reason);
         }
 
-        if (item.MapAt("metadata") is { } metadata)
+        if (item.FindMapAt("metadata") is { } metadata)
         {
             foreach (string field in ApiServerFields)
             {
-                if (metadata.Entry(field) is { } entry)
+                if (metadata.FindEntry(field) is { } entry)
                 {
                     item.Remove(metadata, entry, $"metadata.{field}", Reason);
                 }
@@ -200,7 +200,7 @@ internal static class ManifestConverter
         {
             var item = new EditableObject(map, editor, errors);
             CheckRequiredFields(item);
-            NearMisses.Check(item);
+            ManifestTypos.Check(item);
             yield return item;
         }
     }
@@ -210,37 +210,37 @@ internal static class ManifestConverter
         ManifestMap map = item.Root;
         foreach (string key in (string[])["apiVersion", "kind"])
         {
-            if (string.IsNullOrEmpty(item.Text(map, key)))
+            if (string.IsNullOrEmpty(item.FindText(map, key)))
             {
-                throw item.Errors.Invalid(map, $"the object has no {key}");
+                throw item.Errors.CreateInvalidError(map, $"the object has no {key}");
             }
         }
 
         // In quotation marks, a template expression is valid YAML.
         if ($"{item.Name}{FindFirstImage(item)}".Contains("{{", StringComparison.Ordinal))
         {
-            throw item.Errors.NotRendered(map.Line, map.Column);
+            throw item.Errors.CreateNotRenderedError(map.Line, map.Column);
         }
 
-        ManifestMap metadata = item.MapAt("metadata")
-            ?? throw item.Errors.Invalid(map, $"the {item.Kind} has no metadata");
+        ManifestMap metadata = item.FindMapAt("metadata")
+            ?? throw item.Errors.CreateInvalidError(map, $"the {item.Kind} has no metadata");
         foreach (string key in (string[])["name", "namespace"])
         {
             if (
                 item.Json.Find("metadata", key) is { ValueKind: not JsonValueKind.String }
-                && item.Scalar(metadata, key) is { } scalar
+                && item.FindScalar(metadata, key) is { } scalar
             )
             {
-                throw item.Errors.Invalid(
+                throw item.Errors.CreateInvalidError(
                     scalar,
                     $"the {key} must be a string, so put '{scalar.Text}' in quotation marks"
                 );
             }
         }
 
-        if (string.IsNullOrEmpty(item.Text(metadata, "name")))
+        if (string.IsNullOrEmpty(item.FindText(metadata, "name")))
         {
-            throw item.Errors.Invalid(metadata, $"the {item.Kind} has no name");
+            throw item.Errors.CreateInvalidError(metadata, $"the {item.Kind} has no name");
         }
     }
 

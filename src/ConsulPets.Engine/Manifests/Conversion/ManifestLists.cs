@@ -37,7 +37,11 @@ internal static class ManifestLists
         foreach (ManifestMap map in nodes.OfType<ManifestMap>())
         {
             ManifestScalar? kind = FindScalar(map, "kind");
-            if (kind is null || !IsListKind(kind.Text) || map.Entry("items")?.Content.Value is not ManifestList items)
+            if (
+                kind is null
+                || !IsListKind(kind.Text)
+                || map.FindEntry("items")?.Content.Value is not ManifestList items
+            )
             {
                 continue;
             }
@@ -61,7 +65,8 @@ internal static class ManifestLists
     private static IEnumerable<ManifestMap> GetObjects(ManifestNode node, ManifestErrors errors)
     {
         ManifestMap map =
-            node.Value as ManifestMap ?? throw errors.Invalid(node, "expected a Kubernetes object, which is a mapping");
+            node.Value as ManifestMap
+            ?? throw errors.CreateInvalidError(node, "expected a Kubernetes object, which is a mapping");
         string apiVersion = FindText(map, "apiVersion") ?? string.Empty;
         if (apiVersion.StartsWith("kustomize.config.k8s.io/", StringComparison.Ordinal))
         {
@@ -71,7 +76,7 @@ internal static class ManifestLists
         }
 
         string kind = FindText(map, "kind") ?? string.Empty;
-        ManifestNode? content = map.Entry("items")?.Content;
+        ManifestNode? content = map.FindEntry("items")?.Content;
         if (IsListKind(kind) && content?.Value is ManifestList items)
         {
             // Aliases of nested lists could repeat objects almost without end.
@@ -84,7 +89,7 @@ internal static class ManifestLists
 
         if (kind == "List")
         {
-            throw errors.Invalid(map, "the List has no items");
+            throw errors.CreateInvalidError(map, "the List has no items");
         }
 
         return [map];
@@ -118,7 +123,7 @@ internal static class ManifestLists
     private static string? FindText(ManifestMap map, string key) => FindScalar(map, key)?.Text;
 
     private static ManifestScalar? FindScalar(ManifestMap map, string key) =>
-        map.Entry(key)?.Content.Value as ManifestScalar;
+        map.FindEntry(key)?.Content.Value as ManifestScalar;
 
     // Consecutive objects become a List, and stay on their lines.
     private static string JoinJson(string text)

@@ -12,7 +12,7 @@ internal static partial class PortNames
     private const int MaxLength = 15;
 
     /// <summary>Returns the new names of invalid ports by their old names. They are unique in the Pod.</summary>
-    public static IReadOnlyDictionary<string, string> NewNames(JsonElement podSpec)
+    public static IReadOnlyDictionary<string, string> ChooseNewNames(JsonElement podSpec)
     {
         string[] names =
         [
@@ -45,7 +45,7 @@ internal static partial class PortNames
     /// <summary>Renames the ports in a workload's containers and probes.</summary>
     public static void Convert(EditableObject item, ManifestMap podSpec)
     {
-        IReadOnlyDictionary<string, string> newNames = NewNames(item.Json.PodSpec());
+        IReadOnlyDictionary<string, string> newNames = ChooseNewNames(item.Json.PodSpec());
         if (newNames.Count == 0)
         {
             return;
@@ -53,7 +53,7 @@ internal static partial class PortNames
 
         foreach (string field in (string[])["initContainers", "containers"])
         {
-            ManifestMap[] containers = item.Maps(podSpec, field);
+            ManifestMap[] containers = item.GetMaps(podSpec, field);
             for (int index = 0; index < containers.Length; index++)
             {
                 ConvertContainer(
@@ -69,7 +69,7 @@ internal static partial class PortNames
     /// <summary>Renames the target ports of a Service.</summary>
     public static void ConvertService(EditableObject item, IReadOnlyDictionary<string, string> newNames)
     {
-        ManifestMap[] ports = item.Maps(item.MapAt("spec")!, "ports");
+        ManifestMap[] ports = item.GetMaps(item.FindMapAt("spec")!, "ports");
         for (int index = 0; index < ports.Length; index++)
         {
             Rename(
@@ -90,7 +90,7 @@ internal static partial class PortNames
         IReadOnlyDictionary<string, string> newNames
     )
     {
-        ManifestMap[] ports = item.Maps(container, "ports");
+        ManifestMap[] ports = item.GetMaps(container, "ports");
         for (int index = 0; index < ports.Length; index++)
         {
             string reason = "a port name has at most 15 characters, of a-z, 0-9, and '-', with at least one letter";
@@ -108,7 +108,7 @@ internal static partial class PortNames
         {
             foreach (string type in (string[])["httpGet", "tcpSocket"])
             {
-                if (item.Map(container, probe) is { } map && item.Map(map, type) is { } target)
+                if (item.FindMap(container, probe) is { } map && item.FindMap(map, type) is { } target)
                 {
                     Rename(item, target, "port", $"{path}.{probe}.{type}.port", newNames, "the port has a new name");
                 }
@@ -125,7 +125,7 @@ internal static partial class PortNames
         string reason
     )
     {
-        if (item.Scalar(map, key) is { } scalar && newNames.TryGetValue(scalar.Text, out string? name))
+        if (item.FindScalar(map, key) is { } scalar && newNames.TryGetValue(scalar.Text, out string? name))
         {
             item.Change(scalar, path, name, reason);
         }

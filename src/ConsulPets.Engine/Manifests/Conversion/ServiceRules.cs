@@ -8,7 +8,7 @@ internal static class ServiceRules
     // Replaced by publishNotReadyAddresses in Kubernetes 1.9, and ignored since 1.24.
     private const string TolerateUnready = "service.alpha.kubernetes.io/tolerate-unready-endpoints";
 
-    public static Dictionary<string, string>? Selector(EditableObject item) =>
+    public static Dictionary<string, string>? FindSelector(EditableObject item) =>
         item is { Kind: "Service", ApiVersion: "v1" } ? item.Json.Map("spec", "selector") : null;
 
     public static bool Selects(Dictionary<string, string> selector, EditableObject workload)
@@ -21,18 +21,18 @@ internal static class ServiceRules
     {
         if (workload.Json.Find("spec", "template", "spec") is { } podSpec)
         {
-            PortNames.ConvertService(service, PortNames.NewNames(podSpec));
+            PortNames.ConvertService(service, PortNames.ChooseNewNames(podSpec));
         }
 
         bool toleratesUnready = false;
         if (
-            service.MapAt("metadata", "annotations") is { } annotations
+            service.FindMapAt("metadata", "annotations") is { } annotations
             && EditableObject.Find(annotations, TolerateUnready) is { } annotation
         )
         {
             toleratesUnready = annotation.Entry.Content.Value is ManifestScalar { Text: "true" };
             service.Remove(
-                annotation.Map,
+                annotation.FindMap,
                 annotation.Entry,
                 $"metadata.annotations['{TolerateUnready}']",
                 "the field publishNotReadyAddresses replaced the annotation, "
@@ -40,10 +40,10 @@ internal static class ServiceRules
             );
         }
 
-        ManifestMap spec = service.MapAt("spec")!;
+        ManifestMap spec = service.FindMapAt("spec")!;
         bool isForServers =
             workload.ConsulContainerIndex is not null && service.Json.Text("spec", "clusterIP") == "None";
-        if ((toleratesUnready || isForServers) && spec.Entry("publishNotReadyAddresses") is null)
+        if ((toleratesUnready || isForServers) && spec.FindEntry("publishNotReadyAddresses") is null)
         {
             service.Add(
                 spec,

@@ -39,11 +39,11 @@ internal static class WorkloadRules
     public static void Convert(EditableObject item)
     {
         ManifestMap root = item.Root;
-        ManifestScalar apiVersion = item.Scalar(root, "apiVersion")!;
-        ManifestScalar kind = item.Scalar(root, "kind")!;
+        ManifestScalar apiVersion = item.FindScalar(root, "apiVersion")!;
+        ManifestScalar kind = item.FindScalar(root, "kind")!;
         if (!Versions.TryGetValue((apiVersion.Text, kind.Text), out (string Kind, string Reason) target))
         {
-            throw item.Errors.NotConvertible(
+            throw item.Errors.CreateConversionError(
                 apiVersion,
                 $"the API version '{apiVersion.Text}' never contained the kind {kind.Text}",
                 "Specify the API version for which the manifest was written, for example apps/v1alpha1 for a PetSet."
@@ -61,10 +61,10 @@ internal static class WorkloadRules
             item.Change(kind, "kind", target.Kind, target.Reason);
         }
 
-        ManifestMap spec = Require(item.Map(root, "spec"), root, "spec");
-        ManifestMap template = Require(item.Map(spec, "template"), spec, "spec.template");
-        ManifestMap podSpec = Require(item.Map(template, "spec"), template, "spec.template.spec");
-        Require(item.List(podSpec, "containers"), podSpec, "spec.template.spec.containers");
+        ManifestMap spec = Require(item.FindMap(root, "spec"), root, "spec");
+        ManifestMap template = Require(item.FindMap(spec, "template"), spec, "spec.template");
+        ManifestMap podSpec = Require(item.FindMap(template, "spec"), template, "spec.template.spec");
+        Require(item.FindList(podSpec, "containers"), podSpec, "spec.template.spec.containers");
         ConvertSelector(item, spec, template);
         ConvertUpdateStrategy(item, spec, apiVersion.Text);
         ConvertAnnotations(item, template, podSpec);
@@ -72,7 +72,7 @@ internal static class WorkloadRules
         if (kind.Text == "DaemonSet" && EditableObject.Find(spec, "templateGeneration") is { } generation)
         {
             item.Remove(
-                generation.Map,
+                generation.FindMap,
                 generation.Entry,
                 "spec.templateGeneration",
                 "apps/v1 does not contain this field of extensions/v1beta1"
@@ -84,7 +84,7 @@ internal static class WorkloadRules
         T Require<T>(T? node, ManifestMap parent, string path)
             where T : ManifestNode =>
             node
-            ?? throw item.Errors.NotConvertible(
+            ?? throw item.Errors.CreateConversionError(
                 parent,
                 $"the {kind.Text} has no {path}",
                 $"Add {path} to the manifest."
@@ -97,19 +97,19 @@ internal static class WorkloadRules
         Dictionary<string, string> labels = item.TemplateLabels;
         if (labels.Count == 0)
         {
-            throw item.Errors.NotConvertible(
+            throw item.Errors.CreateConversionError(
                 template,
                 "the Pods have no labels, so a selector cannot find them",
                 "Add spec.template.metadata.labels."
             );
         }
 
-        ManifestMap? selector = item.Map(spec, "selector");
+        ManifestMap? selector = item.FindMap(spec, "selector");
         if (selector is null || selector.Entries.Count == 0)
         {
-            if (spec.Entry("selector") is { } emptySelector)
+            if (spec.FindEntry("selector") is { } emptySelector)
             {
-                throw item.Errors.NotConvertible(
+                throw item.Errors.CreateConversionError(
                     emptySelector.Key,
                     "the selector is empty",
                     "Add the labels of the Pods to the selector, or remove the selector."
@@ -132,8 +132,8 @@ internal static class WorkloadRules
         {
             if (labels.GetValueOrDefault(label) != value)
             {
-                throw item.Errors.NotConvertible(
-                    item.Map(selector, "matchLabels")!.Entry(label)?.Key ?? (ManifestNode)selector,
+                throw item.Errors.CreateConversionError(
+                    item.FindMap(selector, "matchLabels")!.FindEntry(label)?.Key ?? (ManifestNode)selector,
                     $"the selector requires the label '{label}: {value}', which the Pods do not have",
                     "Use the same labels in the selector and in the Pod template."
                 );
@@ -145,8 +145,8 @@ internal static class WorkloadRules
     {
         if (
             OnDeleteVersions.Contains(apiVersion)
-            && spec.Entry("updateStrategy") is null
-            && item.Map(spec, "updateStrategy") is null
+            && spec.FindEntry("updateStrategy") is null
+            && item.FindMap(spec, "updateStrategy") is null
         )
         {
             item.Add(
@@ -164,8 +164,8 @@ internal static class WorkloadRules
     private static void ConvertAnnotations(EditableObject item, ManifestMap template, ManifestMap podSpec)
     {
         if (
-            item.Map(template, "metadata") is not { } metadata
-            || item.Map(metadata, "annotations") is not { } annotations
+            item.FindMap(template, "metadata") is not { } metadata
+            || item.FindMap(metadata, "annotations") is not { } annotations
         )
         {
             return;
@@ -176,7 +176,7 @@ internal static class WorkloadRules
         {
             bool isPaused = pauseAnnotation.Entry.Content.Value is ManifestScalar { Text: "false" };
             item.Remove(
-                pauseAnnotation.Map,
+                pauseAnnotation.FindMap,
                 pauseAnnotation.Entry,
                 $"{Path}['{InitializedAnnotation}']",
                 isPaused
@@ -195,13 +195,13 @@ internal static class WorkloadRules
 
             JsonNode value = ParseAnnotation(item, location.Entry, kind);
             item.Remove(
-                location.Map,
+                location.FindMap,
                 location.Entry,
                 $"{Path}['{annotation}']",
                 $"the field {field} replaced the annotation"
             );
             if (
-                podSpec.Entry(field) is null
+                podSpec.FindEntry(field) is null
                 && item.Changes.All(change => change.Path != $"spec.template.spec.{field}")
             )
             {
@@ -238,7 +238,7 @@ internal static class WorkloadRules
         }
 
         string expectedType = kind == JsonValueKind.Array ? "array" : "object";
-        throw item.Errors.NotConvertible(
+        throw item.Errors.CreateConversionError(
             entry.Content,
             $"the annotation '{entry.Key.Text}' must contain a JSON {expectedType}",
             "Correct the value of the annotation."
@@ -247,17 +247,17 @@ internal static class WorkloadRules
 
     private static void ConvertClaims(EditableObject item, ManifestMap spec)
     {
-        ManifestMap[] claims = item.Maps(spec, "volumeClaimTemplates");
+        ManifestMap[] claims = item.GetMaps(spec, "volumeClaimTemplates");
         for (int index = 0; index < claims.Length; index++)
         {
             if (
-                item.Map(claims[index], "metadata") is { } metadata
-                && item.Map(metadata, "annotations") is { } annotations
+                item.FindMap(claims[index], "metadata") is { } metadata
+                && item.FindMap(metadata, "annotations") is { } annotations
                 && EditableObject.Find(annotations, AlphaStorageClass) is { } location
             )
             {
                 item.Remove(
-                    location.Map,
+                    location.FindMap,
                     location.Entry,
                     FormattableString.Invariant(
                         $"spec.volumeClaimTemplates[{index}].metadata.annotations['{AlphaStorageClass}']"

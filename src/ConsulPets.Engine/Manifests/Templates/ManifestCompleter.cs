@@ -7,13 +7,13 @@ internal static class ManifestCompleter
 {
     public static void Complete(IReadOnlyList<JsonObject> objects, JsonObject workload, ManifestChanges changes)
     {
-        string setName = PreparedManifest.NameOf(workload);
-        var references = new TemplateReferences(PreparedManifest.Element(workload));
+        string setName = PreparedManifest.GetName(workload);
+        var references = new TemplateReferences(PreparedManifest.ToElement(workload));
         foreach (JsonObject item in objects)
         {
             // Remove-ConsulPetSet deletes the labeled objects. Others in the manifest can belong to another
             // application.
-            if (item == workload || references.Include(PreparedManifest.Element(item)))
+            if (item == workload || references.Include(PreparedManifest.ToElement(item)))
             {
                 AddLabels(item, setName, changes);
             }
@@ -21,7 +21,7 @@ internal static class ManifestCompleter
             AddProtocols(item, changes);
         }
 
-        if (PreparedManifest.KindOf(workload) == "StatefulSet")
+        if (PreparedManifest.GetKind(workload) == "StatefulSet")
         {
             AddPartition(workload, changes);
         }
@@ -88,7 +88,7 @@ internal static class ManifestCompleter
     // first (kubernetes/kubernetes#92332).
     private static void AddProtocols(JsonObject item, ManifestChanges changes)
     {
-        string[] paths = PreparedManifest.KindOf(item) switch
+        string[] paths = PreparedManifest.GetKind(item) switch
         {
             "Service" => ["spec.ports[]"],
             "StatefulSet" or "DaemonSet" or "Deployment" =>

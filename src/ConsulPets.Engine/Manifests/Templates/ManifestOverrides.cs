@@ -17,7 +17,7 @@ internal sealed record ManifestOverrides(
     /// <summary>Sets the image, the volumes, and the number of servers.</summary>
     public void Apply(IReadOnlyList<JsonObject> objects, JsonObject workload, ManifestChanges changes)
     {
-        JsonElement json = PreparedManifest.Element(workload);
+        JsonElement json = PreparedManifest.ToElement(workload);
         int index = ConsulContainer.IndexOf(json.GetProperty("spec").GetProperty("template").GetProperty("spec"));
         JsonObject container = workload.ObjectsAt("spec.template.spec.containers[]")[index];
         string path = FormattableString.Invariant($"spec.template.spec.containers[{index}]");
@@ -38,7 +38,7 @@ internal sealed record ManifestOverrides(
         }
 
         string countText = serverCount.ToString(CultureInfo.InvariantCulture);
-        if (PreparedManifest.KindOf(workload) == "StatefulSet")
+        if (PreparedManifest.GetKind(workload) == "StatefulSet")
         {
             changes.Add(
                 workload,
@@ -60,8 +60,8 @@ internal sealed record ManifestOverrides(
         foreach (JsonObject item in objects)
         {
             if (
-                PreparedManifest.KindOf(item) == "ConfigMap"
-                && mountedConfigMaps.Contains(PreparedManifest.NameOf(item))
+                PreparedManifest.GetKind(item) == "ConfigMap"
+                && mountedConfigMaps.Contains(PreparedManifest.GetName(item))
             )
             {
                 SetBootstrapExpect(item, serverCount, changes);
@@ -82,7 +82,7 @@ internal sealed record ManifestOverrides(
                 "-StorageClass and -StorageSize need a manifest with exactly one complete entry in "
                     + "volumeClaimTemplates.",
                 "Omit these parameters, and change the volumes in the manifest.",
-                PreparedManifest.NameOf(workload)
+                PreparedManifest.GetName(workload)
             );
         }
 

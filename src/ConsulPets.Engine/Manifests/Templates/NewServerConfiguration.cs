@@ -34,7 +34,7 @@ internal static class NewServerConfiguration
             ProtectionStages.Of(default),
             ProtectionStages.Of(specification.Security)
         );
-        if (specification.Security.Acl && OtherPrimary(specification) is not null)
+        if (specification.Security.Acl && FindOtherPrimary(specification) is not null)
         {
             // Otherwise, the servers accept no new token while the primary is unavailable.
             configuration["acl"]!["enable_token_replication"] = true;
@@ -47,7 +47,7 @@ internal static class NewServerConfiguration
     /// Returns the settings of a new set without those in -ServerConfig that other parameters set. Scripts for version
     /// 0.1 specify them. Contradictions stay, and <see cref="ServerConfiguration.Check"/> refuses them.
     /// </summary>
-    public static GivenSettings WithoutParameters(GivenSettings parameters)
+    public static SpecifiedSettings WithoutRedundantSettings(SpecifiedSettings parameters)
     {
         if (
             parameters.Template.ServerConfigJson is not { } text
@@ -107,14 +107,14 @@ internal static class NewServerConfiguration
     /// Returns a note if the servers join the user's addresses instead of their own Service. With both, they could form
     /// their own cluster while the other servers are unreachable.
     /// </summary>
-    public static string? JoinNote(PetSetSpecification specification) =>
+    public static string? FindJoinNote(PetSetSpecification specification) =>
         HasJoinAddresses(specification.ServerConfigJson)
             ? $"The servers join only the addresses in 'retry_join', and not their own Service '{specification.Name}'. "
                 + "Change 'retry_join' before you retire those addresses."
             : null;
 
     /// <summary>Returns the primary datacenter. Null if it is the set's own.</summary>
-    public static string? OtherPrimary(PetSetSpecification specification)
+    public static string? FindOtherPrimary(PetSetSpecification specification)
     {
         JsonObject settings = ServerConfigText.Parse(specification.ServerConfigJson ?? "{}");
         string? primary = settings["primary_datacenter"]?.ToString();

@@ -89,7 +89,7 @@ internal static class PetSetManifest
     }
 
     /// <summary>Returns the ConfigMap with the CA certificate of a set, for clients.</summary>
-    public static ManifestObject CAConfigMap(PetSetSpecification specification, string certificate) =>
+    public static ManifestObject BuildCAConfigMap(PetSetSpecification specification, string certificate) =>
         BuildManifestObject(
             KubernetesResource.ConfigMaps,
             specification,
@@ -98,7 +98,7 @@ internal static class PetSetManifest
         );
 
     /// <summary>Returns the annotations of a workload that lead to its token and its CA.</summary>
-    public static JsonObject CredentialAnnotations(PetSetSpecification specification)
+    public static JsonObject BuildCredentialAnnotations(PetSetSpecification specification)
     {
         JsonObject annotations = [];
         if (specification.Security.Acl)
@@ -149,13 +149,13 @@ internal static class PetSetManifest
             }
         }
 
-        JsonObject workload = Object(
+        JsonObject workload = BuildObject(
             KubernetesResource.FromKind(specification.Kind),
             specification,
             specification.Name,
             new JsonObject { ["spec"] = spec }
         );
-        if (CredentialAnnotations(specification) is { Count: > 0 } annotations)
+        if (BuildCredentialAnnotations(specification) is { Count: > 0 } annotations)
         {
             workload["metadata"]!["annotations"] = annotations;
         }
@@ -188,8 +188,10 @@ internal static class PetSetManifest
                 ["selector"] = BuildSelector(specification),
                 ["ports"] = new JsonArray([
                     .. PodTemplate
-                        .Ports(specification.Security)
-                        .Select(static port => (JsonNode)ServicePort(port.Name, port.Number, port.Protocol, port.Name)),
+                        .GetPorts(specification.Security)
+                        .Select(static port =>
+                            (JsonNode)BuildServicePort(port.Name, port.Number, port.Protocol, port.Name)
+                        ),
                 ]),
             },
         };
@@ -203,15 +205,15 @@ internal static class PetSetManifest
                 ["selector"] = BuildSelector(specification),
                 ["ports"] = new JsonArray(
                     specification.Security.Tls
-                        ? ServicePort("https", 8501, "TCP", "https")
-                        : ServicePort("http", 8500, "TCP", "http"),
-                    ServicePort("dns-tcp", 53, "TCP", "dns-tcp"),
-                    ServicePort("dns-udp", 53, "UDP", "dns-udp")
+                        ? BuildServicePort("https", 8501, "TCP", "https")
+                        : BuildServicePort("http", 8500, "TCP", "http"),
+                    BuildServicePort("dns-tcp", 53, "TCP", "dns-tcp"),
+                    BuildServicePort("dns-udp", 53, "UDP", "dns-udp")
                 ),
             },
         };
 
-    public static JsonObject ServicePort(string name, int number, string protocol, string target) =>
+    public static JsonObject BuildServicePort(string name, int number, string protocol, string target) =>
         new()
         {
             ["name"] = name,
@@ -225,9 +227,9 @@ internal static class PetSetManifest
         PetSetSpecification specification,
         string name,
         JsonObject content
-    ) => new(resource, Object(resource, specification, name, content), []);
+    ) => new(resource, BuildObject(resource, specification, name, content), []);
 
-    public static JsonObject Object(
+    public static JsonObject BuildObject(
         KubernetesResource resource,
         PetSetSpecification specification,
         string name,

@@ -42,7 +42,7 @@ internal sealed partial class PetSetRenamer(
     };
 
     private readonly Dictionary<(string Kind, string Name), string> newNames = objects
-        .Select(static item => (Kind: PreparedManifest.KindOf(item), Name: PreparedManifest.NameOf(item)))
+        .Select(static item => (Kind: PreparedManifest.GetKind(item), Name: PreparedManifest.GetName(item)))
         .Where(item => item.Name == oldName || item.Name.StartsWith(oldName + "-", StringComparison.Ordinal))
         .Distinct()
         .ToDictionary(static item => item, item => newName + item.Name[oldName.Length..]);
@@ -51,8 +51,8 @@ internal sealed partial class PetSetRenamer(
     {
         foreach (JsonObject item in objects)
         {
-            string name = PreparedManifest.NameOf(item);
-            if (newNames.TryGetValue((PreparedManifest.KindOf(item), name), out string? replacement))
+            string name = PreparedManifest.GetName(item);
+            if (newNames.TryGetValue((PreparedManifest.GetKind(item), name), out string? replacement))
             {
                 item["metadata"]!["name"] = replacement;
                 changes.Add(item, "metadata.name", name, replacement, "-Name");
@@ -66,7 +66,7 @@ internal sealed partial class PetSetRenamer(
                 }
             }
 
-            if (PreparedManifest.KindOf(item) == "ConfigMap" && item["data"] is JsonObject files)
+            if (PreparedManifest.GetKind(item) == "ConfigMap" && item["data"] is JsonObject files)
             {
                 RenameJoinSettings(item, files);
             }

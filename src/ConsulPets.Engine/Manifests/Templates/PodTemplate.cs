@@ -16,7 +16,7 @@ internal static class PodTemplate
     /// <summary>
     /// Returns the ports of a server. Gossip needs TCP and UDP. With TLS, the HTTP API is only available over HTTPS.
     /// </summary>
-    public static IReadOnlyList<(string Name, int Number, string Protocol)> Ports(PetSetSecurity security) =>
+    public static IReadOnlyList<(string Name, int Number, string Protocol)> GetPorts(PetSetSecurity security) =>
         [
             security.Tls ? ("https", 8501, "TCP") : ("http", 8500, "TCP"),
             ("server", 8300, "TCP"),
@@ -35,11 +35,11 @@ internal static class PodTemplate
             ["labels"] = PetSetLabels.Json(specification.Labels, PetSetLabels.Selector(specification.Name)),
         };
         var template = new JsonObject { ["metadata"] = metadata, ["spec"] = BuildPodSpec(specification) };
-        foreach ((PodSetting setting, JsonNode value) in specification.Template.Ordered)
+        foreach ((PodSetting setting, JsonNode value) in specification.Template.OrderedValues)
         {
             if (setting != PodSetting.Label)
             {
-                PodTemplateEditor.OwnerOf(template, setting)[setting.Field] = setting.ToField(value);
+                PodTemplateEditor.GetParentObject(template, setting)[setting.Field] = setting.ToField(value);
             }
         }
 
@@ -54,7 +54,7 @@ internal static class PodTemplate
             StartGuard.AddTo(template);
         }
 
-        ServerPorts.Follow(template, specification.ServerConfigJson ?? "{}");
+        ServerPorts.ApplyConfiguration(template, specification.ServerConfigJson ?? "{}");
         return template;
     }
 
@@ -119,7 +119,7 @@ internal static class PodTemplate
             {
                 ["requests"] = new JsonObject { ["cpu"] = "100m", ["memory"] = "128Mi" },
             },
-            ["readinessProbe"] = ReadinessProbe.For(specification),
+            ["readinessProbe"] = ReadinessProbe.Create(specification),
             ["securityContext"] = new JsonObject
             {
                 ["allowPrivilegeEscalation"] = false,
@@ -132,7 +132,7 @@ internal static class PodTemplate
     private static JsonArray BuildContainerPorts(PetSetSecurity security)
     {
         var ports = new JsonArray();
-        foreach ((string name, int number, string protocol) in Ports(security))
+        foreach ((string name, int number, string protocol) in GetPorts(security))
         {
             ports.Add(
                 new JsonObject
@@ -159,7 +159,8 @@ internal static class PodTemplate
     }
 
     /// <summary>Returns the name in the certificate that Consul servers verify.</summary>
-    public static string ServerName(PetSetSpecification specification) => $"server.{specification.Datacenter}.consul";
+    public static string GetTlsServerName(PetSetSpecification specification) =>
+        $"server.{specification.Datacenter}.consul";
 
     private static IEnumerable<JsonNode> BuildEnvironment(PetSetSpecification specification)
     {
@@ -177,7 +178,11 @@ internal static class PodTemplate
                 ["name"] = "CONSUL_CACERT",
                 ["value"] = $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}",
             };
-            yield return new JsonObject { ["name"] = "CONSUL_TLS_SERVER_NAME", ["value"] = ServerName(specification) };
+            yield return new JsonObject
+            {
+                ["name"] = "CONSUL_TLS_SERVER_NAME",
+                ["value"] = GetTlsServerName(specification),
+            };
         }
 
         if (specification.License is { } license)

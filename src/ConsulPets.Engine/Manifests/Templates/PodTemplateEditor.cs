@@ -12,7 +12,7 @@ namespace ConsulPets.Engine.Manifests;
 internal static class PodTemplateEditor
 {
     /// <summary>Returns the ConfigMaps without which the Consul container does not start.</summary>
-    public static IReadOnlyList<string> ConfigMaps(JsonObject template) =>
+    public static IReadOnlyList<string> GetRequiredConfigMaps(JsonObject template) =>
         [
             .. ConsulContainer
                 .ConfigMaps(JsonSerializer.SerializeToElement(template["spec"]))
@@ -27,7 +27,7 @@ internal static class PodTemplateEditor
         var values = new Dictionary<PodSetting, JsonNode>();
         foreach (PodSetting setting in PodSetting.All)
         {
-            JsonNode? field = OwnerOf(template, setting)[setting.Field];
+            JsonNode? field = GetParentObject(template, setting)[setting.Field];
             if (field is not null)
             {
                 values[setting] = setting.ToValue(field);
@@ -51,12 +51,14 @@ internal static class PodTemplateEditor
     )
     {
         var newTemplate = (JsonObject)template.DeepClone();
-        foreach ((PodSetting setting, JsonNode value) in change.Ordered)
+        foreach ((PodSetting setting, JsonNode value) in change.OrderedValues)
         {
-            JsonObject parent = OwnerOf(newTemplate, setting);
+            JsonObject parent = GetParentObject(newTemplate, setting);
             JsonNode? oldValue = parent[setting.Field];
             JsonNode newValue =
-                setting.Form == PodValueKind.Entries ? TemplateChange.Merged(oldValue, value) : setting.ToField(value);
+                setting.Form == PodValueKind.Entries
+                    ? TemplateChange.MergeEntries(oldValue, value)
+                    : setting.ToField(value);
             bool keepsEquivalentImage =
                 setting == PodSetting.Image
                 && !change.RespellsImage
@@ -99,7 +101,7 @@ internal static class PodTemplateEditor
     }
 
     /// <summary>Returns a strategic merge patch that adds a part of a template to a set.</summary>
-    public static JsonObject Patch(ObservedWorkload workload, JsonObject template) =>
+    public static JsonObject CreatePatch(ObservedWorkload workload, JsonObject template) =>
         new()
         {
             ["apiVersion"] = KubernetesResource.FromKind(workload.Kind).ApiVersion,
@@ -109,7 +111,7 @@ internal static class PodTemplateEditor
         };
 
     /// <summary>Returns the object of a template that has the field of a setting.</summary>
-    public static JsonObject OwnerOf(JsonObject template, PodSetting setting)
+    public static JsonObject GetParentObject(JsonObject template, PodSetting setting)
     {
         if (setting.Owner != PodSetting.Container)
         {

@@ -20,7 +20,7 @@ internal sealed record PreparedManifest(
     public const string NewSecretsAnnotation = "consulpets.io/new-secrets";
 
     /// <summary>Returns the value of <see cref="NewSecretsAnnotation"/>.</summary>
-    public static string NewSecrets(PetSetSecurity security) =>
+    public static string FormatNewSecrets(PetSetSecurity security) =>
         string.Join(
             ',',
             new[]
@@ -42,12 +42,12 @@ internal sealed record PreparedManifest(
     )
     {
         var changes = new ManifestChanges();
-        JsonObject[] copies = HelmHooks.OfInstallation(
+        JsonObject[] copies = HelmHooks.SelectInstalledObjects(
             [.. objects.Select(static item => item.DeepClone().AsObject())],
             changes
         );
         JsonObject workload = GetServerWorkload(copies);
-        string oldName = NameOf(workload);
+        string oldName = GetName(workload);
         string name = overrides.Name ?? oldName;
         string namespaceName = overrides.Namespace ?? (string?)workload["metadata"]!["namespace"] ?? defaultNamespace;
         foreach (JsonObject item in copies)
@@ -69,11 +69,11 @@ internal sealed record PreparedManifest(
         string? settings = copies
             .Select(static item => (string?)item["data"]?[ServerConfigMaps.File])
             .FirstOrDefault(static text => text is not null);
-        JsonElement json = Element(workload);
+        JsonElement json = ToElement(workload);
         JsonElement container = ConsulContainer.Find(
             json.GetProperty("spec").GetProperty("template").GetProperty("spec")
         );
-        bool isStatefulSet = KindOf(workload) == "StatefulSet";
+        bool isStatefulSet = GetKind(workload) == "StatefulSet";
         int? replicas = isStatefulSet
             ? (int?)json.Number("spec", "replicas")
             : BootstrapSettings.ReadArgument(container);
@@ -97,23 +97,27 @@ internal sealed record PreparedManifest(
     /// <summary>
     /// Returns a PodDisruptionBudget for the set; null if the manifest has one, or if the set needs none.
     /// </summary>
-    public JsonObject? MissingBudget(string policyVersion)
+    public JsonObject? CreateBudgetIfMissing(string policyVersion)
     {
-        var references = new TemplateReferences(Element(Objects[^1]));
+        var references = new TemplateReferences(ToElement(Objects[^1]));
         if (
             Specification.Kind == PetSetKind.DaemonSet
-            || Objects.Any(item => KindOf(item) == "PodDisruptionBudget" && references.Include(Element(item)))
+            || Objects.Any(item => GetKind(item) == "PodDisruptionBudget" && references.Include(ToElement(item)))
         )
         {
             return null;
         }
 
-        JsonObject budget = Budget(Specification.Name, Specification.Namespace, Objects[^1]["spec"]!["selector"]!);
+        JsonObject budget = CreateDisruptionBudget(
+            Specification.Name,
+            Specification.Namespace,
+            Objects[^1]["spec"]!["selector"]!
+        );
         budget["apiVersion"] = $"policy/{policyVersion}";
         return budget;
     }
 
-    internal static JsonObject Budget(string setName, string namespaceName, JsonNode selector) =>
+    internal static JsonObject CreateDisruptionBudget(string setName, string namespaceName, JsonNode selector) =>
         new()
         {
             ["apiVersion"] = null,
@@ -127,11 +131,11 @@ internal sealed record PreparedManifest(
             ["spec"] = new JsonObject { ["maxUnavailable"] = 1, ["selector"] = selector.DeepClone() },
         };
 
-    internal static string KindOf(JsonObject item) => (string)item["kind"]!;
+    internal static string GetKind(JsonObject item) => (string)item["kind"]!;
 
-    internal static string NameOf(JsonObject item) => item.Name();
+    internal static string GetName(JsonObject item) => item.Name();
 
-    internal static JsonElement Element(JsonNode item) => JsonSerializer.SerializeToElement(item);
+    internal static JsonElement ToElement(JsonNode item) => JsonSerializer.SerializeToElement(item);
 
     /// <summary>
     /// Throws an exception if an object specifies another namespace than its set's. kubectl does the same.
@@ -142,10 +146,10 @@ internal sealed record PreparedManifest(
         {
             throw new ConsulPetsException(
                 ErrorId.ManifestNamespaceMismatch,
-                $"The manifest's {KindOf(item)} '{NameOf(item)}' belongs to the namespace '{itemNamespace}', "
+                $"The manifest's {GetKind(item)} '{GetName(item)}' belongs to the namespace '{itemNamespace}', "
                     + $"but the set belongs to '{namespaceName}'.",
                 $"Add -Namespace {itemNamespace} to the command, or remove the namespace from the manifest.",
-                NameOf(item)
+                GetName(item)
             );
         }
     }
@@ -164,10 +168,10 @@ internal sealed record PreparedManifest(
 
     private static JsonObject GetServerWorkload(JsonObject[] objects)
     {
-        JsonElement[] configMaps = [.. objects.Where(static item => KindOf(item) == "ConfigMap").Select(Element)];
+        JsonElement[] configMaps = [.. objects.Where(static item => GetKind(item) == "ConfigMap").Select(ToElement)];
         ILookup<ConsulRole, JsonObject> workloads = objects
-            .Where(static item => KindOf(item) is "StatefulSet" or "DaemonSet")
-            .ToLookup(item => ConsulRoles.Of(Element(item), Enum.Parse<PetSetKind>(KindOf(item)), configMaps));
+            .Where(static item => GetKind(item) is "StatefulSet" or "DaemonSet")
+            .ToLookup(item => ConsulRoles.Of(ToElement(item), Enum.Parse<PetSetKind>(GetKind(item)), configMaps));
         JsonObject[] sets = [.. workloads[ConsulRole.Server]];
         if (sets.Length == 1)
         {
@@ -178,10 +182,10 @@ internal sealed record PreparedManifest(
         {
             throw new ConsulPetsException(
                 ErrorId.ManifestHasNoPetSet,
-                $"The {KindOf(agent)} '{NameOf(agent)}' runs Consul, but nothing in the manifest shows that it "
+                $"The {GetKind(agent)} '{GetName(agent)}' runs Consul, but nothing in the manifest shows that it "
                     + "runs Consul servers.",
                 $"If it runs servers, add this label to its metadata: '{PetSetLabels.Component}: server'",
-                NameOf(agent)
+                GetName(agent)
             );
         }
 
@@ -201,7 +205,7 @@ internal sealed record PreparedManifest(
         throw new ConsulPetsException(
             ErrorId.ManifestHasMultiplePetSets,
             "The manifest contains several sets of Consul servers, and New-ConsulPetSet creates one at a "
-                + $"time: {string.Join(", ", sets.Select(NameOf))}.",
+                + $"time: {string.Join(", ", sets.Select(GetName))}.",
             "Specify a manifest with one set. To split a manifest into objects, use ConvertFrom-PetSetManifest.",
             "Manifest"
         );

@@ -60,7 +60,10 @@ internal static class ProtectedObjects
     }
 
     /// <summary>Returns the patches for the set's Services whose ports do not fit a stage of TLS.</summary>
-    public static IEnumerable<(string Service, JsonObject Patch)> ServicePatches(PetSetObjects set, ProtectionStage tls)
+    public static IEnumerable<(string Service, JsonObject Patch)> CreateServicePatches(
+        PetSetObjects set,
+        ProtectionStage tls
+    )
     {
         string[] names = [set.Workload.Name, PetSetManifest.ClientServiceName(set.Workload.Name)];
         foreach (string name in names)
@@ -77,7 +80,7 @@ internal static class ProtectedObjects
                 continue;
             }
 
-            bool hasChanged = ChangePorts(ports, PetSetManifest.ServicePort("https", 8501, "TCP", "https"), tls);
+            bool hasChanged = ChangePorts(ports, PetSetManifest.BuildServicePort("https", 8501, "TCP", "https"), tls);
             if (hasChanged)
             {
                 JsonObject metadata = service.Json.GetProperty("metadata").Copy("resourceVersion");
@@ -90,7 +93,7 @@ internal static class ProtectedObjects
     /// Returns the user's additions to the Consul container that can override settings, or stop a server without the
     /// plain port.
     /// </summary>
-    public static IEnumerable<string> Conflicts(JsonElement container, bool changesTls)
+    public static IEnumerable<string> FindConflicts(JsonElement container, bool changesTls)
     {
         string[] conflictingOptions =
         [

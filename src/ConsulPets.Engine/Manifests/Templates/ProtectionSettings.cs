@@ -44,15 +44,15 @@ internal static class ProtectionSettings
     {
         foreach (Setting setting in Settings)
         {
-            if (setting.Value is not null && from[setting.Feature] != to[setting.Feature])
+            if (setting.ValueAtStage is not null && from[setting.Feature] != to[setting.Feature])
             {
-                ServerConfiguration.Set(configuration, setting.Path, setting.Value(to[setting.Feature]));
+                ServerConfiguration.Set(configuration, setting.Path, setting.ValueAtStage(to[setting.Feature]));
             }
         }
     }
 
     /// <summary>Returns the settings that do not have the value of their feature's stage.</summary>
-    public static IEnumerable<string> Conflicts(
+    public static IEnumerable<string> FindConflicts(
         JsonObject configuration,
         ProtectionStages stages,
         IReadOnlyList<SecurityFeature> features
@@ -66,12 +66,12 @@ internal static class ProtectionSettings
             }
 
             ProtectionStage stage = stages[setting.Feature];
-            if (setting.Value is null && stage == Required)
+            if (setting.ValueAtStage is null && stage == Required)
             {
                 continue;
             }
 
-            string expectedValue = setting.Value?.Invoke(stage)?.ToString() ?? setting.Default;
+            string expectedValue = setting.ValueAtStage?.Invoke(stage)?.ToString() ?? setting.Default;
             string actualValue = ServerConfiguration.Find(configuration, setting.Path)?.ToString() ?? setting.Default;
             if (actualValue != expectedValue)
             {
@@ -88,6 +88,6 @@ internal static class ProtectionSettings
         SecurityFeature Feature,
         string Path,
         string? Default,
-        Func<ProtectionStage, JsonNode?>? Value = null
+        Func<ProtectionStage, JsonNode?>? ValueAtStage = null
     );
 }

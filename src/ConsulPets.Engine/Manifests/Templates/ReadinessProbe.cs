@@ -17,7 +17,7 @@ internal static class ReadinessProbe
     /// <summary>
     /// Removes the line that unsets the proxy variables if the live probe lacks it, as in sets from before version 0.5.
     /// </summary>
-    public static void MatchAge(JsonNode probe, JsonElement liveProbe)
+    public static void MatchLegacyScript(JsonNode probe, JsonElement liveProbe)
     {
         string? liveScript = liveProbe.Texts("exec", "command").LastOrDefault();
         if (liveScript is null || liveScript.StartsWith(UnsetProxyLine, StringComparison.Ordinal))
@@ -31,11 +31,11 @@ internal static class ReadinessProbe
     }
 
     /// <summary>Returns the probe of a set from parameters.</summary>
-    public static JsonObject For(PetSetSpecification specification)
+    public static JsonObject Create(PetSetSpecification specification)
     {
         // The Alpine image has wget and curl, and the UBI image has curl. The wget of Alpine does not verify
         // certificates.
-        string name = PodTemplate.ServerName(specification);
+        string name = PodTemplate.GetTlsServerName(specification);
         string tlsOptions =
             $"--cacert {PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry} --resolve {name}:8501:127.0.0.1 ";
         string address = specification.Security.Tls ? $"https://{name}:8501" : PlainAddress;
@@ -56,7 +56,7 @@ internal static class ReadinessProbe
     /// <summary>
     /// Returns a probe that waits until the server is a voter, for the Consul container of any manifest.
     /// </summary>
-    public static JsonObject For(ConsulPort port) =>
+    public static JsonObject Create(ConsulPort port) =>
         BuildExecProbe("-c", BuildVoterScript(BuildRequest(port), TokenFiles));
 
     /// <summary>Returns whether the probe reads JSON files in a folder or below it.</summary>
@@ -67,7 +67,7 @@ internal static class ReadinessProbe
     /// <summary>
     /// Returns whether the startup probe from a patch of version 0.4 uses only a port that is now disabled.
     /// </summary>
-    public static bool IsCutOff(JsonElement container, ApiPorts ports)
+    public static bool UsesOnlyDisabledPort(JsonElement container, ApiPorts ports)
     {
         string? script = container.Texts("startupProbe", "exec", "command").LastOrDefault();
         if (script is null || !script.Contains(ConsulContainer.Vote, StringComparison.Ordinal))
@@ -86,7 +86,7 @@ internal static class ReadinessProbe
     /// Returns a strategic merge patch for a set of another tool. Such a tool restores its readiness probe, but keeps a
     /// startup probe, which it does not set.
     /// </summary>
-    public static JsonObject Patch(ObservedWorkload workload, string container, ConsulPort port)
+    public static JsonObject CreatePatch(ObservedWorkload workload, string container, ConsulPort port)
     {
         // The patch outlives the tool's changes, which can turn TLS on or off. So the probe also tries the default port
         // of the other protocol.
@@ -103,7 +103,7 @@ internal static class ReadinessProbe
         {
             ["containers"] = new JsonArray(new JsonObject { ["name"] = container, ["startupProbe"] = probe }),
         };
-        return PodTemplateEditor.Patch(workload, new JsonObject { ["spec"] = pod });
+        return PodTemplateEditor.CreatePatch(workload, new JsonObject { ["spec"] = pod });
     }
 
     private static string BuildVoterScript(string request, string tokenFiles) =>

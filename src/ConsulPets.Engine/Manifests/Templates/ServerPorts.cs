@@ -15,7 +15,7 @@ internal static class ServerPorts
         ("ports.serf_wan", "serf-wan-", 8302),
     ];
 
-    public static bool AreIn(string settings) =>
+    public static bool AreConfiguredIn(string settings) =>
         ServerConfigText
             .Parse(settings)
             .Any(static entry => entry.Key.Equals("ports", StringComparison.OrdinalIgnoreCase));
@@ -23,7 +23,7 @@ internal static class ServerPorts
     /// <summary>
     /// Sets the ports of a template to the configured numbers. A port that is turned off has its default number.
     /// </summary>
-    public static void Follow(JsonObject template, string configuration)
+    public static void ApplyConfiguration(JsonObject template, string configuration)
     {
         JsonObject settings = ServerConfigText.Parse(configuration);
         foreach ((string setting, string prefix, int defaultNumber) in ConfigurablePorts)
@@ -56,7 +56,7 @@ internal static class ServerPorts
 
     private static IEnumerable<JsonObject> GetPorts(JsonObject template, string prefix) =>
         PodTemplateEditor
-            .OwnerOf(template, PodSetting.Image)
+            .GetParentObject(template, PodSetting.Image)
             .ObjectsAt("ports[]")
             .Where(port => $"{port["name"]}".StartsWith(prefix, StringComparison.Ordinal));
 }

@@ -28,7 +28,7 @@ internal static class SettingsOverlay
     /// </summary>
     public static void AddTo(JsonObject template)
     {
-        JsonObject container = PodTemplateEditor.OwnerOf(template, PodSetting.Image);
+        JsonObject container = PodTemplateEditor.GetParentObject(template, PodSetting.Image);
         if (
             container["args"] is not JsonArray arguments
             || container["volumeMounts"] is not JsonArray mounts
@@ -74,7 +74,10 @@ internal static class SettingsOverlay
     /// cannot change. A later file of Consul cannot remove a value, and adds to lists. It replaces some blocks and
     /// merges others (hashicorp/consul, agent/config/merge.go), so blocks are repeated in full.
     /// </summary>
-    public static (string Text, string? Impossible) Between(JsonObject mountedSettings, JsonObject desiredSettings)
+    public static (string Text, string? UnsupportedSetting) Compute(
+        JsonObject mountedSettings,
+        JsonObject desiredSettings
+    )
     {
         var overlay = new JsonObject();
 

@@ -53,7 +53,7 @@ internal static class StartGuard
             ["subPath"] = File,
         };
         InsertGuardItem(template["spec"]!, "volumes", new() { ["name"] = Volume, ["downwardAPI"] = files });
-        InsertGuardItem(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts", mount);
+        InsertGuardItem(PodTemplateEditor.GetParentObject(template, PodSetting.Image), "volumeMounts", mount);
     }
 
     /// <summary>
@@ -74,7 +74,7 @@ internal static class StartGuard
     /// <summary>
     /// Adds the script if a template has only its mount. An empty file would take the place of Consul.
     /// </summary>
-    public static void Complete(JsonObject template)
+    public static void RestoreMissingScript(JsonObject template)
     {
         if (IsMounted(template))
         {
@@ -83,7 +83,7 @@ internal static class StartGuard
     }
 
     /// <summary>Returns why the Pods of a template cannot start if it has the mount without the script.</summary>
-    public static PlanRefusal? Refusal(ObservedWorkload workload, JsonElement template)
+    public static PlanRefusal? CheckScriptExists(ObservedWorkload workload, JsonElement template)
     {
         if (!IsMounted(JsonObject.Create(template)!))
         {
@@ -120,7 +120,7 @@ internal static class StartGuard
         }
 
         RemoveGuardItem(template["spec"] as JsonObject ?? [], "volumes");
-        RemoveGuardItem(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts");
+        RemoveGuardItem(PodTemplateEditor.GetParentObject(template, PodSetting.Image), "volumeMounts");
         return (string?)script;
     }
 
@@ -128,7 +128,7 @@ internal static class StartGuard
     /// Returns a live object without its guard if its manifest has none, because an update adds the guard outside of
     /// the manifest. If the two have the scripts of different releases, the object gets the script of the manifest.
     /// </summary>
-    public static JsonElement AsIn(JsonObject manifest, JsonElement liveObject)
+    public static JsonElement AlignWithManifest(JsonObject manifest, JsonElement liveObject)
     {
         if (
             liveObject.TextOrNull("spec", "template", "metadata", "annotations", ServerStart.Annotation)
@@ -157,14 +157,14 @@ internal static class StartGuard
     }
 
     /// <summary>Returns a strategic merge patch for a set that comes from Git.</summary>
-    public static JsonObject Patch(ObservedWorkload workload, string container)
+    public static JsonObject CreatePatch(ObservedWorkload workload, string container)
     {
         var template = new JsonObject
         {
             ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = container }) },
         };
         AddTo(template);
-        return PodTemplateEditor.Patch(workload, template);
+        return PodTemplateEditor.CreatePatch(workload, template);
     }
 
     private static bool IsReleasedScript(string? script)

@@ -10,7 +10,7 @@ internal static class TemplateSetup
     /// <param name="configuration">
     /// The ConfigMap that the module manages, with its settings. Null if there is none.
     /// </param>
-    public static ServerSetup Of(JsonObject template, (string Name, JsonObject Settings)? configuration)
+    public static ServerSetup Flatten(JsonObject template, (string Name, JsonObject FlattenSettings)? configuration)
     {
         // The content of the ConfigMap counts, and not its name.
         template = PodTemplateEditor.Apply(
@@ -35,7 +35,10 @@ internal static class TemplateSetup
         }
 
         // Find all parents before any field is removed, because the image identifies the Consul container.
-        JsonObject[] parents = [.. PodSetting.All.Select(setting => PodTemplateEditor.OwnerOf(template, setting))];
+        JsonObject[] parents =
+        [
+            .. PodSetting.All.Select(setting => PodTemplateEditor.GetParentObject(template, setting)),
+        ];
         foreach ((PodSetting setting, JsonObject parent) in PodSetting.All.Zip(parents))
         {
             parent.Remove(setting.Field, out JsonNode? field);
@@ -46,7 +49,7 @@ internal static class TemplateSetup
         }
 
         Add(SetupKey.OtherField, template);
-        foreach ((SetupKey key, string value) in FlattenSettings(configuration?.Settings ?? []))
+        foreach ((SetupKey key, string value) in FlattenSettings(configuration?.FlattenSettings ?? []))
         {
             values[key] = value;
         }
@@ -63,10 +66,12 @@ internal static class TemplateSetup
     }
 
     /// <summary>Returns the names of the values that a change specifies.</summary>
-    public static IEnumerable<SetupKey> Named(TemplateChange change)
+    public static IEnumerable<SetupKey> GetSpecifiedKeys(TemplateChange change)
     {
         JsonObject configuration = ServerConfigText.Parse(change.ServerConfigJson ?? "{}");
-        IEnumerable<SetupKey> podKeys = change.Ordered.SelectMany(static entry => GetKeys(entry.Setting, entry.Value));
+        IEnumerable<SetupKey> podKeys = change.OrderedValues.SelectMany(static entry =>
+            GetKeys(entry.Setting, entry.Value)
+        );
         IEnumerable<SetupKey> configurationKeys = FlattenSettings(configuration, withNull: true)
             .Select(static setting => setting.Key);
         IEnumerable<SetupKey> keys = podKeys.Concat(configurationKeys);
@@ -84,7 +89,7 @@ internal static class TemplateSetup
     }
 
     /// <summary>Returns the single values of configuration files. Later files take precedence.</summary>
-    public static ServerSetup Of(IEnumerable<JsonObject> files) =>
+    public static ServerSetup Flatten(IEnumerable<JsonObject> files) =>
         new(
             files
                 .SelectMany(static file => FlattenSettings(file))
@@ -93,7 +98,7 @@ internal static class TemplateSetup
         );
 
     /// <summary>Returns the single values of an object, such as the values of a Helm release.</summary>
-    public static ServerSetup Of(string group, JsonObject? values) =>
+    public static ServerSetup Flatten(string group, JsonObject? values) =>
         new(
             GetLeaves(values, string.Empty)
                 .DistinctBy(static leaf => leaf.Path)

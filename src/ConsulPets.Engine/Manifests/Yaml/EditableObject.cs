@@ -11,7 +11,7 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
     public ManifestMap Root => root;
 
     /// <summary>The object before any change.</summary>
-    public JsonElement Json { get; } = ManifestJson.Element(root, errors);
+    public JsonElement Json { get; } = ManifestJson.ToElement(root, errors);
 
     public ManifestErrors Errors => errors;
 
@@ -35,7 +35,7 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
 
     /// <summary>Finds the container that runs a Consul server.</summary>
     /// <param name="configMaps">The ConfigMaps in the manifest.</param>
-    public void FindConsul(IReadOnlyList<JsonElement> configMaps)
+    public void DetectConsulContainer(IReadOnlyList<JsonElement> configMaps)
     {
         PetSetKind kind = Kind == "DaemonSet" ? PetSetKind.DaemonSet : PetSetKind.StatefulSet;
         if (IsWorkload && ConsulRoles.Of(Json, kind, configMaps) == ConsulRole.Server)
@@ -47,48 +47,48 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
     /// <summary>
     /// Returns an entry of a mapping or of its merged mappings; null if it does not exist or its value is null.
     /// </summary>
-    public static (ManifestMap Map, ManifestEntry Entry)? Find(ManifestMap map, string key)
+    public static (ManifestMap FindMap, ManifestEntry Entry)? Find(ManifestMap map, string key)
     {
-        if (map.Entry(key) is { } entry)
+        if (map.FindEntry(key) is { } entry)
         {
             return entry.Content.IsNull ? null : (map, entry);
         }
 
-        return map.Merged()
+        return map.GetMergedMaps()
             .Select(mergedMap => Find(mergedMap, key))
             .FirstOrDefault(static mergedEntry => mergedEntry is not null);
     }
 
-    public ManifestMap? MapAt(params ReadOnlySpan<string> path)
+    public ManifestMap? FindMapAt(params ReadOnlySpan<string> path)
     {
         ManifestMap? map = root;
         foreach (string key in path)
         {
-            map = map is null ? null : Map(map, key);
+            map = map is null ? null : FindMap(map, key);
         }
 
         return map;
     }
 
-    public ManifestScalar? Scalar(ManifestMap map, string key) =>
+    public ManifestScalar? FindScalar(ManifestMap map, string key) =>
         Cast<ManifestScalar>(Find(map, key)?.Entry.Content, "a string or a number");
 
-    public string? Text(ManifestMap map, string key) => Scalar(map, key)?.Text;
+    public string? FindText(ManifestMap map, string key) => FindScalar(map, key)?.Text;
 
-    public ManifestMap? Map(ManifestMap map, string key) =>
+    public ManifestMap? FindMap(ManifestMap map, string key) =>
         Cast<ManifestMap>(Find(map, key)?.Entry.Content, "a mapping");
 
-    public ManifestList? List(ManifestMap map, string key) =>
+    public ManifestList? FindList(ManifestMap map, string key) =>
         Cast<ManifestList>(Find(map, key)?.Entry.Content, "a list");
 
     /// <summary>Returns the mappings in a list.</summary>
-    public ManifestMap[] Maps(ManifestMap map, string key)
+    public ManifestMap[] GetMaps(ManifestMap map, string key)
     {
         var maps = new List<ManifestMap>();
-        foreach (ManifestNode item in List(map, key)?.Items ?? [])
+        foreach (ManifestNode item in FindList(map, key)?.Items ?? [])
         {
             ManifestMap itemMap = Cast<ManifestMap>(item, "a mapping")
-                ?? throw errors.Invalid(item, "expected a mapping");
+                ?? throw errors.CreateInvalidError(item, "expected a mapping");
             maps.Add(itemMap);
         }
 
@@ -162,14 +162,14 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
             return null;
         }
 
-        return node.Value as T ?? throw errors.Invalid(node, $"expected {expectedType}");
+        return node.Value as T ?? throw errors.CreateInvalidError(node, $"expected {expectedType}");
     }
 
     private string Describe(ManifestNode node) =>
         node.Value switch
         {
             ManifestScalar scalar => scalar.Text,
-            ManifestMap map => ManifestJson.Element(map, errors).GetRawText(),
+            ManifestMap map => ManifestJson.ToElement(map, errors).GetRawText(),
             _ => "[…]",
         };
 }

@@ -25,13 +25,13 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 
     public void Replace(ManifestScalar scalar, string value)
     {
-        editedNodes.UnionWith(scalar.WithParents());
+        editedNodes.UnionWith(scalar.AncestorsAndSelf());
         edits.Add((GetValueStart(scalar), scalar.End, scalar.IsPlain && !isJson ? ToYaml(value) : ToJson(value)));
     }
 
     public void Replace(ManifestScalar scalar, int value)
     {
-        editedNodes.UnionWith(scalar.WithParents());
+        editedNodes.UnionWith(scalar.AncestorsAndSelf());
         edits.Add((GetValueStart(scalar), scalar.End, value.ToString(CultureInfo.InvariantCulture)));
     }
 
@@ -44,7 +44,7 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 
     public void Insert(ManifestMap map, ManifestEntry after, string key, JsonNode value)
     {
-        editedNodes.UnionWith(map.WithParents());
+        editedNodes.UnionWith(map.AncestorsAndSelf());
         if (map.IsFlow)
         {
             string keyText = isJson ? ToJson(key) : ToYaml(key);
@@ -74,11 +74,11 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
     public string? ExpandEditedAliases(IEnumerable<ManifestNode> documents)
     {
         var aliasEditor = new ManifestEditor(text, errors);
-        foreach (ManifestAlias alias in documents.SelectMany(static document => document.Aliases()))
+        foreach (ManifestAlias alias in documents.SelectMany(static document => document.GetAliases()))
         {
-            if (editedNodes.Contains(alias.Target) || alias.Target.WithParents().Any(IsRemoved))
+            if (editedNodes.Contains(alias.Target) || alias.Target.AncestorsAndSelf().Any(IsRemoved))
             {
-                string json = ManifestJson.Element(alias, errors).GetRawText();
+                string json = ManifestJson.ToElement(alias, errors).GetRawText();
                 aliasEditor.edits.Add((alias.Start, alias.End, json));
             }
         }
@@ -125,7 +125,7 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
         insertedLength += length;
         if (insertedLength > UserFile.MaxLength)
         {
-            throw errors.TooLarge($"The conversion adds more than {UserFile.MaxLength} characters");
+            throw errors.CreateTooLargeError($"The conversion adds more than {UserFile.MaxLength} characters");
         }
     }
 
@@ -151,7 +151,7 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
             removedChildren[container] = removedIndexes;
         }
 
-        editedNodes.UnionWith(container.WithParents());
+        editedNodes.UnionWith(container.AncestorsAndSelf());
         removedIndexes.Add(index);
         if (removedIndexes.Count == count && container.Parent is { } parent)
         {

@@ -8,7 +8,7 @@ internal sealed class ManifestErrors(string source, string text = "")
     /// <summary>The name of the text if it is not from a file.</summary>
     public const string Input = "the input";
 
-    public ConsulPetsException Invalid(long line, long column, string problem)
+    public ConsulPetsException CreateInvalidError(long line, long column, string problem)
     {
         if (FileKind.Of(text) is { } kind && kind != FileKind.Manifest)
         {
@@ -18,9 +18,10 @@ internal sealed class ManifestErrors(string source, string text = "")
         return Create(ErrorId.ManifestInvalid, line, column, problem, "Correct the manifest at this position.");
     }
 
-    public ConsulPetsException Invalid(ManifestNode node, string problem) => Invalid(node.Line, node.Column, problem);
+    public ConsulPetsException CreateInvalidError(ManifestNode node, string problem) =>
+        CreateInvalidError(node.Line, node.Column, problem);
 
-    public ConsulPetsException NotRendered(long line, long column) =>
+    public ConsulPetsException CreateNotRenderedError(long line, long column) =>
         Create(
             ErrorId.ManifestNotRendered,
             line,
@@ -29,7 +30,7 @@ internal sealed class ManifestErrors(string source, string text = "")
             "Render the template first, for example with 'helm template', and specify the output."
         );
 
-    public ConsulPetsException NeedsKustomize(ManifestNode node, string problem) =>
+    public ConsulPetsException CreateKustomizeError(ManifestNode node, string problem) =>
         Create(
             ErrorId.ManifestNotRendered,
             node.Line,
@@ -38,10 +39,10 @@ internal sealed class ManifestErrors(string source, string text = "")
             "Render the folder first with 'kubectl kustomize', and specify the output."
         );
 
-    public ConsulPetsException NotConvertible(ManifestNode node, string problem, string action) =>
+    public ConsulPetsException CreateConversionError(ManifestNode node, string problem, string action) =>
         Create(ErrorId.ManifestNotConvertible, node.Line, node.Column, problem, action);
 
-    public ConsulPetsException TooLarge(string problem) =>
+    public ConsulPetsException CreateTooLargeError(string problem) =>
         new(
             ErrorId.ManifestTooLarge,
             $"{problem}: {source}.",

@@ -18,7 +18,7 @@ internal static class ManifestFile
             var file = new FileInfo(path);
             if (file.Exists && file.Length > MaxFileSize)
             {
-                throw new ManifestErrors(path).TooLarge(
+                throw new ManifestErrors(path).CreateTooLargeError(
                     FormattableString.Invariant($"The file has {file.Length} bytes, and the limit is {MaxFileSize}")
                 );
             }
@@ -87,7 +87,7 @@ internal static class ManifestFile
             int lineStart = validBytes.LastIndexOf((byte)'\n') + 1;
             int column = Encoding.UTF8.GetCharCount(validBytes[lineStart..]) + 1;
             var errors = new ManifestErrors(path, Encoding.Latin1.GetString(bytes));
-            throw errors.Invalid(line, column, "the text is not valid UTF-8");
+            throw errors.CreateInvalidError(line, column, "the text is not valid UTF-8");
         }
     }
 }

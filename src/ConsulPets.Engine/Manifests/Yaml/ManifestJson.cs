@@ -11,7 +11,7 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed partial class ManifestJson(ManifestErrors errors)
 {
-    public static JsonElement Element(ManifestNode node, ManifestErrors errors) =>
+    public static JsonElement ToElement(ManifestNode node, ManifestErrors errors) =>
         JsonWriting.CreateElement(writer => new ManifestJson(errors).Write(node, writer));
 
     private void Write(ManifestNode node, Utf8JsonWriter writer)
@@ -21,7 +21,7 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
             case ManifestMap map:
                 writer.WriteStartObject();
                 IEnumerable<ManifestEntry> entries = GetEntries(map);
-                if (map.Merged().Any())
+                if (map.GetMergedMaps().Any())
                 {
                     entries = entries.DistinctBy(static entry => entry.Key.Text);
                 }
@@ -63,15 +63,15 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
     // The mapping's own keys take precedence over merged ones, and earlier mappings over later ones.
     private IEnumerable<ManifestEntry> GetEntries(ManifestMap map)
     {
-        ManifestEntry? mergeEntry = map.Entry(ManifestMap.MergeKey) is { Key.IsPlain: true } candidate
+        ManifestEntry? mergeEntry = map.FindEntry(ManifestMap.MergeKey) is { Key.IsPlain: true } candidate
             ? candidate
             : null;
         if (mergeEntry is { Content.Value: not (ManifestMap or ManifestList) })
         {
-            throw errors.Invalid(mergeEntry.Content, "'<<' can only merge a mapping or a list of mappings");
+            throw errors.CreateInvalidError(mergeEntry.Content, "'<<' can only merge a mapping or a list of mappings");
         }
 
-        return map.Entries.Where(entry => entry != mergeEntry).Concat(map.Merged().SelectMany(GetEntries));
+        return map.Entries.Where(entry => entry != mergeEntry).Concat(map.GetMergedMaps().SelectMany(GetEntries));
     }
 
     private JsonNode? ConvertScalar(ManifestScalar scalar)
@@ -91,7 +91,9 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
             "null" => value is null,
             _ => true,
         };
-        return matchesTag ? value : throw errors.Invalid(scalar, $"the value does not match its tag '!!{scalar.Tag}'");
+        return matchesTag
+            ? value
+            : throw errors.CreateInvalidError(scalar, $"the value does not match its tag '!!{scalar.Tag}'");
     }
 
     private JsonValue? InferValue(ManifestScalar scalar)
@@ -106,7 +108,7 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
             case "false" or "False" or "FALSE" or "no" or "No" or "NO" or "off" or "Off" or "OFF":
                 return JsonValue.Create(false);
             case ".inf" or ".Inf" or ".INF" or "+.inf" or "-.inf" or "-.Inf" or "-.INF" or ".nan" or ".NaN" or ".NAN":
-                throw errors.Invalid(scalar, $"Kubernetes does not support the number '{text}'");
+                throw errors.CreateInvalidError(scalar, $"Kubernetes does not support the number '{text}'");
         }
 
         string digits = text.Replace("_", string.Empty, StringComparison.Ordinal);

@@ -25,15 +25,15 @@ internal abstract class ManifestNode
     public virtual bool IsNull => false;
 
     /// <summary>Returns the value and the mappings and lists around it.</summary>
-    public IEnumerable<ManifestNode> WithParents() => (Parent?.WithParents() ?? []).Append(this);
+    public IEnumerable<ManifestNode> AncestorsAndSelf() => (Parent?.AncestorsAndSelf() ?? []).Append(this);
 
     /// <summary>Returns the aliases in the text of the value.</summary>
-    public IEnumerable<ManifestAlias> Aliases() =>
+    public IEnumerable<ManifestAlias> GetAliases() =>
         this switch
         {
             ManifestAlias alias => [alias],
-            ManifestList list => list.Items.SelectMany(static item => item.Aliases()),
-            ManifestMap map => map.Entries.SelectMany(static entry => entry.Content.Aliases()),
+            ManifestList list => list.Items.SelectMany(static item => item.GetAliases()),
+            ManifestMap map => map.Entries.SelectMany(static entry => entry.Content.GetAliases()),
             _ => [],
         };
 }
@@ -104,7 +104,7 @@ internal sealed class ManifestMap : ManifestNode
     public void Close(int end) => flowEnd = end;
 
     /// <summary>Returns an entry, but not of merged mappings.</summary>
-    public ManifestEntry? Entry(string key) =>
+    public ManifestEntry? FindEntry(string key) =>
         entriesByKey is null ? Entries.Find(entry => entry.Key.Text == key) : entriesByKey.GetValueOrDefault(key);
 
     /// <summary>Adds an entry. Returns false if its key is already used.</summary>
@@ -115,16 +115,16 @@ internal sealed class ManifestMap : ManifestNode
             entriesByKey = Entries.ToDictionary(static existingEntry => existingEntry.Key.Text);
         }
 
-        bool isNew = Entry(entry.Key.Text) is null;
+        bool isNew = FindEntry(entry.Key.Text) is null;
         entriesByKey?.TryAdd(entry.Key.Text, entry);
         Entries.Add(entry);
         return isNew;
     }
 
     /// <summary>Returns the merged mappings by precedence.</summary>
-    public IEnumerable<ManifestMap> Merged()
+    public IEnumerable<ManifestMap> GetMergedMaps()
     {
-        ManifestEntry? mergeEntry = Entry(MergeKey);
+        ManifestEntry? mergeEntry = FindEntry(MergeKey);
         if (mergeEntry is null || !mergeEntry.Key.IsPlain)
         {
             return [];

@@ -28,7 +28,7 @@ internal sealed class ManifestReader
     {
         if (text.Length > UserFile.MaxLength)
         {
-            throw errors.TooLarge(
+            throw errors.CreateTooLargeError(
                 FormattableString.Invariant(
                     $"The manifest has {text.Length} characters, and the limit is {UserFile.MaxLength}"
                 )
@@ -44,8 +44,8 @@ internal sealed class ManifestReader
     {
         var parser = new LimitedParser(
             text,
-            (mark, problem) => errors.Invalid(mark.Line, mark.Column, problem),
-            errors.TooLarge
+            (mark, problem) => errors.CreateInvalidError(mark.Line, mark.Column, problem),
+            errors.CreateTooLargeError
         );
         try
         {
@@ -132,12 +132,12 @@ internal sealed class ManifestReader
         CheckTag(scalar, "str", "int", "float", "bool", "null");
         if (isPlain && scalar.Value.Contains("{{", StringComparison.Ordinal))
         {
-            throw errors.NotRendered(line, column);
+            throw errors.CreateNotRenderedError(line, column);
         }
 
         if (isPlain && scalar.Value.StartsWith('\u00A0'))
         {
-            throw errors.Invalid(
+            throw errors.CreateInvalidError(
                 line,
                 column,
                 "the text contains a no-break space, as web pages do, so replace it with a normal space"
@@ -202,7 +202,7 @@ internal sealed class ManifestReader
 
         if (!map.TryAdd(new ManifestEntry(pendingKey, node)))
         {
-            throw errors.Invalid(pendingKey, $"the key '{Shorten(pendingKey.Text)}' is used twice");
+            throw errors.CreateInvalidError(pendingKey, $"the key '{Shorten(pendingKey.Text)}' is used twice");
         }
 
         openContainers.Push((map, null));
@@ -211,14 +211,14 @@ internal sealed class ManifestReader
     // YAML reads {{ .Values.name }} as a mapping that is the key of another mapping.
     private ConsulPetsException CreateInvalidKeyError(ManifestMap map, ManifestNode node) =>
         map.IsFlow && text.AsSpan(map.Start).StartsWith("{{", StringComparison.Ordinal)
-            ? errors.NotRendered(map.Line, map.Column)
-            : errors.Invalid(node, "a key must be a string, not a mapping or a list");
+            ? errors.CreateNotRenderedError(map.Line, map.Column)
+            : errors.CreateInvalidError(node, "a key must be a string, not a mapping or a list");
 
     private void CheckTag(NodeEvent node, params string[] allowedTags)
     {
         if (FindTagName(node.Tag) is { } tag && !allowedTags.Contains(tag))
         {
-            throw errors.Invalid(
+            throw errors.CreateInvalidError(
                 line,
                 column,
                 $"Kubernetes does not support the tag '{Shorten(node.Tag.Value)}' for this value"

@@ -49,14 +49,14 @@ internal static partial class SyntaxErrorTranslator
             int templateIndex = lines[index].IndexOf("{{", StringComparison.Ordinal);
             if (templateIndex >= 0)
             {
-                return errors.NotRendered(lastLine + index, templateIndex + 1);
+                return errors.CreateNotRenderedError(lastLine + index, templateIndex + 1);
             }
 
             string indentation = lines[index][..^lines[index].TrimStart().Length];
             int tabIndex = indentation.IndexOf('\t', StringComparison.Ordinal);
             if (tabIndex >= 0 && message.Contains(" tab ", StringComparison.Ordinal))
             {
-                return errors.Invalid(
+                return errors.CreateInvalidError(
                     lastLine + index,
                     tabIndex + 1,
                     "YAML does not allow a tab for indentation, so use spaces"
@@ -67,13 +67,17 @@ internal static partial class SyntaxErrorTranslator
         // The next quotation mark closes an unclosed one and opens another string. So the library reports a later line.
         if (FindUnclosedQuotation(text, Math.Max(line, lastLine)) is { } quotation)
         {
-            return errors.Invalid(quotation.Line, quotation.Column, UnclosedQuotation);
+            return errors.CreateInvalidError(quotation.Line, quotation.Column, UnclosedQuotation);
         }
 
         string? problem = Problems
             .FirstOrDefault(entry => message.Contains(entry.Phrase, StringComparison.Ordinal))
             .Problem;
-        return errors.Invalid(Math.Max(line, 1), Math.Max(column, 1), problem ?? "the text is not valid YAML");
+        return errors.CreateInvalidError(
+            Math.Max(line, 1),
+            Math.Max(column, 1),
+            problem ?? "the text is not valid YAML"
+        );
     }
 
     private static (long Line, long Column)? FindUnclosedQuotation(string text, long lastLine)

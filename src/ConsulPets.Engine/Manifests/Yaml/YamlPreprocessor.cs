@@ -16,7 +16,7 @@ internal static class YamlPreprocessor
         {
             int line = text.AsSpan(0, index).Count('\n') + 1;
             int column = index - text.AsSpan(0, index).LastIndexOf('\n');
-            throw errors.Invalid(
+            throw errors.CreateInvalidError(
                 line,
                 column,
                 FormattableString.Invariant($"the control character U+{(int)text[index]:X4} is not allowed")

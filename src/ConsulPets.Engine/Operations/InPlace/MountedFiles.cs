@@ -22,7 +22,7 @@ internal sealed class MountedFiles(
     private readonly JsonElement spec = template.GetProperty("spec");
 
     /// <summary>The settings in the ConfigMaps of the template.</summary>
-    public ServerSetup Present => TemplateSetup.Of(Mounts.SelectMany(mount => Parse(maps[mount.Map].Map("data"))));
+    public ServerSetup Present => TemplateSetup.Flatten(Mounts.SelectMany(mount => Parse(maps[mount.Map].Map("data"))));
 
     // The ConfigMaps that the kubelet keeps up to date in a folder of the Consul container, and that nothing else in
     // the Pod uses.
@@ -114,7 +114,7 @@ internal sealed class MountedFiles(
             settings.AddRange(Parse(helmFiles ?? maps[map].Map("data")));
         }
 
-        return TemplateSetup.Of(settings);
+        return TemplateSetup.Flatten(settings);
     }
 
     /// <summary>
@@ -180,7 +180,7 @@ internal sealed class MountedFiles(
             return change.With(ChangeWay.NewPod, "its ConfigMap cannot be compared with the new one");
         }
 
-        (string overlay, string? unsupportedSetting) = SettingsOverlay.Between(before, after);
+        (string overlay, string? unsupportedSetting) = SettingsOverlay.Compute(before, after);
         if (unsupportedSetting is { } name)
         {
             return change.With(ChangeWay.NewPod, $"a running Pod cannot get this change of '{name}'");
@@ -203,8 +203,8 @@ internal sealed class MountedFiles(
             change = change.With(ChangeWay.Restart, $"the ConfigMap {mountedMap} has changed since the server started");
         }
 
-        ServerSetup currentSetup = TemplateSetup.Of([SettingsOverlay.Apply(before, currentOverlay)]);
-        ServerSetup desiredSetup = TemplateSetup.Of([after]);
+        ServerSetup currentSetup = TemplateSetup.Flatten([SettingsOverlay.Apply(before, currentOverlay)]);
+        ServerSetup desiredSetup = TemplateSetup.Flatten([after]);
         return change
             .With(SetupDifference.Between(currentSetup, desiredSetup), version)
             .WithAnnotation(SettingsOverlay.AnnotationName, overlay.Length == 0 ? null : overlay)
@@ -276,8 +276,8 @@ internal sealed class MountedFiles(
         // The setting without a name keeps an empty file comparable.
         static ServerSetup ParseFile(Dictionary<string, string> files, string name) =>
             ServerConfigText.ParseOrNull(files.GetValueOrDefault(name, "{}")) is { } settings
-                ? TemplateSetup.Of([settings]).With(new(SetupKey.Configuration), string.Empty)
-                : TemplateSetup.Of([]).With(new(SetupKey.ConfigMap, $"file {name}"), files[name]);
+                ? TemplateSetup.Flatten([settings]).With(new(SetupKey.Configuration), string.Empty)
+                : TemplateSetup.Flatten([]).With(new(SetupKey.ConfigMap, $"file {name}"), files[name]);
     }
 
     private PodChange WithExpectedFiles(PodChange change, string map, string folder)

@@ -101,7 +101,10 @@ internal sealed class PodComparison(
 
         // The names of single values do not show everything, for example not the order of a list.
         return change
-            .With(SetupDifference.Between(TemplateSetup.Of(before, null), TemplateSetup.Of(after, null)), null)
+            .With(
+                SetupDifference.Between(TemplateSetup.Flatten(before, null), TemplateSetup.Flatten(after, null)),
+                null
+            )
             .With(ChangeWay.NewPod, "the Pod template changes");
     }
 

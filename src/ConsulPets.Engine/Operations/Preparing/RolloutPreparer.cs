@@ -56,7 +56,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
                 plannedChange,
                 cancellationToken
             );
-            template = template with { Named = [.. TemplateSetup.Named(change)] };
+            template = template with { Named = [.. TemplateSetup.GetSpecifiedKeys(change)] };
             return await PreparedRollout.CreateAsync(
                 this,
                 workload,

@@ -98,7 +98,7 @@ internal static class UpdateChecks
                 null
             ),
             { Advice: { } advice } => CheckVerdict.Warning($"The set may differ from its source. {advice}", null),
-            { HoldsFields: true } source => CheckVerdict.Warning(
+            { OwnsFields: true } source => CheckVerdict.Warning(
                 $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can "
                     + "fail with a conflict.",
                 new Suggestion.Update()

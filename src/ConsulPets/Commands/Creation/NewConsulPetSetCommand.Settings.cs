@@ -38,10 +38,10 @@ public sealed partial class NewConsulPetSetCommand
         !SupportedColumns.Contains(column, StringComparer.OrdinalIgnoreCase);
 
     // A parameter that was not specified never differs from a set that exists.
-    private async Task<GivenSettings> ReadSettingsAsync()
+    private async Task<SpecifiedSettings> ReadSettingsAsync()
     {
         bool isSecure = ReadSwitch(Secure, nameof(Secure)) is true;
-        return new GivenSettings
+        return new SpecifiedSettings
         {
             Kind = ReadKind(),
             Replicas = ReadReplicas(),

@@ -176,17 +176,17 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             );
         }
 
-        GivenSettings settings = await ReadSettingsAsync();
+        SpecifiedSettings settings = await ReadSettingsAsync();
         Validate(Name, settings.Replicas ?? Replicas);
         ClusterConnection cluster = await OpenAsync();
         string namespaceName = NamespaceOf(cluster, Namespace is null ? Row : null);
-        settings = NewServerConfiguration.WithoutParameters(settings) with
+        settings = NewServerConfiguration.WithoutRedundantSettings(settings) with
         {
             License = LicenseSecret is null
                 ? null
                 : await ServerLicense.FindAsync(cluster.Api, namespaceName, LicenseSecret, StopToken),
         };
-        PetSetSpecification specification = settings.Over(
+        PetSetSpecification specification = settings.ApplyTo(
             new PetSetSpecification { Name = Name, Namespace = namespaceName }
         );
         if (ServerStart.RunsScripts(specification.ServerConfigJson))
@@ -372,7 +372,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     private void Validate(string name, int replicas)
     {
-        PlanRefusal? refusal = PetSetSpecificationRules.NameRefusal(name) ?? SizeRules.ReplicasRefusal(replicas, Force);
+        PlanRefusal? refusal = PetSetSpecificationRules.CheckName(name) ?? SizeRules.ReplicasRefusal(replicas, Force);
         if (refusal is not null)
         {
             throw refusal.ToException(refusal.ErrorId == ErrorId.NameInvalid ? name : replicas);

@@ -33,7 +33,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
     private protected override async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(set, IncludeSecret, StopToken);
-        var export = PetSetExport.Of(objects, IncludeSecret);
+        var export = PetSetExport.Create(objects, IncludeSecret);
         if (GitOps)
         {
             IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(set, StopToken);
@@ -78,7 +78,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         }
 
         // The separator keeps the YAML valid if the user redirects all output to one file.
-        string text = ExportedFile.Of([export], ManifestLayout.File)[0].Text;
+        string text = ExportedFile.CreateFiles([export], ManifestLayout.File)[0].Text;
         await WriteAsync(hasWritten ? $"---\n{text}" : text);
         hasWritten = true;
     }
@@ -105,7 +105,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         string path = await ResolvePathAsync(Path);
         PetSetExport[] sets = [.. exports.Select(static item => item.Set)];
         List<(string Path, ExportedFile Content)> files = [];
-        foreach (ExportedFile file in ExportedFile.Of(sets, Layout))
+        foreach (ExportedFile file in ExportedFile.CreateFiles(sets, Layout))
         {
             string filePath = file.Name is null ? path : System.IO.Path.Combine(path, file.Name);
             files.Add((filePath, file));

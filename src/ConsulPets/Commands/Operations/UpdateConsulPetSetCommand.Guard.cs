@@ -19,7 +19,7 @@ public sealed partial class UpdateConsulPetSetCommand
     {
         JsonElement manifest = await cluster.GetAsync(workload, StopToken);
         string container = ConsulContainer.Find(manifest.PodSpec()).Text("name");
-        string patch = ManifestWriter.Write(Engine.Manifests.StartGuard.Patch(workload, container));
+        string patch = ManifestWriter.Write(Engine.Manifests.StartGuard.CreatePatch(workload, container));
         await WriteAsync(patch);
         await WarnAsync(
             $"{workload.FullName} has no start guard yet, because another tool applies it. "

@@ -43,7 +43,7 @@ internal static class ManifestParameter
                 string content = text ?? await ManifestFile.ReadAsync(file!, cmdlet.StopToken);
                 ConvertedManifest result = ManifestConverter.Convert(content, file);
                 foreach (
-                    (ConsulPetManifest convertedManifest, JsonElement? source) in result.Manifests.Zip(result.Written)
+                    (ConsulPetManifest convertedManifest, JsonElement? source) in result.Manifests.Zip(result.Originals)
                 )
                 {
                     JsonObject? sourceJson = source is null ? null : JsonObject.Create(source.Value);
@@ -75,7 +75,7 @@ internal static class ManifestParameter
         {
             string? folder = Path.GetDirectoryName(kustomization);
             IEnumerable<string> otherFiles = files.Where(file => Path.GetDirectoryName(file) != folder);
-            IEnumerable<string> listedFiles = await Kustomization.FilesAsync(
+            IEnumerable<string> listedFiles = await Kustomization.ListFilesAsync(
                 kustomization,
                 onNamespace,
                 cmdlet.StopToken

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>Reports mistakes that are valid YAML and hard to see.</summary>
-internal static partial class NearMisses
+internal static partial class ManifestTypos
 {
     private static readonly string[] Kinds =
     [
@@ -23,16 +23,16 @@ internal static partial class NearMisses
     public static void Check(EditableObject item)
     {
         CheckKind(item);
-        if (!item.IsWorkload || item.MapAt("spec", "template", "spec") is not { } podSpec)
+        if (!item.IsWorkload || item.FindMapAt("spec", "template", "spec") is not { } podSpec)
         {
             return;
         }
 
-        ManifestMap[] containers = item.Maps(podSpec, "containers");
+        ManifestMap[] containers = item.GetMaps(podSpec, "containers");
         foreach ((ManifestMap container, JsonElement json) in containers.Zip(item.Json.PodSpec().Items("containers")))
         {
-            CheckArguments(item.List(container, "command"), json, item.Errors);
-            CheckArguments(item.List(container, "args"), json, item.Errors);
+            CheckArguments(item.FindList(container, "command"), json, item.Errors);
+            CheckArguments(item.FindList(container, "args"), json, item.Errors);
         }
     }
 
@@ -49,8 +49,8 @@ internal static partial class NearMisses
         );
         if (similarKind is not null)
         {
-            throw item.Errors.Invalid(
-                item.Scalar(item.Root, "kind")!,
+            throw item.Errors.CreateInvalidError(
+                item.FindScalar(item.Root, "kind")!,
                 $"the kind '{item.Kind}' must be written '{similarKind}'"
             );
         }
@@ -71,7 +71,7 @@ internal static partial class NearMisses
             Match match = TypographicOptionPattern().Match(scalar.Text);
             if (match.Success && ConsulSigns.Points(container) >= ConsulSigns.Proof)
             {
-                throw errors.Invalid(
+                throw errors.CreateInvalidError(
                     argument,
                     $"the option '{match.Groups[1]}' has a typographic dash or quotation mark, "
                         + "so type it again with '-'"

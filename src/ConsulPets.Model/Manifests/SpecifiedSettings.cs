@@ -3,7 +3,7 @@ namespace ConsulPets.Manifests;
 /// <summary>
 /// The values that a user specified for a new set. Null for the others, which can have any value in a set that exists.
 /// </summary>
-internal sealed record GivenSettings
+internal sealed record SpecifiedSettings
 {
     public PetSetKind? Kind { get; init; }
 
@@ -36,7 +36,7 @@ internal sealed record GivenSettings
     /// <summary>
     /// Returns a specification with these values, and with those of another one where none was specified.
     /// </summary>
-    public PetSetSpecification Over(PetSetSpecification defaults) =>
+    public PetSetSpecification ApplyTo(PetSetSpecification defaults) =>
         defaults with
         {
             Kind = Kind ?? defaults.Kind,
@@ -51,6 +51,6 @@ internal sealed record GivenSettings
                 Acl ?? defaults.Security.Acl
             ),
             License = License ?? defaults.License,
-            Template = Template.Over(defaults.Template),
+            Template = Template.ApplyTo(defaults.Template),
         };
 }

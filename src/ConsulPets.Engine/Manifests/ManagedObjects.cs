@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Manifests;
 
-internal static class OwnObjects
+internal static class ManagedObjects
 {
     /// <summary>
     /// Returns whether an object with the labels of this module belongs to a set. If Argo CD has written it, its label
