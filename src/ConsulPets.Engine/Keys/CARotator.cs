@@ -217,7 +217,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         if (view.Pods.Count > 0 && rotation is { IsNextTrusted: true })
         {
             string name = Workload.Credentials.CACertificate!.Name;
-            MeshTrust trust = MeshPodReader.TrustOf(storedCAs.Next!, $"{Workload.Namespace}/{name}")!;
+            MeshTrust trust = MeshPodReader.ParseTrust(storedCAs.Next!, $"{Workload.Namespace}/{name}")!;
             DateTimeOffset? writeTime = store.IsFromChart
                 ? await FindLastWriteTimeAsync(name, cancellationToken)
                 : null;

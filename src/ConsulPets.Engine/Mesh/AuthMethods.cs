@@ -11,12 +11,12 @@ internal static class AuthMethods
 {
     private const string ClaimPrefix = "kubernetes.io/serviceaccount/";
 
-    public static string[] UsedIn(MeshView view) =>
+    public static string[] GetUsedNames(MeshView view) =>
         [.. view.Pods.Where(view.LogsInHere).Select(static pod => pod.AuthMethod!).Distinct()];
 
     /// <summary>Returns the auth methods with which the Pods cannot log in.</summary>
     /// <param name="methods">The auth methods that Consul or a snapshot has.</param>
-    public static async Task<IReadOnlyList<string>> BrokenAsync(
+    public static async Task<IReadOnlyList<string>> FindBrokenAsync(
         ClusterConnection cluster,
         MeshView view,
         IReadOnlyList<JsonElement> methods,
@@ -24,7 +24,7 @@ internal static class AuthMethods
     )
     {
         var brokenMethods = new List<string>();
-        foreach (string name in UsedIn(view))
+        foreach (string name in GetUsedNames(view))
         {
             JsonElement method = methods.FirstOrDefault(candidate => candidate.Text("Name") == name);
             if (

@@ -28,7 +28,7 @@ internal sealed class MeshPodReader
     /// <summary>
     /// Returns the CAs in a text, as the clients of a set need them. Null if the text has no certificate.
     /// </summary>
-    public static MeshTrust? TrustOf(string pem, string secret)
+    public static MeshTrust? ParseTrust(string pem, string secret)
     {
         var certificates = new X509Certificate2Collection();
         try
@@ -129,7 +129,7 @@ internal sealed class MeshPodReader
 
         if (!publicKeysByPem.TryGetValue(pem, out string[]? publicKeys))
         {
-            publicKeys = TrustOf(pem, string.Empty)?.Keys.ToArray();
+            publicKeys = ParseTrust(pem, string.Empty)?.Keys.ToArray();
             publicKeysByPem[pem] = publicKeys;
         }
 

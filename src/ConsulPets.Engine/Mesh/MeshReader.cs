@@ -28,8 +28,8 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     /// <summary>Returns the faults that two views have in common.</summary>
     public async Task<MeshFaults> FindFaultsAsync(CancellationToken cancellationToken)
     {
-        var firstFaults = MeshFaults.Of(await ReadAsync(cancellationToken));
-        if (!firstFaults.Exist)
+        var firstFaults = MeshFaults.Evaluate(await ReadAsync(cancellationToken));
+        if (!firstFaults.HasFaults)
         {
             return firstFaults;
         }
@@ -38,7 +38,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         firstFaults = firstFaults with { View = new(firstFaults.View.Taken, null) };
         cluster.OnWaiting?.Invoke("checking the mesh again");
         await Task.Delay(ConfirmationDelay, cluster.Clock, cancellationToken);
-        return MeshFaults.Of(await ReadAsync(cancellationToken)).ConfirmedBy(firstFaults);
+        return MeshFaults.Evaluate(await ReadAsync(cancellationToken)).ConfirmedBy(firstFaults);
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         {
             // The tokens and entries of Consul Enterprise can be in any of its namespaces and partitions.
             string missingPart = set.Consul is { HasLeader: true } ? "the data of Consul Enterprise" : "Consul's data";
-            return view with { Unread = [.. failedReads, (missingPart, null)] };
+            return view with { UnreadParts = [.. failedReads, (missingPart, null)] };
         }
 
         // A server has just held both the previous and the restored data, and only its next metrics show how much
@@ -108,13 +108,13 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             : await TryReadAsync("config entries", ReadConfigEntriesAsync, cancellationToken);
         view = view with
         {
-            Registered = registeredPods,
-            WithOldDomain = serversWithOldDomain ?? [],
+            RegisteredPods = registeredPods,
+            ServersWithOldDomain = serversWithOldDomain ?? [],
             Resources = resources,
             Entries = entries,
         };
         view = await AddUnselectedPodsAsync(view, cancellationToken);
-        return view with { Unread = [.. failedReads] };
+        return view with { UnreadParts = [.. failedReads] };
     }
 
     /// <summary>Returns only the Pods and templates, and asks Consul nothing.</summary>
@@ -144,13 +144,13 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             Pods = pods,
             HasAllPods = allPods is not null,
             Templates = templates ?? [],
-            Unread = [.. failedReads],
+            UnreadParts = [.. failedReads],
         };
     }
 
     /// <summary>Returns whether the injector registers a Pod for a Kubernetes Service.</summary>
     /// <param name="acceptedService">The only Service that the Pod accepts. Null for any.</param>
-    public static bool Registers(
+    public static bool RegistersPod(
         JsonElement service,
         IReadOnlyDictionary<string, string> labels,
         string? acceptedService
@@ -275,7 +275,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     {
         string? pem = await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken);
         string secret = $"{workload.Namespace}/{workload.Credentials.CACertificate!.Name}";
-        return MeshPodReader.TrustOf(pem ?? string.Empty, secret);
+        return MeshPodReader.ParseTrust(pem ?? string.Empty, secret);
     }
 
     private async Task<string[]> FindServersWithOldDomainAsync(CancellationToken cancellationToken)
@@ -304,7 +304,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         CancellationToken cancellationToken
     )
     {
-        string[] usedMethods = AuthMethods.UsedIn(view);
+        string[] usedMethods = AuthMethods.GetUsedNames(view);
         IReadOnlyList<JsonElement> methods =
             usedMethods.Length == 0 ? [] : await cluster.Agent(set).ReadKubernetesAuthMethodsAsync(cancellationToken);
         var tokens = new List<LoginToken>();
@@ -317,7 +317,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         return view with
         {
             Tokens = tokens,
-            BrokenLogins = await AuthMethods.BrokenAsync(cluster, view, methods, cancellationToken),
+            BrokenAuthMethods = await AuthMethods.FindBrokenAsync(cluster, view, methods, cancellationToken),
         };
     }
 
@@ -362,9 +362,9 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
 
     private async Task<MeshView> AddUnselectedPodsAsync(MeshView view, CancellationToken cancellationToken)
     {
-        var faults = MeshFaults.Of(view with { Entries = null });
+        var faults = MeshFaults.Evaluate(view with { Entries = null });
         IEnumerable<MeshPod> faultySidecars = (
-            view.Registered is null ? faults.WithoutToken : faults.Unregistered
+            view.RegisteredPods is null ? faults.PodsWithoutToken : faults.UnregisteredPods
         ).Where(static pod => pod.Role == MeshRole.Sidecar);
         var unselectedPods = new HashSet<NamedPod>();
         foreach (IGrouping<string, MeshPod> namespacePods in faultySidecars.GroupBy(static pod => pod.Id.Namespace))
@@ -373,7 +373,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             {
                 unselectedPods.UnionWith(
                     namespacePods
-                        .Where(pod => !services.Any(service => Registers(service, pod.Labels, pod.Service)))
+                        .Where(pod => !services.Any(service => RegistersPod(service, pod.Labels, pod.Service)))
                         .Select(static pod => pod.Id)
                 );
             }
@@ -388,7 +388,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
 
         return view with
         {
-            Unselected = unselectedPods,
+            PodsWithoutService = unselectedPods,
         };
     }
 

@@ -23,7 +23,7 @@ internal sealed class LoginReader(ServiceReads reads)
         }
 
         MeshView mesh = LoginLink.MeshOf(view);
-        string[] authMethods = AuthMethods.UsedIn(mesh);
+        string[] authMethods = AuthMethods.GetUsedNames(mesh);
         if (authMethods.Length > 0 || view.Unregistered.Any())
         {
             ServiceLogins? logins = await reads.TryAsync(ServiceLink.Login, cancellationToken =>
@@ -87,7 +87,7 @@ internal sealed class LoginReader(ServiceReads reads)
         return logins with
         {
             Methods = [.. methods.Select(static method => method.Text("Name"))],
-            BrokenMethods = await AuthMethods.BrokenAsync(reads.Cluster, mesh, methods, cancellationToken),
+            BrokenMethods = await AuthMethods.FindBrokenAsync(reads.Cluster, mesh, methods, cancellationToken),
             Rules =
             [
                 .. rules
@@ -124,7 +124,7 @@ internal sealed class LoginReader(ServiceReads reads)
         var catalog = new CatalogEntries(reads.Cluster, set, new LargeReader(reads.Cluster, set), stale: true);
         HashSet<string> names = [.. mesh.Pods.SelectMany(static pod => pod.LoginNames)];
         var tokens = new List<LoginToken>();
-        foreach (string method in AuthMethods.UsedIn(mesh))
+        foreach (string method in AuthMethods.GetUsedNames(mesh))
         {
             IEnumerable<LoginToken> methodTokens = await catalog.ReadLoginTokensAsync(method, cancellationToken);
             tokens.AddRange(methodTokens.Where(token => names.Contains(token.Pod.FullName)));

@@ -50,7 +50,7 @@ internal sealed class ServicePodReader(DateTimeOffset now)
         };
 
         bool RegistersPod(JsonElement service) =>
-            MeshReader.Registers(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
+            MeshReader.RegistersPod(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
     }
 
     private (string? Container, string? Problem) FindProblem(JsonElement pod)

@@ -47,7 +47,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
 
     private string[] GetNotesWithoutPods(MeshView view)
     {
-        bool hasFailedRead = view.Unread.Any(static read => read.Failure is { IsDenied: false });
+        bool hasFailedRead = view.UnreadParts.Any(static read => read.Failure is { IsDenied: false });
         return set.Workload.IsOfChart && hasFailedRead ? [UnknownEffectNote] : [];
     }
 
@@ -85,7 +85,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         MeshView predictedMesh;
         if (isRead)
         {
-            var brokenLogins = await AuthMethods.BrokenAsync(
+            var brokenLogins = await AuthMethods.FindBrokenAsync(
                 cluster,
                 currentMesh,
                 savedMesh.Methods,
@@ -94,9 +94,9 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
             predictedMesh = currentMesh with
             {
                 Tokens = savedMesh.Tokens,
-                Registered = [.. savedMesh.Registered],
+                RegisteredPods = [.. savedMesh.Registered],
                 Entries = savedMesh.Entries,
-                BrokenLogins = brokenLogins,
+                BrokenAuthMethods = brokenLogins,
             };
         }
         else
@@ -122,7 +122,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
 
         return
         [
-            .. MeshRestoreRules.Result(MeshFaults.Of(view), set.Workload),
+            .. MeshRestoreRules.Result(MeshFaults.Evaluate(view), set.Workload),
             .. unlistedNotes ?? MeshRestoreRules.Unlisted(view, view),
         ];
     }
@@ -176,7 +176,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
                     break;
                 case SnapshotRecordType.ConfigEntry:
                     JsonObject json = SnapshotEntries.Decode(reader.Bytes(RecordFields.LargestEntry));
-                    if (ResourceKind.OfEntry(json.Text("Kind")) is { } kind)
+                    if (ResourceKind.FindByEntryKind(json.Text("Kind")) is { } kind)
                     {
                         Entries.Add(new MeshEntry(kind, EntryJson.Compact(json)));
                     }

@@ -289,7 +289,7 @@ internal static class CAPlanner
         {
             return
             [
-                .. MeshFaults.Workloads(pods),
+                .. MeshFaults.GetWorkloadNames(pods),
                 .. nodes.Where(static node => !node.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal)),
             ];
         }

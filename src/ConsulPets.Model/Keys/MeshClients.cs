@@ -19,13 +19,13 @@ internal static class MeshClients
         }
 
         string set = observation.Set.Workload.Name;
-        string[] workloads = MeshFaults.Workloads(MeshFaults.Of(view).WithoutCA);
+        string[] workloads = MeshFaults.GetWorkloadNames(MeshFaults.Evaluate(view).PodsWithoutCA);
         if (workloads.Length > 0)
         {
             return new PlanRefusal(
                 ErrorId.AgentsNotPrepared,
                 $"The rotation would disconnect these workloads from '{set}', because they lack the new CA: "
-                    + $"{Phrases.List(workloads, MeshFaults.MostNames)}. The servers still trust both CAs.",
+                    + $"{Phrases.List(workloads, MeshFaults.MaxNames)}. The servers still trust both CAs.",
                 Advice.Run(
                     "Prepare the workloads, then retry. To list the commands for that",
                     $"Update-ConsulCA {set} -TrustOnly"
@@ -35,7 +35,7 @@ internal static class MeshClients
 
         // Unlike a missing permission, a failed request can succeed in the next run.
         bool canHaveMesh = view.Pods.Count > 0 || observation.Set.Workload.Credentials.IsCAOfChart;
-        (string part, ObservedFailure? failure) = view.Unread.FirstOrDefault(static read =>
+        (string part, ObservedFailure? failure) = view.UnreadParts.FirstOrDefault(static read =>
             read.Failure is { IsDenied: false }
         );
         if (!canHaveMesh || failure is null)
@@ -61,18 +61,20 @@ internal static class MeshClients
             return [];
         }
 
-        var faults = MeshFaults.Of(view);
+        var faults = MeshFaults.Evaluate(view);
         List<string> lines = [];
-        if (faults.WithoutCA.Count > 0)
+        if (faults.PodsWithoutCA.Count > 0)
         {
-            string? leaseNote = faults.IsInjectorBroken ? $" {MeshCure.LeaseNote}" : null;
+            string? leaseNote = faults.IsInjectorBroken ? $" {MeshRemedy.LeaseNote}" : null;
             lines.Add($"To give the mesh the new CA, run these commands in this order.{leaseNote}");
             lines.AddRange(
-                MeshCure.Restarts(faults, faults.IsInjectorBroken).Select(observation.Set.Workload.Scope.FormatCommand)
+                MeshRemedy
+                    .GetRestartCommands(faults, faults.IsInjectorBroken)
+                    .Select(observation.Set.Workload.Scope.FormatCommand)
             );
         }
 
-        if (faults.WithoutCA.Intersect(view.Templates).Any())
+        if (faults.PodsWithoutCA.Intersect(view.Templates).Any())
         {
             lines.Add(
                 "An API gateway has the new CA only after the new injector has updated its Deployment. "
@@ -88,6 +90,6 @@ internal static class MeshClients
             );
         }
 
-        return [.. lines, .. MeshCure.Unrestartable(faults), .. faults.Notes()];
+        return [.. lines, .. MeshRemedy.DescribeManualRestarts(faults), .. faults.GetNotes()];
     }
 }

@@ -7,20 +7,20 @@ namespace ConsulPets.Mesh;
 /// </summary>
 internal sealed record MeshFaults(MeshView View)
 {
-    public const int MostNames = 10;
+    public const int MaxNames = 10;
 
     /// <summary>The Pods of the injector, if all of them crash.</summary>
-    public IReadOnlyList<MeshPod> Crashing { get; init; } = [];
+    public IReadOnlyList<MeshPod> CrashingInjectors { get; init; } = [];
 
-    public IReadOnlyList<MeshPod> WithoutToken { get; init; } = [];
+    public IReadOnlyList<MeshPod> PodsWithoutToken { get; init; } = [];
 
-    public IReadOnlyList<MeshPod> Unregistered { get; init; } = [];
+    public IReadOnlyList<MeshPod> UnregisteredPods { get; init; } = [];
 
     /// <summary>Pods and templates.</summary>
-    public IReadOnlyList<MeshPod> WithoutCA { get; init; } = [];
+    public IReadOnlyList<MeshPod> PodsWithoutCA { get; init; } = [];
 
     /// <summary>The resources that claim to be synced, although their entry is missing or differs.</summary>
-    public IReadOnlyList<MeshResource> Differing { get; init; } = [];
+    public IReadOnlyList<MeshResource> DriftedResources { get; init; } = [];
 
     /// <summary>
     /// The entries whose resource is gone. That is not a fault, because the resource can be in another Kubernetes
@@ -28,37 +28,40 @@ internal sealed record MeshFaults(MeshView View)
     /// </summary>
     public IReadOnlyList<string> Orphans { get; init; } = [];
 
-    public bool Exist =>
-        View.BrokenLogins.Count
-            + View.WithOldDomain.Count
-            + Crashing.Count
-            + WithoutToken.Count
-            + Unregistered.Count
-            + WithoutCA.Count
-            + Differing.Count
+    public bool HasFaults =>
+        View.BrokenAuthMethods.Count
+            + View.ServersWithOldDomain.Count
+            + CrashingInjectors.Count
+            + PodsWithoutToken.Count
+            + UnregisteredPods.Count
+            + PodsWithoutCA.Count
+            + DriftedResources.Count
         > 0;
 
     public bool IsInjectorBroken =>
-        Crashing.Concat(WithoutToken).Concat(WithoutCA).Any(static pod => pod.Role == MeshRole.Injector);
+        CrashingInjectors
+            .Concat(PodsWithoutToken)
+            .Concat(PodsWithoutCA)
+            .Any(static pod => pod.Role == MeshRole.Injector);
 
     /// <summary>Whether Consul lacks something that the injector writes when it starts.</summary>
-    public bool NeedsSync => Unregistered.Count + Differing.Count > 0;
+    public bool NeedsSync => UnregisteredPods.Count + DriftedResources.Count > 0;
 
-    public static MeshFaults Of(MeshView view)
+    public static MeshFaults Evaluate(MeshView view)
     {
         MeshPod[] startedPods =
         [
-            .. view.Pods.Where(pod => pod.IsSettled(view.Taken) && !view.Unselected.Contains(pod.Id)),
+            .. view.Pods.Where(pod => pod.HasFinishedStartup(view.Taken) && !view.PodsWithoutService.Contains(pod.Id)),
         ];
         ILookup<string, LoginToken>? tokens = view.Tokens?.ToLookup(static token => token.Pod.FullName);
-        ILookup<string, NamedPod>? instances = view.Registered?.ToLookup(static pod => pod.FullName);
+        ILookup<string, NamedPod>? instances = view.RegisteredPods?.ToLookup(static pod => pod.FullName);
         bool areAllInjectorsCrashing = view.Injectors.All(static pod => pod is { Started: null, Restarts: > 1 });
         var faults = new MeshFaults(view)
         {
-            Crashing = areAllInjectorsCrashing ? [.. view.Injectors] : [],
-            WithoutToken = [.. startedPods.Where(pod => view.LogsInHere(pod) && LacksToken(pod, tokens))],
-            Unregistered = [.. startedPods.Where(pod => LacksInstance(pod, instances))],
-            WithoutCA = [.. view.Pods.Concat(view.Templates).Where(pod => LacksCA(pod, view.Trust))],
+            CrashingInjectors = areAllInjectorsCrashing ? [.. view.Injectors] : [],
+            PodsWithoutToken = [.. startedPods.Where(pod => view.LogsInHere(pod) && LacksToken(pod, tokens))],
+            UnregisteredPods = [.. startedPods.Where(pod => LacksInstance(pod, instances))],
+            PodsWithoutCA = [.. view.Pods.Concat(view.Templates).Where(pod => LacksCA(pod, view.Trust))],
         };
         if (view is not { Resources: { } resources, Entries: { } entries })
         {
@@ -77,15 +80,15 @@ internal sealed record MeshFaults(MeshView View)
             .Where(resource => !resource.Matches(entriesById[resource.EntryId].FirstOrDefault()));
         IEnumerable<string> declaredIds = resources.Select(static resource => resource.EntryId);
         IEnumerable<string> orphanedIds = ownedIds.Except(declaredIds, StringComparer.OrdinalIgnoreCase);
-        return faults with { Differing = [.. differingResources], Orphans = [.. orphanedIds] };
+        return faults with { DriftedResources = [.. differingResources], Orphans = [.. orphanedIds] };
     }
 
-    public static string[] Workloads(IEnumerable<MeshPod> pods) =>
+    public static string[] GetWorkloadNames(IEnumerable<MeshPod> pods) =>
         [.. pods.OrderBy(static pod => pod.Role).Select(static pod => pod.Workload.ToString()).Distinct()];
 
     /// <summary>Returns "3 Pods of shop/web, shop/api".</summary>
     public static string Describe(IReadOnlyList<MeshPod> pods) =>
-        $"{Phrases.Count(pods.Count, "Pod")} of {Phrases.List(Workloads(pods), MostNames)}";
+        $"{Phrases.Count(pods.Count, "Pod")} of {Phrases.List(GetWorkloadNames(pods), MaxNames)}";
 
     /// <summary>
     /// Returns the faults that an earlier view had too. Kubernetes and Consul cannot be read at the same moment.
@@ -94,10 +97,13 @@ internal sealed record MeshFaults(MeshView View)
     {
         return this with
         {
-            Crashing = Intersect(Crashing, earlierFaults.Crashing),
-            WithoutToken = Intersect(WithoutToken, earlierFaults.WithoutToken),
-            Unregistered = Intersect(Unregistered, earlierFaults.Unregistered),
-            Differing = [.. Differing.IntersectBy(earlierFaults.Differing.Select(GetRevisionKey), GetRevisionKey)],
+            CrashingInjectors = Intersect(CrashingInjectors, earlierFaults.CrashingInjectors),
+            PodsWithoutToken = Intersect(PodsWithoutToken, earlierFaults.PodsWithoutToken),
+            UnregisteredPods = Intersect(UnregisteredPods, earlierFaults.UnregisteredPods),
+            DriftedResources =
+            [
+                .. DriftedResources.IntersectBy(earlierFaults.DriftedResources.Select(GetRevisionKey), GetRevisionKey),
+            ],
         };
 
         static MeshPod[] Intersect(IEnumerable<MeshPod> currentPods, IEnumerable<MeshPod> earlierPods) =>
@@ -109,59 +115,59 @@ internal sealed record MeshFaults(MeshView View)
     }
 
     /// <summary>Returns a sentence for each kind of fault, with the cause first.</summary>
-    public IEnumerable<string> Sentences()
+    public IEnumerable<string> DescribeFaults()
     {
-        if (View.BrokenLogins.Count > 0)
+        if (View.BrokenAuthMethods.Count > 0)
         {
             yield return "Pods cannot log in, because these auth methods are missing or from another installation: "
-                + $"{Phrases.List(View.BrokenLogins)}.";
+                + $"{Phrases.List(View.BrokenAuthMethods)}.";
         }
 
-        if (View.WithOldDomain.Count > 0)
+        if (View.ServersWithOldDomain.Count > 0)
         {
             yield return "Sidecars get no certificates, because these servers use the trust domain "
-                + $"from before a restore: {Phrases.List(View.WithOldDomain)}.";
+                + $"from before a restore: {Phrases.List(View.ServersWithOldDomain)}.";
         }
 
-        if (Crashing is [var crashingPod, ..])
+        if (CrashingInjectors is [var crashingPod, ..])
         {
             yield return $"The injector {crashingPod.Workload} keeps crashing, so no new Pod can join the mesh.";
         }
 
-        if (WithoutToken.FirstOrDefault(static pod => pod.Role == MeshRole.Injector) is { } injector)
+        if (PodsWithoutToken.FirstOrDefault(static pod => pod.Role == MeshRole.Injector) is { } injector)
         {
             yield return $"The injector {injector.Workload} has no valid token, so no new Pod can join the mesh, "
                 + "and no custom resource syncs.";
         }
 
-        MeshPod[] otherPods = [.. WithoutToken.Where(static pod => pod.Role != MeshRole.Injector)];
+        MeshPod[] otherPods = [.. PodsWithoutToken.Where(static pod => pod.Role != MeshRole.Injector)];
         if (otherPods.Length > 0)
         {
             yield return $"Consul has no token for {Describe(otherPods)}.";
         }
 
-        if (Unregistered.Count > 0)
+        if (UnregisteredPods.Count > 0)
         {
-            yield return $"Consul has no service instance for {Describe(Unregistered)}.";
+            yield return $"Consul has no service instance for {Describe(UnregisteredPods)}.";
         }
 
-        if (WithoutCA.Count > 0)
+        if (PodsWithoutCA.Count > 0)
         {
             yield return "These workloads lack the CA of the servers, so they cannot reconnect: "
-                + $"{Phrases.List(Workloads(WithoutCA))}.";
+                + $"{Phrases.List(GetWorkloadNames(PodsWithoutCA))}.";
         }
 
-        if (Differing.Count > 0)
+        if (DriftedResources.Count > 0)
         {
-            string[] names = [.. Differing.Select(static resource => $"{resource}")];
+            string[] names = [.. DriftedResources.Select(static resource => $"{resource}")];
             yield return $"Consul differs from these resources, although they say 'Synced': {Phrases.List(names)}.";
         }
     }
 
     /// <summary>Returns what concerns only single applications, and what was not checked.</summary>
-    public IEnumerable<string> Notes()
+    public IEnumerable<string> GetNotes()
     {
-        MeshPod[] unselectedPods = [.. View.Pods.Where(pod => View.Unselected.Contains(pod.Id))];
+        MeshPod[] unselectedPods = [.. View.Pods.Where(pod => View.PodsWithoutService.Contains(pod.Id))];
         if (unselectedPods.Length > 0)
         {
             yield return $"No Kubernetes Service selects {Describe(unselectedPods)}.";
@@ -199,10 +205,10 @@ internal sealed record MeshFaults(MeshView View)
             yield return $"The tokens of {Describe(podsToSkip)} were not checked, because they do not name their Pod.";
         }
 
-        if (View.Unread.Count > 0)
+        if (View.UnreadParts.Count > 0)
         {
-            bool needsRole = View.Unread.Any(static read => read.Failure?.ErrorId == ErrorId.KubernetesForbidden);
-            string parts = string.Join(", ", View.Unread.Select(static read => read.Part));
+            bool needsRole = View.UnreadParts.Any(static read => read.Failure?.ErrorId == ErrorId.KubernetesForbidden);
+            string parts = string.Join(", ", View.UnreadParts.Select(static read => read.Part));
             string? roleHint = needsRole
                 ? " The ClusterRole in module/rights/mesh.yaml has the permissions for Kubernetes."
                 : null;
@@ -227,9 +233,9 @@ internal sealed record MeshFaults(MeshView View)
             return false;
         }
 
-        return !instances[pod.Id.FullName].Any(pod.Is);
+        return !instances[pod.Id.FullName].Any(pod.Matches);
     }
 
     private static bool LacksCA(MeshPod pod, MeshTrust? trust) =>
-        trust is not null && !pod.IsEnding && pod.Lacks(trust);
+        trust is not null && !pod.IsEnding && pod.LacksCA(trust);
 }

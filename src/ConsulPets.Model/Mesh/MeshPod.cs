@@ -81,10 +81,10 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     public IEnumerable<string> LoginNames => new[] { Gateway ?? Id.FullName, Component?.FullName }.OfType<string>();
 
     /// <summary>Returns whether the process has had the time to log in.</summary>
-    public bool IsSettled(DateTimeOffset now) =>
+    public bool HasFinishedStartup(DateTimeOffset now) =>
         !IsEnding && Started is { } startTime && (IsReady || now - startTime > MaxStartupTime);
 
-    public bool Is(NamedPod? pod)
+    public bool Matches(NamedPod? pod)
     {
         if (pod is null || pod.FullName != Id.FullName)
         {
@@ -100,7 +100,9 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// </summary>
     public bool CanHold(LoginToken token)
     {
-        bool namesThisPod = token.IsShared ? token.Pod.FullName == Gateway || token.Pod == Component : Is(token.Pod);
+        bool namesThisPod = token.IsShared
+            ? token.Pod.FullName == Gateway || token.Pod == Component
+            : Matches(token.Pod);
         bool isNameReused = Restarts > 0 || token.IsShared || (token.Pod.Uid is null && Workload.Kind != "Deployment");
         bool predatesProcess =
             token.Created is { } creationTime && Started is { } startTime && creationTime < startTime - MaxClockSkew;
@@ -109,7 +111,7 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     }
 
     /// <summary>Returns whether the Pod is known to trust none of these CAs.</summary>
-    public bool Lacks(MeshTrust trust)
+    public bool LacksCA(MeshTrust trust)
     {
         if (CAKeys is not null)
         {

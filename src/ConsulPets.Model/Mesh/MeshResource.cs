@@ -32,7 +32,8 @@ internal sealed record ResourceKind(string Name, string Plural, string Entry, bo
         new("JWTProvider", "jwtproviders", "jwt-provider", HasSameFields: false),
     ];
 
-    public static ResourceKind? OfEntry(string kind) => All.FirstOrDefault(resourceKind => resourceKind.Entry == kind);
+    public static ResourceKind? FindByEntryKind(string kind) =>
+        All.FirstOrDefault(resourceKind => resourceKind.Entry == kind);
 }
 
 /// <summary>
@@ -53,7 +54,7 @@ internal sealed record MeshResource(ResourceKind Kind, string Namespace, string 
     public string EntryId => $"{Kind.Entry}/{Entry}";
 
     public bool Matches(MeshEntry? entry) =>
-        entry is not null && (!Kind.HasSameFields || ResourceSpec.Differences(this, entry).Count == 0);
+        entry is not null && (!Kind.HasSameFields || ResourceSpec.FindDifferences(this, entry).Count == 0);
 
     public override string ToString() => $"{Kind.Name} {Namespace}/{Name}";
 }

@@ -19,22 +19,22 @@ internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
     /// <summary>
     /// The Pods that are known to have no Kubernetes Service. The injector removes their instances and tokens.
     /// </summary>
-    public IReadOnlySet<NamedPod> Unselected { get; init; } = new HashSet<NamedPod>();
+    public IReadOnlySet<NamedPod> PodsWithoutService { get; init; } = new HashSet<NamedPod>();
 
     public IReadOnlyList<LoginToken>? Tokens { get; init; }
 
     /// <summary>The Pods that service instances name.</summary>
-    public IReadOnlyList<NamedPod>? Registered { get; init; }
+    public IReadOnlyList<NamedPod>? RegisteredPods { get; init; }
 
     /// <summary>
     /// The auth methods that are missing, or that verify logins with a ServiceAccount that no longer exists.
     /// </summary>
-    public IReadOnlyList<string> BrokenLogins { get; init; } = [];
+    public IReadOnlyList<string> BrokenAuthMethods { get; init; } = [];
 
     /// <summary>
     /// The servers that have cached the trust domain from before a restore. They can keep it for ten minutes.
     /// </summary>
-    public IReadOnlyList<string> WithOldDomain { get; init; } = [];
+    public IReadOnlyList<string> ServersWithOldDomain { get; init; } = [];
 
     public MeshTrust? Trust { get; init; }
 
@@ -45,7 +45,7 @@ internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
     /// <summary>
     /// What was not read, for example "login tokens". The failure is null if Consul hides or lacks that part.
     /// </summary>
-    public IReadOnlyList<(string Part, ObservedFailure? Failure)> Unread { get; init; } = [];
+    public IReadOnlyList<(string Part, ObservedFailure? Failure)> UnreadParts { get; init; } = [];
 
     public IEnumerable<MeshPod> Injectors =>
         Pods.Where(static pod => pod is { Role: MeshRole.Injector, IsEnding: false });

@@ -31,7 +31,7 @@ internal static class ResourceSpec
     // Consul or the injector fills these in.
     private static readonly HashSet<string> DefaultedFields = CreateNameSet("namespace partition baseEjectionTime");
 
-    public static JsonObject Of(MeshEntry entry)
+    public static JsonObject FromEntry(MeshEntry entry)
     {
         var spec = (JsonObject)Translate(entry.Json, string.Empty)!;
         if (entry.Kind == ResourceKind.Intentions)
@@ -47,10 +47,10 @@ internal static class ResourceSpec
     }
 
     /// <summary>Returns the paths of the fields that differ, such as <c>sources.web.action</c>.</summary>
-    public static IReadOnlyList<string> Differences(MeshResource resource, MeshEntry entry)
+    public static IReadOnlyList<string> FindDifferences(MeshResource resource, MeshEntry entry)
     {
-        Dictionary<string, string> desiredValues = Values(resource.Spec);
-        Dictionary<string, string> storedValues = Values(Of(entry));
+        Dictionary<string, string> desiredValues = Flatten(resource.Spec);
+        Dictionary<string, string> storedValues = Flatten(FromEntry(entry));
 
         IEnumerable<string> paths = desiredValues.Keys.Union(storedValues.Keys, StringComparer.OrdinalIgnoreCase);
         return [.. paths.Where(Differs)];
@@ -65,7 +65,7 @@ internal static class ResourceSpec
     }
 
     /// <summary>Returns each value that is not empty, by its path.</summary>
-    public static Dictionary<string, string> Values(JsonObject spec)
+    public static Dictionary<string, string> Flatten(JsonObject spec)
     {
         var values = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         Add(spec, string.Empty, string.Empty);

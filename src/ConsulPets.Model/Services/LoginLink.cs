@@ -153,19 +153,19 @@ internal static class LoginLink
         }
 
         MeshView viewWithInjectors = podView with { Pods = [mesh, .. view.Injectors] };
-        MeshFaults faults = MeshFaults.Of(podView) with { View = viewWithInjectors };
+        MeshFaults faults = MeshFaults.Evaluate(podView) with { View = viewWithInjectors };
         return CheckLostToken(pod, faults);
     }
 
     private static CheckVerdict? CheckLostToken(ServicePod pod, MeshFaults faults)
     {
-        if (faults.WithoutToken.Count == 0)
+        if (faults.PodsWithoutToken.Count == 0)
         {
             return null;
         }
 
-        Suggestion? restart = MeshCure
-            .Restarts(faults, withInjector: false)
+        Suggestion? restart = MeshRemedy
+            .GetRestartCommands(faults, withInjector: false)
             .Select(static command => new Suggestion.Configure(command))
             .FirstOrDefault();
         return CheckVerdict.Failed(

@@ -23,7 +23,7 @@ internal static class MeshRestoreRules
         return currentMesh with
         {
             Tokens = [.. assumedTokens, .. olderTokens],
-            Registered = [.. olderPods.Select(static pod => pod.Id)],
+            RegisteredPods = [.. olderPods.Select(static pod => pod.Id)],
             Entries = null,
         };
 
@@ -57,15 +57,15 @@ internal static class MeshRestoreRules
 
     public static IEnumerable<string> Plan(MeshView restoredMesh)
     {
-        var faults = MeshFaults.Of(restoredMesh);
-        return faults.Exist
+        var faults = MeshFaults.Evaluate(restoredMesh);
+        return faults.HasFaults
             ?
             [
                 "After the restore, the mesh has these faults until you run the commands in the result:",
                 .. FormatFaults(faults),
-                .. faults.Notes(),
+                .. faults.GetNotes(),
             ]
-            : faults.Notes();
+            : faults.GetNotes();
     }
 
     /// <summary>Returns the lines of the result. Each command has a line of its own.</summary>
@@ -73,29 +73,29 @@ internal static class MeshRestoreRules
     {
         MeshView view = faults.View;
         bool withInjector =
-            faults.IsInjectorBroken || faults.NeedsSync || view.BrokenLogins.Count + view.Unread.Count > 0;
+            faults.IsInjectorBroken || faults.NeedsSync || view.BrokenAuthMethods.Count + view.UnreadParts.Count > 0;
         HashSet<string> podNames = [.. view.Pods.Select(static pod => pod.Id.FullName)];
-        IEnumerable<NamedPod> registeredPods = view.Registered ?? [];
+        IEnumerable<NamedPod> registeredPods = view.RegisteredPods ?? [];
         bool hasStaleInstances = view.HasAllPods && registeredPods.Any(pod => !podNames.Contains(pod.FullName));
-        if (!faults.Exist && !withInjector && !hasStaleInstances)
+        if (!faults.HasFaults && !withInjector && !hasStaleInstances)
         {
-            return faults.Notes();
+            return faults.GetNotes();
         }
 
         List<string> lines =
         [
-            faults.Exist ? "The mesh has these faults now:" : "Consul's data about the mesh can be outdated now.",
+            faults.HasFaults ? "The mesh has these faults now:" : "Consul's data about the mesh can be outdated now.",
             .. FormatFaults(faults),
         ];
-        List<ShellCommand> commands = [.. MeshCure.Restarts(faults, withInjector)];
-        if (view.WithOldDomain.Count > 0)
+        List<ShellCommand> commands = [.. MeshRemedy.GetRestartCommands(faults, withInjector)];
+        if (view.ServersWithOldDomain.Count > 0)
         {
             commands.Insert(0, $"Restart-ConsulPetSet {set.Name} -InPlace");
         }
 
-        if (view.BrokenLogins.Count > 0)
+        if (view.BrokenAuthMethods.Count > 0)
         {
-            (string advice, ShellCommand? repair) = MeshCure.RepairLogins(set);
+            (string advice, ShellCommand? repair) = MeshRemedy.SuggestLoginRepair(set);
             lines.Add(advice);
             if (repair is not null)
             {
@@ -110,14 +110,14 @@ internal static class MeshRestoreRules
         }
 
         commands.Add($"Test-ConsulPetSet {set.Name} -Deep");
-        string? leaseNote = withInjector ? $" {MeshCure.LeaseNote}" : null;
+        string? leaseNote = withInjector ? $" {MeshRemedy.LeaseNote}" : null;
         lines.Add($"To heal the mesh, run these commands in this order.{leaseNote}");
         return
         [
             .. lines,
             .. commands.Select(set.Scope.FormatCommand),
-            .. MeshCure.Unrestartable(faults),
-            .. faults.Notes(),
+            .. MeshRemedy.DescribeManualRestarts(faults),
+            .. faults.GetNotes(),
         ];
     }
 
@@ -135,5 +135,5 @@ internal static class MeshRestoreRules
     }
 
     private static IEnumerable<string> FormatFaults(MeshFaults faults) =>
-        faults.Sentences().Select(static sentence => $"- {sentence}");
+        faults.DescribeFaults().Select(static sentence => $"- {sentence}");
 }

@@ -153,7 +153,7 @@ public class MeshTests : RecordedMeshTest
         MeshView after = MeshRestoreRules.Predict(view, view.Injectors.Single().Started!.Value.AddSeconds(-1));
         Assert.Equal(
             ["chart/consul-connect-injector", "chart-app/edge", "chart-app/web"],
-            MeshFaults.Workloads(MeshFaults.Of(after).WithoutToken)
+            MeshFaults.GetWorkloadNames(MeshFaults.Evaluate(after).PodsWithoutToken)
         );
     }
 
@@ -203,7 +203,7 @@ public class MeshTests : RecordedMeshTest
         string Notes(string kind, IReadOnlyList<MeshResource>? known) =>
             string.Join(
                 ' ',
-                OwnedEntries.Notes(new(ResourceKind.OfEntry(kind)!, Entry(kind, "db").AsObject()), known, set)
+                OwnedEntries.Notes(new(ResourceKind.FindByEntryKind(kind)!, Entry(kind, "db").AsObject()), known, set)
             );
     }
 
@@ -246,7 +246,7 @@ public class MeshTests : RecordedMeshTest
         Pods["web"]["metadata"]!["ownerReferences"]![0]!["kind"] = "Job";
         Sidecar["state"] = JsonNode.Parse("""{"terminated":{"exitCode":0}}""");
         MeshView view = (await FaultsAsync()).View with { Trust = new(["new"], "other", default) };
-        Assert.Equal(["chart-app/edge"], MeshFaults.Workloads(MeshFaults.Of(view).WithoutCA));
+        Assert.Equal(["chart-app/edge"], MeshFaults.GetWorkloadNames(MeshFaults.Evaluate(view).PodsWithoutCA));
     }
 
     [Fact]
@@ -254,7 +254,7 @@ public class MeshTests : RecordedMeshTest
     {
         ForgetWeb();
         Pods.Remove("injector");
-        Assert.Empty(MeshCure.Restarts(await FaultsAsync(), withInjector: true));
+        Assert.Empty(MeshRemedy.GetRestartCommands(await FaultsAsync(), withInjector: true));
     }
 
     [Theory]
@@ -267,9 +267,9 @@ public class MeshTests : RecordedMeshTest
         string expected
     )
     {
-        MeshView view = (await FaultsAsync()).View with { BrokenLogins = ["method"] };
+        MeshView view = (await FaultsAsync()).View with { BrokenAuthMethods = ["method"] };
         ObservedWorkload set = await Lab.WorkloadAsync() with { Release = release, IsRolledOut = isRolledOut };
-        Assert.Matches(expected, string.Join(' ', MeshRestoreRules.Result(MeshFaults.Of(view), set)));
+        Assert.Matches(expected, string.Join(' ', MeshRestoreRules.Result(MeshFaults.Evaluate(view), set)));
     }
 
     [Fact]

@@ -12,7 +12,7 @@ internal static class MeshCheck
     public static CheckVerdict Run(CheckSubject subject)
     {
         MeshFaults? faults = subject.Surroundings.Deep!.Mesh;
-        if (faults is { Exist: true })
+        if (faults is { HasFaults: true })
         {
             return ReportFaults(faults, subject.Workload);
         }
@@ -28,7 +28,7 @@ internal static class MeshCheck
             return CheckVerdict.Skipped($"No injector of consul-k8s {scope}uses these servers.");
         }
 
-        string[] notes = [.. faults.Notes()];
+        string[] notes = [.. faults.GetNotes()];
         string resources = faults.View is { Resources: { } customResources, Entries: not null }
             ? $" and {Phrases.Count(customResources.Count, "custom resource")}"
             : string.Empty;
@@ -44,7 +44,7 @@ internal static class MeshCheck
             return null;
         }
 
-        foreach ((string part, ObservedFailure? failure) in view.Unread)
+        foreach ((string part, ObservedFailure? failure) in view.UnreadParts)
         {
             if (failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory })
             {
@@ -58,41 +58,47 @@ internal static class MeshCheck
     private static CheckVerdict ReportFaults(MeshFaults faults, ObservedWorkload set)
     {
         (string? advice, Suggestion? fix) = SuggestNextStep(faults, set);
-        string?[] sentences = [.. faults.Sentences(), advice, .. MeshCure.Unrestartable(faults), .. faults.Notes()];
-        string[] workloads = MeshFaults.Workloads([
-            .. faults.Crashing,
-            .. faults.WithoutToken,
-            .. faults.Unregistered,
-            .. faults.WithoutCA,
+        string?[] sentences =
+        [
+            .. faults.DescribeFaults(),
+            advice,
+            .. MeshRemedy.DescribeManualRestarts(faults),
+            .. faults.GetNotes(),
+        ];
+        string[] workloads = MeshFaults.GetWorkloadNames([
+            .. faults.CrashingInjectors,
+            .. faults.PodsWithoutToken,
+            .. faults.UnregisteredPods,
+            .. faults.PodsWithoutCA,
         ]);
         return CheckVerdict.Failed(
             string.Join(' ', sentences.OfType<string>()),
             fix,
-            [.. workloads, .. faults.Differing.Select(static resource => $"{resource}")]
+            [.. workloads, .. faults.DriftedResources.Select(static resource => $"{resource}")]
         );
     }
 
     private static (string? Advice, Suggestion? Fix) SuggestNextStep(MeshFaults faults, ObservedWorkload set)
     {
         MeshView view = faults.View;
-        if (view.BrokenLogins.Count > 0)
+        if (view.BrokenAuthMethods.Count > 0)
         {
-            (string advice, ShellCommand? repair) = MeshCure.RepairLogins(set);
+            (string advice, ShellCommand? repair) = MeshRemedy.SuggestLoginRepair(set);
             return (repair is null ? advice : $"{advice} Then run: {set.Scope.FormatCommand(repair)}.", null);
         }
 
-        if (view.WithOldDomain.Count > 0)
+        if (view.ServersWithOldDomain.Count > 0)
         {
             return ("Restart the servers, and check again.", new Suggestion.Restart());
         }
 
-        if (faults.Crashing is [{ Id: var pod }, ..])
+        if (faults.CrashingInjectors is [{ Id: var pod }, ..])
         {
             return (null, new Suggestion.Show($"kubectl logs {pod.Name} --tail 20 --namespace {pod.Namespace}"));
         }
 
         // A Pod that is created without an injector is rejected, or gets no sidecar.
-        if (!view.Injectors.Any(injector => injector.IsSettled(view.Taken)))
+        if (!view.Injectors.Any(injector => injector.HasFinishedStartup(view.Taken)))
         {
             return ("No injector is ready. Check again when one is.", null);
         }
@@ -103,11 +109,11 @@ internal static class MeshCheck
         );
         if (faults is { NeedsSync: true, IsInjectorBroken: false } && haveJustStarted)
         {
-            return ($"{MeshCure.LeaseNote} Check again after that time.", null);
+            return ($"{MeshRemedy.LeaseNote} Check again after that time.", null);
         }
 
         bool restartsInjector = faults.IsInjectorBroken || faults.NeedsSync;
-        ShellCommand? command = MeshCure.Restarts(faults, restartsInjector).FirstOrDefault();
+        ShellCommand? command = MeshRemedy.GetRestartCommands(faults, restartsInjector).FirstOrDefault();
         if (command is null)
         {
             return (null, null);

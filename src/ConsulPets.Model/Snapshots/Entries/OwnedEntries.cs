@@ -28,7 +28,7 @@ internal static class OwnedEntries
     /// </summary>
     public static MeshEntry? After(EntryWrite write, JsonObject? current)
     {
-        if (write.Index is null || ResourceKind.OfEntry(write.Saved.Kind) is not { } kind)
+        if (write.Index is null || ResourceKind.FindByEntryKind(write.Saved.Kind) is not { } kind)
         {
             return null;
         }
@@ -65,7 +65,7 @@ internal static class OwnedEntries
                 $"No {entry.Kind.Name} resource describes '{entry.Id}' anymore, so nothing manages the restored entry.",
             _ => $"The resource {resource} owns '{entry.Id}', and its next sync undoes the restore.",
         };
-        JsonObject spec = ResourceSpec.Of(entry);
+        JsonObject spec = ResourceSpec.FromEntry(entry);
         bool isEnterprise = entry.Json.Text("Namespace").Length > 0;
         if (!entry.Kind.HasSameFields || isEnterprise || HasSensitiveField(spec))
         {
@@ -99,7 +99,7 @@ internal static class OwnedEntries
     }
 
     private static bool HasSensitiveField(JsonObject spec) =>
-        ResourceSpec.Values(spec).Keys.Any(static path => path.Split('.').Intersect(SensitiveFields).Any());
+        ResourceSpec.Flatten(spec).Keys.Any(static path => path.Split('.').Intersect(SensitiveFields).Any());
 
     private static ShellCommand SuggestPatch(MeshResource resource, JsonObject spec)
     {

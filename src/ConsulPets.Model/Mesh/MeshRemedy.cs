@@ -1,7 +1,7 @@
 namespace ConsulPets.Mesh;
 
 /// <summary>The commands that repair a mesh. The user runs them, because the module restarts no application.</summary>
-internal static class MeshCure
+internal static class MeshRemedy
 {
     public const string LeaseNote =
         "A new injector waits up to two minutes for the Lease of the previous one before it writes to Consul.";
@@ -10,7 +10,7 @@ internal static class MeshCure
     /// Returns the restarts in their order. The injector comes first, because a new Pod gets its CAs and its instance
     /// from the injector.
     /// </summary>
-    public static IEnumerable<ShellCommand> Restarts(MeshFaults faults, bool withInjector)
+    public static IEnumerable<ShellCommand> GetRestartCommands(MeshFaults faults, bool withInjector)
     {
         // Without an injector, a new Pod is rejected or gets no sidecar.
         if (!faults.View.Injectors.Any() && faults.View.Pods.Any(static pod => pod.Role != MeshRole.Component))
@@ -21,7 +21,7 @@ internal static class MeshCure
         IEnumerable<MeshPod> injectors = withInjector ? faults.View.Injectors : [];
         MeshPod[] otherPods =
         [
-            .. faults.WithoutToken.Concat(faults.WithoutCA).Where(static pod => pod.Role != MeshRole.Injector),
+            .. faults.PodsWithoutToken.Concat(faults.PodsWithoutCA).Where(static pod => pod.Role != MeshRole.Injector),
         ];
         return
         [
@@ -33,12 +33,14 @@ internal static class MeshCure
     }
 
     /// <summary>Returns the sentence for the Pods that have no command, if there are any.</summary>
-    public static IEnumerable<string> Unrestartable(MeshFaults faults)
+    public static IEnumerable<string> DescribeManualRestarts(MeshFaults faults)
     {
         bool hasInjector = faults.View.Injectors.Any();
         MeshPod[] pods =
         [
-            .. faults.WithoutToken.Union(faults.WithoutCA).Where(pod => !pod.Workload.CanRestart || !hasInjector),
+            .. faults
+                .PodsWithoutToken.Union(faults.PodsWithoutCA)
+                .Where(pod => !pod.Workload.CanRestart || !hasInjector),
         ];
         return pods.Length == 0 ? [] : [$"When the injector works, replace {MeshFaults.Describe(pods)} yourself."];
     }
@@ -46,7 +48,7 @@ internal static class MeshCure
     /// <summary>
     /// Returns how to run the chart's job for ACLs, which writes the auth methods. A paused release has no such job.
     /// </summary>
-    public static (string Advice, ShellCommand? Command) RepairLogins(ObservedWorkload set)
+    public static (string Advice, ShellCommand? Command) SuggestLoginRepair(ObservedWorkload set)
     {
         // The end of a pause would let Kubernetes replace outdated servers.
         if (set.Release is null || !(set.IsRolledOut || set.IsOnDelete))
