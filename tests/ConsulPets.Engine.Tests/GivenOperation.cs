@@ -14,14 +14,14 @@ internal static class GivenOperation
         {
             Kind = kind,
             Run = "run",
-            Written = new WorkloadShape(3, partition, false, hash),
+            WrittenShape = new WorkloadShape(3, partition, false, hash),
         };
 
     public static JsonObject Annotations(OperationState state) =>
         new() { [OperationAnnotation.Name] = OperationAnnotation.Write(state) };
 
     public static string TemplateHash(FakePetSet set) =>
-        OperationAnnotation.HashOf(JsonSerializer.SerializeToElement(set.Workload["spec"]!["template"]));
+        OperationAnnotation.ComputeHash(JsonSerializer.SerializeToElement(set.Workload["spec"]!["template"]));
 
     /// <summary>
     /// Stores an interrupted rollout of the current template, and returns the request that continues it.
@@ -37,7 +37,10 @@ internal static class GivenOperation
             FromReplicas = 3,
             TargetReplicas = 3,
             MustServe = servers,
-            Writable = servers.ToDictionary(static server => server, static IReadOnlyList<string> (_) => ["/v1/kv"]),
+            WritableEndpoints = servers.ToDictionary(
+                static server => server,
+                static IReadOnlyList<string> (_) => ["/v1/kv"]
+            ),
         };
         set.Change(workload =>
         {

@@ -164,7 +164,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        PodCommand command = cluster.CommandIn(set.Workload, pod);
+        PodCommand command = cluster.CreatePodCommand(set.Workload, pod);
         for (int attempt = 1; ; attempt++)
         {
             using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -81,7 +81,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     // Returns the reason to continue, or null.
     private async Task<string?> NextAsync(long startTime, CancellationToken cancellationToken)
     {
-        var questions = new ConsulQuestions(EveryServer: true);
+        var questions = new ConsulReadOptions(EveryServer: true);
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
         if (AgentReader.GetRespondingServers(set).Length == 0)
         {

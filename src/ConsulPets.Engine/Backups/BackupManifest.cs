@@ -144,7 +144,7 @@ internal static class BackupManifest
             {
                 ["name"] = GetName(workload.Name),
                 ["namespace"] = workload.Namespace,
-                ["labels"] = PetSetLabels.Json(BuildLabels(workload.Name)),
+                ["labels"] = PetSetLabels.ToJson(BuildLabels(workload.Name)),
             },
             [field] = content,
         };

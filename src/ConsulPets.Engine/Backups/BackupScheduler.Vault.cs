@@ -48,7 +48,7 @@ internal sealed partial class BackupScheduler
 
         PetSetObservation? set = await cluster.ReadOptionalAsync(
             timeoutToken =>
-                cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), timeoutToken),
+                cluster.Observer.ObserveAsync(workload, new ConsulReadOptions(ToleratesRefusal: true), timeoutToken),
             cancellationToken
         );
         string image = BackupManifest.GetContainer(cronJob).Text("image");

@@ -234,7 +234,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
             }
 
             JsonElement? cronJob = await api.FindAsync(resource, workload.Namespace, name, cancellationToken);
-            if (cronJob is not { } liveCronJob || !PetSetLabels.IsOurs(liveCronJob))
+            if (cronJob is not { } liveCronJob || !PetSetLabels.IsManagedByModule(liveCronJob))
             {
                 return null;
             }
@@ -361,9 +361,14 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
         CancellationToken cancellationToken
     )
     {
-        string service = await new EndpointReader(api).HeadlessServiceAsync(workload, cancellationToken)
+        string service = await new EndpointReader(api).FindHeadlessServiceAsync(workload, cancellationToken)
             ?? workload.Name;
-        string? licensePath = await ServerLicense.ConfiguredPathAsync(cluster, workload, template, cancellationToken);
+        string? licensePath = await ServerLicense.FindConfiguredPathAsync(
+            cluster,
+            workload,
+            template,
+            cancellationToken
+        );
         ApiPorts ports = await ApiPorts.ReadAsync(
             cluster,
             workload.Namespace,
@@ -383,7 +388,8 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
         if (
             workload.Credentials.CACertificate is null
             && template.Text("metadata", "annotations", "vault.hashicorp.com/agent-inject") == "true"
-            && ApiPorts.Of(ConsulContainer.Find(template.GetProperty("spec"))).Port.Scheme == Uri.UriSchemeHttps
+            && ApiPorts.FromContainer(ConsulContainer.Find(template.GetProperty("spec"))).Port.Scheme
+                == Uri.UriSchemeHttps
         )
         {
             throw new ConsulPetsException(
@@ -405,7 +411,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
     )
     {
         JsonElement? liveObject = await api.FindInListAsync(resource, workload.Namespace, name, cancellationToken);
-        if (liveObject is null || PetSetLabels.IsOurs(liveObject.Value))
+        if (liveObject is null || PetSetLabels.IsManagedByModule(liveObject.Value))
         {
             return liveObject;
         }

@@ -194,7 +194,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
                 .Map("data")
                 .Keys.ToDictionary(
                     static name => name,
-                    name => SecretData.Entry(secret, name) ?? string.Empty,
+                    name => SecretData.FindEntry(secret, name) ?? string.Empty,
                     StringComparer.Ordinal
                 )
         );

@@ -154,7 +154,7 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
                 cancellationToken
             )
             : null;
-        bool encryptsGossip = secret is null || SecretData.Configuration(secret.Value)["encrypt"] is not null;
+        bool encryptsGossip = secret is null || SecretData.ParseConfiguration(secret.Value)["encrypt"] is not null;
         return Render(currentWorkload, objects, encryptsGossip);
     }
 

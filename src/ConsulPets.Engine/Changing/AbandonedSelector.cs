@@ -15,7 +15,7 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
         // same before and after the others.
         ReadAhead.End();
         JsonElement? firstRead = await ReadAsync();
-        if (firstRead is null || ServiceSelectors.Temporary(firstRead.Value) is null)
+        if (firstRead is null || ServiceSelectors.FindTemporary(firstRead.Value) is null)
         {
             return false;
         }
@@ -40,7 +40,7 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
             return false;
         }
 
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(currentWorkload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(currentWorkload, cancellationToken);
         if (!pods.Any(static pod => pod.IsOutsideService))
         {
             return false;

@@ -30,7 +30,7 @@ internal sealed class ClusterLock : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        IEnumerable<ObservedNeighbor> neighbors = await new MergeReader(cluster).RefuseAsync(
+        IEnumerable<ObservedNeighbor> neighbors = await new MergeReader(cluster).EnsureNotMergedAsync(
             workload,
             cancellationToken
         );

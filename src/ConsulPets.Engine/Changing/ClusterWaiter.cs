@@ -52,7 +52,7 @@ internal sealed class ClusterWaiter(TimeProvider clock, TimeSpan timeout)
             }
             else
             {
-                await Events.NextAsync(pause, cancellationToken);
+                await Events.WaitForNextAsync(pause, cancellationToken);
             }
         }
 

@@ -121,7 +121,7 @@ internal static class HelperPod
     }
 
     /// <summary>Copies the license of the servers. Consul Enterprise does not start without one.</summary>
-    /// <param name="configuredPath">The result of <see cref="ServerLicense.ConfiguredPathAsync"/>.</param>
+    /// <param name="configuredPath">The result of <see cref="ServerLicense.FindConfiguredPathAsync"/>.</param>
     public static void AddLicense(
         JsonObject spec,
         JsonElement serverPod,
@@ -137,7 +137,7 @@ internal static class HelperPod
                 .Where(static variable => variable.Text("name") is ServerLicense.Variable or ServerLicense.PathVariable)
                 .Select(static variable => JsonObject.Create(variable)!),
         ];
-        string? path = ServerLicense.PathIn([
+        string? path = ServerLicense.FindPath([
             .. consulContainer.Items("env").Select(static variable => variable.Text("value")),
             .. consulContainer.Texts("command"),
             .. consulContainer.Texts("args"),

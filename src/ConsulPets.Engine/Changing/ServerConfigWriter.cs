@@ -64,7 +64,7 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
         // ConfigMap.
         JsonObject data = map["data"]!.AsObject();
         IReadOnlyList<JsonElement> configMaps = await maps.FindAsync(workload, cancellationToken);
-        int? bootstrapExpect = ServerConfigMaps.Values(configMaps).Cast<int?>().Max();
+        int? bootstrapExpect = ServerConfigMaps.GetBootstrapValues(configMaps).Cast<int?>().Max();
         if (bootstrapExpect is { } serverCount)
         {
             data[ServerConfigMaps.File] = BootstrapSettings.Change((string)data[ServerConfigMaps.File]!, serverCount);
@@ -98,7 +98,7 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
         {
             ["name"] = name + ServerConfigMaps.CopySuffix,
             ["namespace"] = namespaceName,
-            ["labels"] = PetSetLabels.Json(map.Labels()),
+            ["labels"] = PetSetLabels.ToJson(map.Labels()),
         };
         await api.TryCreateAsync(KubernetesResource.ConfigMaps, copy, cancellationToken);
         await api.DeleteAsync(KubernetesResource.ConfigMaps, namespaceName, name, null, cancellationToken);

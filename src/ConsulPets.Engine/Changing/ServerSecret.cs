@@ -36,13 +36,13 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
         }
 
         string path = $"{json.Namespace()}/{json.Name()}";
-        ManagingTool? tool = ManagingTool.Of(json);
+        ManagingTool? tool = ManagingTool.Identify(json);
         if (tool is null)
         {
             Fact<GitOpsController> controller = await new GitOpsReader(api).FindAsync(kind, json, cancellationToken);
             if (controller.Value is { Mode: SyncMode.ByItself })
             {
-                tool = ManagingTool.Of(controller.Value);
+                tool = ManagingTool.Identify(controller.Value);
             }
         }
 

@@ -76,6 +76,6 @@ internal static class Sidecars
             .Where(static item =>
                 item.Key.EndsWith("inject", StringComparison.Ordinal) && item.Value is "false" or "disabled"
             );
-        return PetSetLabels.Json(optOuts, helperEntries);
+        return PetSetLabels.ToJson(optOuts, helperEntries);
     }
 }

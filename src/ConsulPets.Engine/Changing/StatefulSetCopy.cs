@@ -20,7 +20,7 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
     public async Task<JsonObject?> FindAsync(CancellationToken cancellationToken)
     {
         JsonElement? secret = await api.FindAsync(KubernetesResource.Secrets, namespaceName, Name, cancellationToken);
-        string? text = secret is null ? null : SecretData.Entry(secret.Value, Entry);
+        string? text = secret is null ? null : SecretData.FindEntry(secret.Value, Entry);
         return text is null ? null : JsonNode.Parse(text)!.AsObject();
     }
 
@@ -48,7 +48,7 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
     public async Task CreateStatefulSetAsync(CancellationToken cancellationToken)
     {
         JsonObject manifest = await FindAsync(cancellationToken)
-            ?? throw PetSetObserver.NotFound(namespaceName, setName);
+            ?? throw PetSetObserver.CreateNotFoundError(namespaceName, setName);
         var writer = new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, setName);
         await writer.CreateWithoutRolloutAsync(manifest, cancellationToken);
     }

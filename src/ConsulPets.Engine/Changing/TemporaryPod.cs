@@ -89,7 +89,7 @@ internal sealed class TemporaryPod(ClusterConnection cluster)
             {
                 cluster.OnWaiting?.Invoke($"deleting the Pod {name} of an interrupted command");
                 await DeleteAsync(namespaceName, name, cancellationToken);
-                await events.NextAsync(StuckTimeout, cancellationToken);
+                await events.WaitForNextAsync(StuckTimeout, cancellationToken);
             }
 
             return await work(events);

@@ -125,7 +125,7 @@ internal sealed partial class AgentConnection(
             return null;
         }
 
-        return await credentials.RecoveryTokenAsync(cancellationToken);
+        return await credentials.FindRecoveryTokenAsync(cancellationToken);
     }
 
     public Task<ConsulResponse> SendAsync(
@@ -350,7 +350,7 @@ internal sealed partial class AgentConnection(
             return;
         }
 
-        credentials.Retry();
+        credentials.AllowTokenReread();
         if (credentials is { HasToken: false, TokenProblem: { } problem })
         {
             throw new ConsulPetsException(
@@ -400,7 +400,7 @@ internal sealed partial class AgentConnection(
         };
 
     private async Task<string?> GetTokenAsync(CancellationToken cancellationToken) =>
-        token ?? (credentials is null ? null : await credentials.TokenAsync(cancellationToken));
+        token ?? (credentials is null ? null : await credentials.GetTokenAsync(cancellationToken));
 
     private static bool IsTokenUnknown(string response) =>
         response.Contains("ACL not found", StringComparison.OrdinalIgnoreCase);

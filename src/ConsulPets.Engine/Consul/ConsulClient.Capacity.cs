@@ -233,8 +233,9 @@ internal sealed partial class ConsulClient
             .FirstOrDefault();
         return new ObservedWrites
         {
-            Commit = MeanWithoutMaximum("commitTime"),
-            Disk = MeanWithoutMaximum("leader.dispatchLog") ?? MeanWithoutMaximum("rpc.appendEntries.storeLogs"),
+            CommitMilliseconds = MeanWithoutMaximum("commitTime"),
+            DiskMilliseconds = MeanWithoutMaximum("leader.dispatchLog")
+                ?? MeanWithoutMaximum("rpc.appendEntries.storeLogs"),
             TopKind = topKind,
             TopPerSecond = topCount / MetricsSeconds,
         };

@@ -41,20 +41,20 @@ internal sealed partial class ConsulClient
                     .Select(static match => match.Groups[1].Value),
             ],
 
-            Joins = [.. agent.Texts("DebugConfig", "RetryJoinLAN")],
+            JoinAddresses = [.. agent.Texts("DebugConfig", "RetryJoinLAN")],
             Members = gossipMembers,
             EncryptsGossip = bool.TryParse(agent.Text("Stats", "serf_lan", "encrypted"), out bool encrypts)
                 ? encrypts
                 : null,
             Start = ParseServerStart(agent),
-            SinceLeader = lastContact == "never" ? TimeSpan.MaxValue : ConsulDuration.Parse(lastContact),
+            TimeSinceLeaderContact = lastContact == "never" ? TimeSpan.MaxValue : ConsulDuration.Parse(lastContact),
             SnapshotIndex = FindRaftStatistic("last_snapshot_index"),
             Settings = FlattenSettings(agent.Find("DebugConfig") ?? default, string.Empty)
                 .DistinctBy(static setting => setting.Key)
                 .ToDictionary(),
 
             // An agent is always a member, so an empty list means that ACLs hide the members.
-            Alive = aliveNodeIds.Length > 0 ? aliveNodeIds : null,
+            AliveMemberIds = aliveNodeIds.Length > 0 ? aliveNodeIds : null,
         };
 
         RaftLog? FindLogPosition(string name) =>
@@ -84,7 +84,7 @@ internal sealed partial class ConsulClient
         ParseServerStart(await GetAsync("v1/agent/self", "agent:read", cancellationToken));
 
     private static ServerStart ParseServerStart(JsonElement self) =>
-        ServerStart.Of(
+        ServerStart.Parse(
             self.Text("DebugConfig", "HTTPResponseHeaders", ServerStart.Header),
             self.Text("DebugConfig", "BindAddr"),
             ConsulBuild.Parse(self.Text("Config", "Version"))?.Number

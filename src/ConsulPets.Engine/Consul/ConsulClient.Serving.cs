@@ -30,7 +30,7 @@ internal sealed partial class ConsulClient
             .Where(reads => haveAllResponded || reads.Result != ReadResult.Answered)
             .MinBy(static reads => reads.Result)
             ?? new(ReadResult.Answered) { BlocksAll = true };
-        return bestResult with { Blocked = blockedEndpoints };
+        return bestResult with { BlockedEndpoints = blockedEndpoints };
     }
 
     /// <returns>Null if the server blocks the endpoint.</returns>

@@ -41,7 +41,7 @@ internal sealed partial class ConsulClient
     {
         string[] aliveDatacenters =
         [
-            .. wan.Others.Where(name => wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded),
+            .. wan.OtherDatacenters.Where(name => wan.GetStatus(name) is WanStatus.Connected or WanStatus.Degraded),
         ];
         string?[] errors = await Task.WhenAll(aliveDatacenters.Select(FindErrorAsync));
         return wan with

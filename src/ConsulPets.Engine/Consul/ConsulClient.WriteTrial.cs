@@ -24,18 +24,18 @@ internal sealed partial class ConsulClient
     /// Sends a check-and-set with an impossible index, alone and in a transaction. Both pass all limits and Raft,
     /// but change no key and wake no blocking query.
     /// </summary>
-    public async Task<WriteTrial> ProbeWritesAsync(CancellationToken cancellationToken)
+    public async Task<WriteProbeResult> ProbeWritesAsync(CancellationToken cancellationToken)
     {
         byte[] value = Encoding.ASCII.GetBytes(new string('x', ProbeValueBytes));
         var operation = new
         {
             Verb = "cas",
-            WriteTrial.Key,
+            WriteProbeResult.Key,
             Value = value,
             Index = ImpossibleIndex,
         };
         byte[] transaction = JsonSerializer.SerializeToUtf8Bytes(new[] { new { KV = operation } });
-        string keyPath = FormattableString.Invariant($"v1/kv/{WriteTrial.Key}?cas={ImpossibleIndex}");
+        string keyPath = FormattableString.Invariant($"v1/kv/{WriteProbeResult.Key}?cas={ImpossibleIndex}");
         ProbeResponse[] responses = await Task.WhenAll(
             SendProbeAsync(HttpMethod.Put, keyPath, value, cancellationToken),
             SendProbeAsync(HttpMethod.Put, "v1/txn", transaction, cancellationToken),
@@ -43,7 +43,7 @@ internal sealed partial class ConsulClient
         );
 
         JsonElement? settings = FindDebugConfig(responses[2]);
-        List<TriedWrite> writes =
+        List<ProbedWrite> writes =
         [
             EvaluateProbe("/v1/kv", responses[0], settings),
             EvaluateProbe("/v1/txn", responses[1], settings),
@@ -58,7 +58,7 @@ internal sealed partial class ConsulClient
             writes.AddRange(UnprobedEndpoints.Select(endpoint => EvaluateSettings(endpoint, settings.Value)));
         }
 
-        return new WriteTrial(writes)
+        return new WriteProbeResult(writes)
         {
             HasZeroRate = hasZeroRate,
             LacksSettings = settings is null,
@@ -106,7 +106,7 @@ internal sealed partial class ConsulClient
             .Find("DebugConfig");
     }
 
-    private static TriedWrite EvaluateProbe(string endpoint, ProbeResponse response, JsonElement? settings)
+    private static ProbedWrite EvaluateProbe(string endpoint, ProbeResponse response, JsonElement? settings)
     {
         if (response.Restriction is { RefusesBothRoutes: true } restriction)
         {
@@ -152,7 +152,7 @@ internal sealed partial class ConsulClient
         };
     }
 
-    private static TriedWrite EvaluateSettings(string endpoint, JsonElement settings) =>
+    private static ProbedWrite EvaluateSettings(string endpoint, JsonElement settings) =>
         settings.Texts("HTTPBlockEndpoints").Any(prefix => endpoint.StartsWith(prefix, StringComparison.Ordinal))
             ? new(endpoint, WriteResult.Refused, BlockedMessage)
             : new(endpoint, WriteResult.Works);

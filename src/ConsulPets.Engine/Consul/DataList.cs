@@ -24,7 +24,7 @@ internal sealed record DataList(
     public string? Namespace { get; init; }
 
     /// <summary>Returns the estimated size of the response.</summary>
-    public Func<DataSizes, long> EstimateBytes { get; init; } = static sizes => sizes.Uncounted;
+    public Func<DataSizes, long> EstimateBytes { get; init; } = static sizes => sizes.UncountedList;
 
     /// <summary>
     /// Returns a list that parses equal elements only once. Most nodes are the same on all servers, and parsing takes

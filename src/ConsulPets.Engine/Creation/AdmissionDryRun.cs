@@ -41,7 +41,7 @@ internal sealed class AdmissionDryRun(
     {
         workload["metadata"]!["uid"] = existingSet?.Uid ?? $"{Guid.NewGuid()}";
         JsonElement json = JsonSerializer.SerializeToElement(workload);
-        ObservedWorkload set = WorkloadReader.Workload(json, existingSet?.Kind ?? specification.Kind);
+        ObservedWorkload set = WorkloadReader.ParseWorkload(json, existingSet?.Kind ?? specification.Kind);
         JsonObject pod = ReturnReader.Pod(set, json, json.GetProperty("spec").GetProperty("template"));
         JsonObject spec = pod["spec"]!.AsObject();
 

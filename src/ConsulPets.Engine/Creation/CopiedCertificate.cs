@@ -53,8 +53,8 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
             ReplaceCertificate(
                 secret!,
                 (
-                    SecretData.Entry(liveSecret, SecretNames.CertificateEntry),
-                    SecretData.Entry(liveSecret, SecretNames.KeyEntry)
+                    SecretData.FindEntry(liveSecret, SecretNames.CertificateEntry),
+                    SecretData.FindEntry(liveSecret, SecretNames.KeyEntry)
                 )
             );
             return;
@@ -103,7 +103,7 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
     {
         try
         {
-            return SecretData.Entry(secret, SecretNames.CertificateEntry) is { } pem
+            return SecretData.FindEntry(secret, SecretNames.CertificateEntry) is { } pem
                 ? X509Certificate2.CreateFromPem(pem)
                 : null;
         }
@@ -117,15 +117,15 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
     private SuppliedCA? FindExportedCA()
     {
         JsonElement secret = PreparedManifest.ToElement(
-            FindSecret(SecretNames.CA(setName)) ?? FindSecret(SecretNames.FirstCA(setName)) ?? []
+            FindSecret(SecretNames.CA(setName)) ?? FindSecret(SecretNames.LegacyCA(setName)) ?? []
         );
-        string? certificate = SecretData.Entry(secret, SecretNames.CACertificateEntry);
+        string? certificate = SecretData.FindEntry(secret, SecretNames.CACertificateEntry);
         if (certificate is null)
         {
             return null;
         }
 
-        string? key = SecretData.Entry(secret, SecretNames.CAKeyEntry);
+        string? key = SecretData.FindEntry(secret, SecretNames.CAKeyEntry);
         return key is null ? null : new SuppliedCA(certificate, key);
     }
 

@@ -28,7 +28,7 @@ internal static class CreationOutline
             steps.Add(new("wait for the deletion of the volume", claim, "an earlier command deletes it"));
         }
 
-        foreach (string secret in SecretNames.Needed(specification.Name, specification.Security))
+        foreach (string secret in SecretNames.GetRequired(specification.Name, specification.Security))
         {
             bool deletesData = arePurged && leftoverClaims.Count > 0;
             if (existingSecrets.Contains(secret) && !deletesData)

@@ -166,7 +166,7 @@ internal sealed class ExistingSet
     {
         PetSetSpecification specification = ExpectedObjects.ReadSpecification(Workload, objects);
         bool encrypts = false;
-        if (specification.Security.IsAny)
+        if (specification.Security.HasAnyFeature)
         {
             // If the Secret cannot be read, assume that it has a key.
             encrypts = await HasGossipKeyAsync(cancellationToken) ?? true;
@@ -219,7 +219,7 @@ internal sealed class ExistingSet
                 name,
                 cancellationToken
             );
-            return secret is not null && SecretData.Configuration(secret.Value)["encrypt"] is not null;
+            return secret is not null && SecretData.ParseConfiguration(secret.Value)["encrypt"] is not null;
         }
     }
 
@@ -277,7 +277,7 @@ internal sealed class ExistingSet
         }
 
         string configuration = new JsonObject { ["autopilot"] = autopilot.Value!.DeepClone() }.ToJsonString();
-        if (ServerConfiguration.Autopilot([configuration]) is not { } desiredSettings)
+        if (ServerConfiguration.ParseAutopilot([configuration]) is not { } desiredSettings)
         {
             return;
         }

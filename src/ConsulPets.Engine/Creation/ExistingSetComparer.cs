@@ -32,7 +32,7 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
         JsonObject configuration = ReadConfiguration();
         if (
             parameters.Datacenter is { } datacenter
-            && datacenter != ServerConfiguration.Datacenter(configuration.ToJsonString())
+            && datacenter != ServerConfiguration.ReadDatacenter(configuration.ToJsonString())
         )
         {
             differences.Add(new SettingDifference("Datacenter", datacenter));
@@ -40,7 +40,7 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
 
         if (parameters.Tls is { } wantsTls)
         {
-            bool hasTls = ApiPorts.Of(Container).Tls is not null;
+            bool hasTls = ApiPorts.FromContainer(Container).Tls is not null;
             if (wantsTls != hasTls)
             {
                 differences.Add(new SettingDifference("Tls", parameters.Tls));
@@ -56,7 +56,7 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
             }
         }
 
-        if (parameters.License is { } license && license != ServerLicense.Of(Container))
+        if (parameters.License is { } license && license != ServerLicense.FindReference(Container))
         {
             differences.Add(new SettingDifference("LicenseSecret"));
         }
@@ -255,7 +255,7 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
     {
         // A new set has its own labels, whatever the user specifies.
         var labelsToIgnore = new JsonObject(
-            PetSetLabels.All(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null))
+            PetSetLabels.GetAll(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null))
         );
         foreach ((PodSetting setting, JsonNode specifiedValue) in change.OrderedValues)
         {

@@ -65,7 +65,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
 
         PetSetKind kind =
             plan.Objects[^1].Resource.Kind == "StatefulSet" ? PetSetKind.StatefulSet : PetSetKind.DaemonSet;
-        ObservedWorkload createdSet = WorkloadReader.Workload(workload, kind) with
+        ObservedWorkload createdSet = WorkloadReader.ParseWorkload(workload, kind) with
         {
             Scope = api.Connection.GetCommandScope(specification.Namespace),
         };

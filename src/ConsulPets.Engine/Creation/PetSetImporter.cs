@@ -100,7 +100,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
         };
         budget["spec"]!["selector"] = new JsonObject
         {
-            ["matchLabels"] = PetSetLabels.Json(selector.Labels),
+            ["matchLabels"] = PetSetLabels.ToJson(selector.Labels),
             ["matchExpressions"] = JsonSerializer.SerializeToNode(new[] { expression }),
         };
     }
@@ -146,7 +146,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
             return null;
         }
 
-        var token = await new PetSetCredentials(api, workload).TokenAsync(cancellationToken);
+        var token = await new PetSetCredentials(api, workload).GetTokenAsync(cancellationToken);
         return token is null ? null : reference.Name;
     }
 

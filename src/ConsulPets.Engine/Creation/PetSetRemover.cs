@@ -74,15 +74,15 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         {
             observation = await cluster.Observer.ObserveAsync(
                 workload,
-                new ConsulQuestions(ToleratesRefusal: true),
+                new ConsulReadOptions(ToleratesRefusal: true),
                 cancellationToken
             );
-            observation = await new NeighborFinder(cluster).AddAsync(observation, cancellationToken);
+            observation = await new NeighborFinder(cluster).AddNeighborsAsync(observation, cancellationToken);
         }
 
         // Other sets can share a Service, a disruption budget, or Secrets with this one.
         TemplateReferences[] otherSets = await ReadOtherSetsAsync(namespaceName, name, cancellationToken);
-        bool sharesSecrets = otherSets.Any(otherSet => otherSet.Secrets.Intersect(SecretNames.Secrets(name)).Any());
+        bool sharesSecrets = otherSets.Any(otherSet => otherSet.Secrets.Intersect(SecretNames.GetAll(name)).Any());
         RemovalScope scope = RemovalRules.GetScope(keepPods, purgeVolumes, observation, sharesSecrets);
         if (scope.Objects)
         {
@@ -109,7 +109,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         {
             // The StatefulSet of a new set may still be creating its claims.
             IEnumerable<string> expectedClaims = workload.ClaimTemplates.SelectMany(template =>
-                workload.WantedOrdinals.Select(ordinal => $"{template}-{name}-{ordinal}")
+                workload.DesiredOrdinals.Select(ordinal => $"{template}-{name}-{ordinal}")
             );
             claims = [.. claims.Union(expectedClaims)];
         }
@@ -124,9 +124,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
 
         if (scope.Secrets)
         {
-            targets.AddRange(
-                await FindManagedSecretsAsync(namespaceName, SecretNames.Secrets(name), cancellationToken)
-            );
+            targets.AddRange(await FindManagedSecretsAsync(namespaceName, SecretNames.GetAll(name), cancellationToken));
         }
 
         RemovalRules
@@ -135,7 +133,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         List<ConsulPetStep> steps = DescribeSteps(targets, workload, keepPods, scope.Volumes ? claims : []);
         if (steps.Count == 0)
         {
-            throw await cluster.Observer.MissingAsync(namespaceName, name, cancellationToken);
+            throw await cluster.Observer.ExplainMissingSetAsync(namespaceName, name, cancellationToken);
         }
 
         // Without servers, each run would fail. The stored backups can restore a new set.
@@ -208,7 +206,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
             cancellationToken
         );
         IEnumerable<ObservedClaim> claims = allClaims.Select(claim =>
-            WorkloadReader.Claim(claim, name, plan.Workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume])
+            WorkloadReader.ParseClaim(claim, name, plan.Workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume])
         );
 
         // ClaimRetention releases the claims of a StatefulSet from their Pods.
@@ -231,7 +229,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
     }
 
     private static bool IsRemovedByPlan(RemovalPlan plan, JsonElement pod) =>
-        plan.Targets.Any(target => target.Uid == pod.Uid() || target.Uid == WorkloadReader.OwnerUid(pod));
+        plan.Targets.Any(target => target.Uid == pod.Uid() || target.Uid == WorkloadReader.FindOwnerUid(pod));
 
     private async Task<IReadOnlyList<string>> DescribeRemainingCopiesAsync(
         BackupStopper backups,
@@ -306,7 +304,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
 
         IReadOnlyList<JsonElement>[] lists = await Task.WhenAll(
             resources.Select(resource =>
-                api.ListAsync(resource, namespaceName, PetSetLabels.OfAllSets, null, cancellationToken)
+                api.ListAsync(resource, namespaceName, PetSetLabels.AllSetsSelector, null, cancellationToken)
             )
         );
 
@@ -315,7 +313,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         {
             foreach (JsonElement item in items.Where(item => ManagedObjects.BelongsTo(item, name)))
             {
-                bool isShared = otherSets.Any(otherSet => otherSet.Include(item, resource.Kind));
+                bool isShared = otherSets.Any(otherSet => otherSet.Includes(item, resource.Kind));
                 if (!isShared)
                 {
                     targets.Add(new RemovalTarget(resource, item.Name(), item.Uid()));
@@ -361,7 +359,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
                     name,
                     cancellationToken
                 );
-                if (secret is not null && PetSetLabels.IsOurs(secret.Value))
+                if (secret is not null && PetSetLabels.IsManagedByModule(secret.Value))
                 {
                     targets.Add(new RemovalTarget(KubernetesResource.Secrets, name, secret.Value.Uid()));
                 }

@@ -189,7 +189,7 @@ internal sealed class DiagnosticSaver(
                 ?? default;
             foreach (string entry in secret.Map("data").Keys.Where(static entry => entry != "namespace"))
             {
-                archive.Hide(SecretData.Entry(secret, entry) ?? string.Empty);
+                archive.Hide(SecretData.FindEntry(secret, entry) ?? string.Empty);
             }
         }
         catch (ConsulPetsException exception)

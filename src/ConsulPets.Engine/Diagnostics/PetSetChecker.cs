@@ -40,13 +40,16 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             () =>
                 cluster.Observer.ObserveAsync(
                     set,
-                    new ConsulQuestions(Leader: true, EveryServer: true, ToleratesRefusal: true),
+                    new ConsulReadOptions(Leader: true, EveryServer: true, ToleratesRefusal: true),
                     cancellationToken
                 ),
             WaitRules.CanRecoverSoon,
             cancellationToken
         );
-        PetSetObservation setWithNeighbors = await new NeighborFinder(cluster).AddAsync(observation, cancellationToken);
+        PetSetObservation setWithNeighbors = await new NeighborFinder(cluster).AddNeighborsAsync(
+            observation,
+            cancellationToken
+        );
         var reader = new DiagnosisReader(cluster, setWithNeighbors);
         PetSetSurroundings surroundings = await reader.ReadSurroundingsAsync(cancellationToken);
         (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);

@@ -137,7 +137,7 @@ internal sealed class AgentTrustReader(
             try
             {
                 certificates.ImportFromPem(
-                    resource == KubernetesResource.Secrets ? SecretData.Entry(item, entry) : text
+                    resource == KubernetesResource.Secrets ? SecretData.FindEntry(item, entry) : text
                 );
             }
             catch (CryptographicException exception)

@@ -37,7 +37,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedPod> pods = await Cluster.Observer.PodsAsync(Workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = await Cluster.Observer.ReadPodsAsync(Workload, cancellationToken);
         await store.CheckAsync(pods.Any(static pod => pod.TlsPort is not null), cancellationToken);
         (CAObservation observation, StoredCAs storedCAs) = await ObserveAsync(cancellationToken);
 
@@ -140,7 +140,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         using var previousCA = X509Certificate2.CreateFromPem(storedCAs.Previous ?? storedCAs.Current);
         PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(
             Workload,
-            new ConsulQuestions(Wan: true),
+            new ConsulReadOptions(Wan: true),
             cancellationToken
         );
         var servers = new List<ServerTrust>();
@@ -269,10 +269,12 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         try
         {
             using X509Certificate2 servedCertificate = await reader.ReadAsync(pod, cancellationToken);
-            string pem = await Cluster.CommandIn(Workload, pod).ReadAsync(["cat", store.ServerFile], cancellationToken);
+            string pem = await Cluster
+                .CreatePodCommand(Workload, pod)
+                .ReadAsync(["cat", store.ServerFile], cancellationToken);
             if (!caFilesByPod.TryGetValue(pod.Uid, out (string Pem, DateTimeOffset Since) caFile) || caFile.Pem != pem)
             {
-                caFile = (pem, set.Taken);
+                caFile = (pem, set.ObservedAt);
                 caFilesByPod[pod.Uid] = caFile;
             }
 

@@ -38,7 +38,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     /// <summary>
     /// Whether the chart issues certificates from this CA too, so that its key must be in the cluster.
     /// </summary>
-    public bool IsFromChart => credentials.IsCAOfChart;
+    public bool IsFromChart => credentials.IsCAFromChart;
 
     /// <summary>The file with the CAs that a server trusts.</summary>
     public string ServerFile =>
@@ -71,8 +71,8 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
         if (credentials.CAKey is not null)
         {
             JsonElement secret = await KeySecret.FindAsync(cancellationToken) ?? default;
-            key = SecretData.Entry(secret, credentials.CAKey.Key);
-            certificate = SecretData.Entry(secret, SecretNames.CACertificateEntry);
+            key = SecretData.FindEntry(secret, credentials.CAKey.Key);
+            certificate = SecretData.FindEntry(secret, SecretNames.CACertificateEntry);
         }
         if (certificate is null && credentials.CACertificate is { } reference)
         {
@@ -157,9 +157,11 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
 
         string? currentPem = IsFromChart
             ? copies[0].Certificates.FirstOrDefault()
-            : PemText.Split(SecretData.Entry(secret, SecretNames.CACertificateEntry) ?? string.Empty).FirstOrDefault();
-        string? nextPem = SecretData.Entry(secret, NextEntry);
-        string? previousPem = SecretData.Entry(secret, PreviousEntry);
+            : PemText
+                .Split(SecretData.FindEntry(secret, SecretNames.CACertificateEntry) ?? string.Empty)
+                .FirstOrDefault();
+        string? nextPem = SecretData.FindEntry(secret, NextEntry);
+        string? previousPem = SecretData.FindEntry(secret, PreviousEntry);
 
         // If another client has restored the previous CA, removing it would leave none.
         if (currentPem is null || (nextPem is null && currentPem == previousPem))
@@ -176,9 +178,9 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
 
         return new StoredCAs(
             currentPem,
-            SecretData.Entry(secret, credentials.CAKey!.Key),
+            SecretData.FindEntry(secret, credentials.CAKey!.Key),
             nextPem,
-            SecretData.Entry(secret, NextKeyEntry),
+            SecretData.FindEntry(secret, NextKeyEntry),
             previousPem,
             secret.ResourceVersion(),
             copies
@@ -266,7 +268,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     {
         JsonElement liveObject = await FindAsync(copy, cancellationToken);
         string? text = IsSecret(copy)
-            ? SecretData.Entry(liveObject, copy.Key)
+            ? SecretData.FindEntry(liveObject, copy.Key)
             : liveObject.TextOrNull("data", copy.Key);
         return new TrustedCAs(
             copy,

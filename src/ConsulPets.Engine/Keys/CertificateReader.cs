@@ -50,7 +50,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         ObservedCertificate?[] responses = await Task.WhenAll(tlsPods.Select(ReadAsync));
         ObservedCertificate[] certificates = [.. responses.OfType<ObservedCertificate>()];
         bool expiresSoon = certificates.Any(certificate =>
-            certificate.NotAfter < set.Taken + ObservedCertificate.Notice
+            certificate.NotAfter < set.ObservedAt + ObservedCertificate.ExpiryWarningPeriod
         );
         if (!expiresSoon)
         {
@@ -71,7 +71,8 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
                 certificate with
                 {
                     IsRenewed =
-                        storedCertificate.NotAfter > certificate.NotAfter && storedCertificate.NotAfter > set.Taken,
+                        storedCertificate.NotAfter > certificate.NotAfter
+                        && storedCertificate.NotAfter > set.ObservedAt,
                     Manager = storedCertificate.Manager,
                 }
             ),
@@ -107,7 +108,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
     {
         string? storedSerialNumber = await FindStoredSerialNumberAsync(cluster, cancellationToken);
         var certificates = new List<ConsulServerCertificate>();
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         foreach (ObservedPod pod in pods.Where(static pod => pod.Running))
         {
             try

@@ -49,7 +49,10 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
             (CertificateObservation observation, StoredCertificate storedCertificate) = await ObserveAsync(
                 cancellationToken
             );
-            if (storedCertificate.NotAfter <= observation.Set.Taken || CertificatePlanner.Reload(observation).IsDone)
+            if (
+                storedCertificate.NotAfter <= observation.Set.ObservedAt
+                || CertificatePlanner.Reload(observation).IsDone
+            )
             {
                 throw;
             }

@@ -38,7 +38,7 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
     public async Task<StoredCertificate> ReadAsync(CancellationToken cancellationToken)
     {
         JsonElement liveSecret = reference is null ? default : await secret.FindAsync(cancellationToken) ?? default;
-        string? pem = SecretData.Entry(liveSecret, SecretNames.CertificateEntry);
+        string? pem = SecretData.FindEntry(liveSecret, SecretNames.CertificateEntry);
         using X509Certificate2? certificate = pem is null ? null : TryParse(pem);
         if (pem is null || certificate is null)
         {
@@ -63,7 +63,7 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
             isRotating,
             liveSecret.ResourceVersion(),
             certificate.NotAfter,
-            ManagingTool.Of(liveSecret)?.Name
+            ManagingTool.Identify(liveSecret)?.Name
         );
     }
 

@@ -39,7 +39,7 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
         {
             cluster.OnDetail?.Invoke($"{set.Workload.FullName}: cannot compare the gossip keys: {failure.Message}");
-            return new Fact<GossipKeyUse>(null, PetSetObserver.FailureOf(failure));
+            return new Fact<GossipKeyUse>(null, PetSetObserver.ToFailure(failure));
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         GossipKeyPlanner.CheckEncryptionEnforced(Workload)?.Throw(Workload.FullName);
         (StoredGossipKeys keys, string version) = await secret.ReadAsync(cancellationToken);
         PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken);
-        set = await neighbors.AddAsync(set, cancellationToken);
+        set = await neighbors.AddNeighborsAsync(set, cancellationToken);
         var neighborKeys = new Dictionary<string, StoredGossipKeys?>();
         foreach (ObservedWorkload neighbor in GetNeighborsWithOwnSecret(set))
         {

@@ -49,9 +49,9 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
             );
         }
 
-        string? nextKey = SecretData.Entry(liveSecret, NextEntry);
-        string? previousKey = SecretData.Entry(liveSecret, PreviousEntry)
-            ?? SecretData.Entry(liveSecret, LegacyPreviousEntry);
+        string? nextKey = SecretData.FindEntry(liveSecret, NextEntry);
+        string? previousKey = SecretData.FindEntry(liveSecret, PreviousEntry)
+            ?? SecretData.FindEntry(liveSecret, LegacyPreviousEntry);
         var keys = new StoredGossipKeys(currentKey, nextKey, previousKey)
         {
             IsKeyringOutdated = IsKeyringOutdated(liveSecret),
@@ -94,7 +94,7 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
         if (entry == SecretNames.ConfigurationEntry)
         {
             JsonElement liveSecret = await secret.FindAsync(cancellationToken) ?? default;
-            JsonObject configuration = SecretData.Configuration(liveSecret);
+            JsonObject configuration = SecretData.ParseConfiguration(liveSecret);
             configuration[Setting] = key;
             entryValue = configuration.ToJsonString();
         }
@@ -123,12 +123,12 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
 
     private string? FindCurrentKey(JsonElement liveSecret) =>
         entry == SecretNames.ConfigurationEntry
-            ? (string?)SecretData.Configuration(liveSecret)[Setting]
-            : SecretData.Entry(liveSecret, entry)?.Trim();
+            ? (string?)SecretData.ParseConfiguration(liveSecret)[Setting]
+            : SecretData.FindEntry(liveSecret, entry)?.Trim();
 
     private bool IsKeyringOutdated(JsonElement liveSecret)
     {
-        string? keyring = SecretData.Entry(liveSecret, SecretNames.KeyringEntry);
+        string? keyring = SecretData.FindEntry(liveSecret, SecretNames.KeyringEntry);
         if (keyring is null)
         {
             return false;

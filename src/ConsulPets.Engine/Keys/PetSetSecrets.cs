@@ -34,13 +34,13 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        if (!specification.Security.IsAny)
+        if (!specification.Security.HasAnyFeature)
         {
             return [];
         }
 
         var existingNames = new List<string>();
-        foreach (string name in SecretNames.Secrets(specification.Name))
+        foreach (string name in SecretNames.GetAll(specification.Name))
         {
             if (await FindAsync(specification.Namespace, name, cancellationToken) is not null)
             {
@@ -80,7 +80,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             return;
         }
 
-        string storedPem = SecretData.Entry(caSecret, SecretNames.CACertificateEntry) ?? string.Empty;
+        string storedPem = SecretData.FindEntry(caSecret, SecretNames.CACertificateEntry) ?? string.Empty;
         if (!PemText.Split(storedPem).SequenceEqual(PemText.Split(ca.Certificate)))
         {
             throw new ConsulPetsException(
@@ -114,7 +114,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             return;
         }
 
-        string? trustedPem = SecretData.Entry(serverSecret, SecretNames.CACertificateEntry);
+        string? trustedPem = SecretData.FindEntry(serverSecret, SecretNames.CACertificateEntry);
         if (trustedPem is null)
         {
             return;
@@ -151,7 +151,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         using CertificateAuthority? issuer = security.Tls
             ? await EnsureCAAsync(specification, ca, now, cancellationToken)
             : null;
-        if (security.IsAny)
+        if (security.HasAnyFeature)
         {
             string name = SecretNames.ServerSecrets(specification.Name);
             JsonElement secret = await EnsureAsync(
@@ -183,7 +183,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         while (await FindAsync(specification.Namespace, name, cancellationToken) is { } secret)
         {
             // A server that restarted after an interrupted run can have the stored gossip key.
-            JsonObject configuration = SecretData.Configuration(secret);
+            JsonObject configuration = SecretData.ParseConfiguration(secret);
             Dictionary<string, string?> entries = SecretEntries.CreateServerEntries(
                 specification,
                 (string?)configuration["encrypt"],
@@ -252,7 +252,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         // The volumes of a set of version 0.1 can be adopted, with its CA.
         JsonElement legacySecret = await FindAsync(
             specification.Namespace,
-            SecretNames.FirstCA(specification.Name),
+            SecretNames.LegacyCA(specification.Name),
             cancellationToken
         ) ?? default;
         JsonElement secret = await EnsureAsync(
@@ -269,12 +269,12 @@ internal sealed class PetSetSecrets(KubernetesApi api)
 
     private Dictionary<string, string?> BuildCAEntries(string setName, JsonElement legacySecret, DateTimeOffset now)
     {
-        if (SecretData.Entry(legacySecret, SecretNames.CACertificateEntry) is { } certificate)
+        if (SecretData.FindEntry(legacySecret, SecretNames.CACertificateEntry) is { } certificate)
         {
             return new Dictionary<string, string?>
             {
                 [SecretNames.CACertificateEntry] = certificate,
-                [SecretNames.CAKeyEntry] = SecretData.Entry(legacySecret, SecretNames.CAKeyEntry),
+                [SecretNames.CAKeyEntry] = SecretData.FindEntry(legacySecret, SecretNames.CAKeyEntry),
             };
         }
 
@@ -295,7 +295,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         CancellationToken cancellationToken
     ) =>
         await FindAsync(specification.Namespace, SecretNames.CA(specification.Name), cancellationToken)
-        ?? await FindAsync(specification.Namespace, SecretNames.FirstCA(specification.Name), cancellationToken);
+        ?? await FindAsync(specification.Namespace, SecretNames.LegacyCA(specification.Name), cancellationToken);
 
     /// <summary>
     /// Returns a Secret of the set. Another application can use the name, for example <c>consul-token</c> for a
@@ -307,7 +307,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     public async Task<JsonElement?> FindAsync(string namespaceName, string name, CancellationToken cancellationToken)
     {
         JsonElement? secret = await api.FindAsync(KubernetesResource.Secrets, namespaceName, name, cancellationToken);
-        if (secret is null || PetSetLabels.IsOurs(secret.Value))
+        if (secret is null || PetSetLabels.IsManagedByModule(secret.Value))
         {
             return secret;
         }

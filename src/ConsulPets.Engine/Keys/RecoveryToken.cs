@@ -16,7 +16,7 @@ internal sealed class RecoveryToken(KubernetesApi api)
     {
         while (await FindWithoutTokenAsync(workload, cancellationToken) is { } secret)
         {
-            JsonObject configuration = SecretData.Configuration(secret);
+            JsonObject configuration = SecretData.ParseConfiguration(secret);
             configuration["acl"]!["tokens"]![SecretNames.RecoveryToken] = Guid.NewGuid().ToString();
             var data = new Dictionary<string, string?>
             {
@@ -45,7 +45,7 @@ internal sealed class RecoveryToken(KubernetesApi api)
             SecretNames.ServerSecrets(workload.Name),
             cancellationToken
         );
-        JsonObject configuration = SecretData.Configuration(secret ?? default);
+        JsonObject configuration = SecretData.ParseConfiguration(secret ?? default);
         if (configuration["acl"]?["tokens"] is not JsonObject tokens)
         {
             return null;

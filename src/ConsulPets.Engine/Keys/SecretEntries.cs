@@ -113,7 +113,7 @@ internal static class SecretEntries
             );
         }
 
-        JsonObject configuration = SecretData.Configuration(secret);
+        JsonObject configuration = SecretData.ParseConfiguration(secret);
         if (security.GossipEncryption && configuration["encrypt"] is null)
         {
             throw CreateIncompleteError(specification, secret, "encrypt");
@@ -127,7 +127,7 @@ internal static class SecretEntries
 
     /// <summary>Returns the value of an entry that the set needs.</summary>
     public static string Require(PetSetSpecification specification, JsonElement secret, string entry) =>
-        SecretData.Entry(secret, entry) ?? throw CreateIncompleteError(specification, secret, entry);
+        SecretData.FindEntry(secret, entry) ?? throw CreateIncompleteError(specification, secret, entry);
 
     private static bool HasCertificateForHost(PetSetSpecification specification, JsonElement secret, string host)
     {

@@ -56,7 +56,7 @@ internal sealed class ServerReloader(ClusterConnection cluster)
     {
         ObservedPod pod = set.Pods.First(candidate => candidate.Name == podName);
         await cluster.Agent(set.Workload, pod).ReloadAsync(cancellationToken);
-        reloadTimes[pod.Uid] = set.Taken;
+        reloadTimes[pod.Uid] = set.ObservedAt;
         bool isProgress = outdatedCount != lastOutdatedCount;
         lastOutdatedCount = outdatedCount;
         return isProgress ? StepResult.Written : StepResult.Wait($"{podName} is reloading its files");

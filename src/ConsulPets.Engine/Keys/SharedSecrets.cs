@@ -137,7 +137,7 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
         var differences = new List<string>();
         await CompareAsync("GossipKeySecret", GossipKey, SecretNames.ServerSecrets(set.Name), FindGossipKey);
         await CompareAsync("CASecret", CA?.Certificate, SecretNames.CA(set.Name), static secret =>
-            SecretData.Entry(secret, SecretNames.CACertificateEntry)
+            SecretData.FindEntry(secret, SecretNames.CACertificateEntry)
         );
         await CompareAsync("PrimaryTokenSecret", Token, SecretNames.Token(set.Name), FindToken);
         return differences;
@@ -159,7 +159,7 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
 
     private static string? FindGossipKey(JsonElement secret)
     {
-        string? key = (string?)SecretData.Configuration(secret)["encrypt"] ?? FindValue(secret, "key");
+        string? key = (string?)SecretData.ParseConfiguration(secret)["encrypt"] ?? FindValue(secret, "key");
         if (key is null || !Convert.TryFromBase64String(key, new byte[32], out int length))
         {
             return null;
@@ -176,10 +176,10 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
 
     private static SuppliedCA? FindCA(JsonElement secret)
     {
-        string name = SecretData.Entry(secret, SecretNames.CAKeyEntry) is null ? "tls" : "ca";
+        string name = SecretData.FindEntry(secret, SecretNames.CAKeyEntry) is null ? "tls" : "ca";
         if (
-            SecretData.Entry(secret, $"{name}.crt") is not { } certificate
-            || SecretData.Entry(secret, $"{name}.key") is not { } key
+            SecretData.FindEntry(secret, $"{name}.crt") is not { } certificate
+            || SecretData.FindEntry(secret, $"{name}.key") is not { } key
         )
         {
             return null;
@@ -194,6 +194,6 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
     {
         string[] entryNames = [.. secret.Map("data").Keys];
         string entryName = entryNames.Length == 1 ? entryNames[0] : entry;
-        return SecretData.Entry(secret, entryName)?.Trim();
+        return SecretData.FindEntry(secret, entryName)?.Trim();
     }
 }

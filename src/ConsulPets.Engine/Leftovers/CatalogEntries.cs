@@ -15,7 +15,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     private const string LoginPrefix = "token created via login: ";
 
     private readonly ConsulClient agent = cluster.Agent(set);
-    private readonly ObservedPod server = stale ? ReadOrder.First(set) : ReadOrder.Leader(set);
+    private readonly ObservedPod server = stale ? ReadOrder.PreferFollower(set) : ReadOrder.PreferLeader(set);
     private bool? reportsAclFiltering;
 
     /// <summary>Whether Consul has reported that ACLs hide entries.</summary>
@@ -48,7 +48,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             int count =
                 nodes.Count == 0
                     ? 1
-                    : (int)Math.Clamp(ReadSize.Piece / (maxNodeBytes + 1), 1, LargeReader.ParallelRequests);
+                    : (int)Math.Clamp(ReadSize.BatchBytes / (maxNodeBytes + 1), 1, LargeReader.ParallelRequests);
             string[] batch = [.. names.Skip(nodes.Count).Take(count)];
             VirtualNode?[] batchNodes = await reader.ReadAsync(
                 server,
@@ -57,7 +57,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
                 cancellationToken
             );
             nodes.AddRange(batchNodes);
-            maxNodeBytes = Math.Max(maxNodeBytes, reader.Received / batch.Length);
+            maxNodeBytes = Math.Max(maxNodeBytes, reader.ReceivedBytes / batch.Length);
             cluster.OnWaiting?.Invoke(
                 FormattableString.Invariant($"read the services of {nodes.Count} of {names.Length} nodes")
             );
@@ -140,7 +140,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         cluster.OnWaiting?.Invoke($"reading the tokens of the auth method '{method}'");
         (IReadOnlyList<TokenEntry> entries, DateTimeOffset now) = await reader.ReadAsync(
             server,
-            static sizes => sizes.Uncounted,
+            static sizes => sizes.UncountedList,
             consul => consul.ReadTokensAsync(method, stale, cancellationToken),
             cancellationToken
         );

@@ -204,7 +204,8 @@ internal sealed class InventoryReader(ClusterConnection cluster)
     }
 
     private static bool RunsConsul(JsonElement pod) =>
-        pod.Items("spec", "containers").Any(static container => ConsulSigns.Points(container) >= ConsulSigns.Proof);
+        pod.Items("spec", "containers")
+            .Any(static container => ConsulDetector.Score(container) >= ConsulDetector.ConclusiveScore);
 
     // consul-k8s removes the entries of a terminating Pod itself.
     private static bool HasEnded(JsonElement pod) =>

@@ -9,7 +9,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
     private bool isFiltered;
     private int unverifiedNodeCount;
 
-    /// <inheritdoc cref="LargeReader.Waits"/>
+    /// <inheritdoc cref="LargeReader.WaitsForMemory"/>
     public bool Waits { get; init; } = true;
 
     /// <summary>Why the tokens were not searched. The other kinds need fewer permissions.</summary>
@@ -23,7 +23,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
     )
     {
         PetSetObservation set = await cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAsync(workload, new ConsulQuestions(EveryAgent: true), cancellationToken),
+            () => cluster.Observer.ObserveAsync(workload, new ConsulReadOptions(EveryAgent: true), cancellationToken),
             static observation => observation.Consul is { HasLeader: false } && WaitRules.CanRecoverSoon(observation),
             cancellationToken
         );
@@ -87,8 +87,8 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
         var catalog = new CatalogEntries(
             cluster,
             set,
-            new LargeReader(cluster, set) { Waits = Waits },
-            stale: ReadOrder.Healthy(set).Length > 0
+            new LargeReader(cluster, set) { WaitsForMemory = Waits },
+            stale: ReadOrder.GetHealthyPods(set).Length > 0
         );
         IReadOnlyList<VirtualNode> nodes = kinds.Any(static kind => kind is StalePetKind.Service or StalePetKind.Node)
             ? await catalog.ReadNodesAsync(cancellationToken)

@@ -8,7 +8,12 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
 {
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly CatalogEntries catalog = new(cluster, set, new(cluster, set) { Waits = true }, stale: false);
+    private readonly CatalogEntries catalog = new(
+        cluster,
+        set,
+        new(cluster, set) { WaitsForMemory = true },
+        stale: false
+    );
     private readonly InventoryReader kubernetes = new(cluster);
     private readonly ConsulClient agent = cluster.Agent(set);
     private Inventory? inventory;

@@ -44,7 +44,7 @@ internal sealed record ExportedFile(string? Name, string Text, bool IsSecret)
     }
 
     private static bool HasSecret(JsonObject item) =>
-        (string?)item["kind"] == "Secret" || PlaintextSecrets.In(item).Any();
+        (string?)item["kind"] == "Secret" || PlaintextSecrets.Find(item).Any();
 
     private static string ToYaml(IEnumerable<JsonObject> objects) =>
         string.Join("---\n", objects.Select(ManifestWriter.Write));

@@ -83,7 +83,7 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
 
     private static HelmRevision? FromSecret(JsonElement secret)
     {
-        if (SecretData.Entry(secret, "release") is not { } text)
+        if (SecretData.FindEntry(secret, "release") is not { } text)
         {
             return null;
         }

@@ -30,7 +30,7 @@ internal sealed record ImportChanges(
     {
         JsonElement workload = set.Workload.Json;
         string name = set.Workload.Name;
-        ManagingTool? tool = ManagingTool.Of(workload);
+        ManagingTool? tool = ManagingTool.Identify(workload);
         var steps = new List<ConsulPetStep>();
         var objects = new List<ImportedObject>();
         foreach (LiveObject item in set.Objects.Where(static item => ImportedKinds.Contains(item.Resource.Kind)))
@@ -117,7 +117,7 @@ internal sealed record ImportChanges(
             );
         }
 
-        return ManagingTool.Of(item.Json) is null
+        return ManagingTool.Identify(item.Json) is null
             ? PlanTakeover(item, desiredObject, set, changes, steps)
             : PlanPatch(item, desiredObject, tokenSecret, changes, steps);
     }

@@ -15,7 +15,7 @@ internal static class ManagedObjects
             return true;
         }
 
-        if (GitOpsReader.Marked(item) is not { Kind: GitOpsController.Application })
+        if (GitOpsReader.FindInMetadata(item) is not { Kind: GitOpsController.Application })
         {
             return false;
         }
@@ -29,7 +29,7 @@ internal static class ManagedObjects
 
         string name = item.Name();
         return name == setName
-            || name == ServerConfigMaps.NameOf(setName)
+            || name == ServerConfigMaps.GetInitialName(setName)
             || name == SecretNames.CA(setName)
             || ServerConfigMaps.IsFromUpdate(name, setName);
     }

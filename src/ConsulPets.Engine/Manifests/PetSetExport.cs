@@ -41,8 +41,8 @@ internal sealed record PetSetExport(
         var notes = new List<string>();
         foreach (JsonObject item in objects)
         {
-            FoundSecret[] secrets = [.. PlaintextSecrets.In(item)];
-            if (PlaintextSecrets.Refused(secrets) is { } setting)
+            FoundSecret[] secrets = [.. PlaintextSecrets.Find(item)];
+            if (PlaintextSecrets.FindRefusedName(secrets) is { } setting)
             {
                 throw new ConsulPetsException(
                     ErrorId.ManifestContainsSecret,
@@ -102,7 +102,7 @@ internal sealed record PetSetExport(
         return this with
         {
             Objects = [.. Objects.SkipLast(1).Where(item => !IsCAConfigMap(item, set)), workload],
-            MissingSecrets = [.. MissingSecrets.Except(SecretNames.Secrets(set.Name))],
+            MissingSecrets = [.. MissingSecrets.Except(SecretNames.GetAll(set.Name))],
         };
     }
 
@@ -129,15 +129,19 @@ internal sealed record PetSetExport(
         // The module does not change what Git applies. With this label, a server can leave the Service before it
         // restarts.
         JsonObject[] otherObjects = [.. Objects.SkipLast(1).Select(static item => item.DeepClone().AsObject())];
-        bool hasLabel = set is { Operation: null } && ServiceLabel.IsOnAll(set, pods);
+        bool hasLabel = set is { Operation: null } && ServiceLabel.IsOnAllRevisions(set, pods);
         if (hasLabel && otherObjects.FirstOrDefault(item => ExpectedObjects.IsClientService(item, set)) is { } service)
         {
-            service["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;
+            service["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.ServingValue;
         }
 
         // A controller would prune a ConfigMap that it has marked.
         LiveObject? caConfigMap = liveObjects.Find("ConfigMap", set.CAConfigMap ?? string.Empty);
-        if (MissingSecrets.Count > 0 && caConfigMap is not null && GitOpsReader.Marked(caConfigMap.Json) is null)
+        if (
+            MissingSecrets.Count > 0
+            && caConfigMap is not null
+            && GitOpsReader.FindInMetadata(caConfigMap.Json) is null
+        )
         {
             otherObjects = [.. otherObjects.Where(item => !IsCAConfigMap(item, set))];
         }
@@ -166,7 +170,7 @@ internal sealed record PetSetExport(
     private static JsonObject WithGitOpsAnnotation(JsonObject item)
     {
         JsonObject copy = item.DeepClone().AsObject();
-        GetOrAddAnnotations(copy)[GitOpsController.Mark] = "true";
+        GetOrAddAnnotations(copy)[GitOpsController.AnnotationName] = "true";
         return copy;
     }
 

@@ -50,7 +50,7 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
     {
         KubernetesResource kind = KubernetesResource.FromKind(workload.Kind);
         JsonElement item = await api.FindAsync(kind, workload.Namespace, workload.Name, cancellationToken)
-            ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
+            ?? throw PetSetObserver.CreateNotFoundError(workload.Namespace, workload.Name);
         var references = new TemplateReferences(item);
         Task<IReadOnlyList<LiveObject>> services = ReadServicesAsync(workload.Namespace, references, cancellationToken);
         Task<(IReadOnlyList<LiveObject> Own, bool HasAny)> budgets = ReadBudgetsAsync(
@@ -84,7 +84,7 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         IEnumerable<LiveObject> restoredServices = liveServices.Select(static service =>
             service with
             {
-                Json = ServiceSelectors.Restored(service.Json),
+                Json = ServiceSelectors.WithNormalSelector(service.Json),
             }
         );
         (IReadOnlyList<LiveObject> ownBudgets, bool hasBudget) = await budgets;
@@ -101,7 +101,7 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
             HasBudget = hasBudget,
             ServicesWithTemporarySelector =
             [
-                .. liveServices.Where(static service => ServiceSelectors.Temporary(service.Json) is not null),
+                .. liveServices.Where(static service => ServiceSelectors.FindTemporary(service.Json) is not null),
             ],
         };
     }
@@ -116,7 +116,7 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
 
         if (
             workload.CAConfigMap is { } ca
-            && (ca == SecretNames.CA(workload.Name) || ca == SecretNames.FirstCA(workload.Name))
+            && (ca == SecretNames.CA(workload.Name) || ca == SecretNames.LegacyCA(workload.Name))
         )
         {
             yield return ca;

@@ -65,14 +65,14 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         IReadOnlyList<string> valuesToSet = HelmValues.GetValuesToSet(
             differences,
             GetConsulContainer(liveWorkload).Text("name"),
-            workload.IsOfChart,
+            workload.IsFromChart,
             values
         );
         bool isSourceReadable = helmWorkload is not null;
         bool hasFieldsToRelease = CreateReleasePatch(liveWorkload, helmWorkload) is not null;
         return new SourceDifferences(workload.Tool, valuesToSet, isSourceReadable, hasFieldsToRelease)
         {
-            IsOfChart = workload.IsOfChart,
+            IsOfChart = workload.IsFromChart,
         };
     }
 
@@ -103,7 +103,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             foreach (string name in new TemplateReferences(patchedWorkload).ConfigMaps)
             {
                 await PatchWithRetriesAsync(KubernetesResource.ConfigMaps, name, static map =>
-                    ManagingTool.Of(map) is null ? null : new FieldOwners(map).CreateReleasePatch([])
+                    ManagingTool.Identify(map) is null ? null : new FieldOwners(map).CreateReleasePatch([])
                 );
             }
         }
@@ -166,8 +166,8 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             keptFields.Add(FieldOwners.GetImagePath(container.Text("name")));
         }
 
-        ObservedWorkload currentWorkload = WorkloadReader.Workload(liveWorkload, workload.Kind);
-        bool isPausedByTool = currentWorkload.Operation is { TemplateHash: not null, Borrowed.Partition: > 0 };
+        ObservedWorkload currentWorkload = WorkloadReader.ParseWorkload(liveWorkload, workload.Kind);
+        bool isPausedByTool = currentWorkload.Operation is { TemplateHash: not null, OriginalSettings.Partition: > 0 };
         bool isRollback = currentWorkload.Operation is { Kind: OperationKind.Undo };
         if (currentWorkload.HasOperation && !isPausedByTool && !isRollback)
         {

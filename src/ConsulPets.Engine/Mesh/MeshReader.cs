@@ -23,7 +23,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     /// <summary>Whether the data has just been restored. Then only the leader is certain to have it.</summary>
     public bool FollowsRestore { get; init; }
 
-    private bool UsesStaleReads => !FollowsRestore && ReadOrder.Healthy(set).Length > 0;
+    private bool UsesStaleReads => !FollowsRestore && ReadOrder.GetHealthyPods(set).Length > 0;
 
     /// <summary>Returns the faults that two views have in common.</summary>
     public async Task<MeshFaults> FindFaultsAsync(CancellationToken cancellationToken)
@@ -55,7 +55,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         // With another CA, a Pod can trust the root of a chain that the Secret does not show.
         view = view with
         {
-            Trust = workload.Credentials.IsCAOfChart
+            Trust = workload.Credentials.IsCAFromChart
                 ? await TryReadAsync("the CA", ReadTrustAsync, cancellationToken)
                 : null,
         };
@@ -188,7 +188,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         List<MeshPod> pods = await ListByLabelAsync("chart=consul-helm");
 
         // Sidecars keep running while the injector has no Pod.
-        if (pods.Count > 0 || workload.IsOfChart)
+        if (pods.Count > 0 || workload.IsFromChart)
         {
             pods.AddRange(await ListByLabelAsync($"{MeshPodReader.InjectedLabel}=injected"));
             pods.AddRange(await ListByLabelAsync($"{MeshPodReader.GatewayLabel}=true"));
@@ -273,7 +273,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
 
     private async Task<MeshTrust?> ReadTrustAsync(CancellationToken cancellationToken)
     {
-        string? pem = await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken);
+        string? pem = await new PetSetCredentials(cluster.Api, workload).GetCACertificateAsync(cancellationToken);
         string secret = $"{workload.Namespace}/{workload.Credentials.CACertificate!.Name}";
         return MeshPodReader.ParseTrust(pem ?? string.Empty, secret);
     }
@@ -348,7 +348,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             }
 
             (JsonObject[]? kindEntries, bool isFiltered) = await reader.ReadAsync(
-                UsesStaleReads ? ReadOrder.First(set) : ReadOrder.Leader(set),
+                UsesStaleReads ? ReadOrder.PreferFollower(set) : ReadOrder.PreferLeader(set),
                 static sizes => sizes.Entries,
                 consul => consul.ReadConfigEntriesAsync(kind.Entry, null, UsesStaleReads, cancellationToken),
                 cancellationToken

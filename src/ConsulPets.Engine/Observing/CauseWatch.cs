@@ -17,7 +17,7 @@ internal sealed class CauseWatch(ClusterConnection cluster)
     public bool ExpectsAllPods { get; init; }
 
     /// <summary>The result of the last diagnosis.</summary>
-    public Cause? Latest { get; private set; }
+    public Cause? LatestCause { get; private set; }
 
     /// <summary>Starts again, because the command has changed something.</summary>
     public void Reset()
@@ -29,7 +29,7 @@ internal sealed class CauseWatch(ClusterConnection cluster)
     }
 
     /// <summary>Returns the cause that has occurred again during the wait. Null if there is none.</summary>
-    public async Task<Cause?> LastingAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<Cause?> FindPersistentCauseAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         if (!ShouldDiagnose(set))
         {
@@ -37,7 +37,7 @@ internal sealed class CauseWatch(ClusterConnection cluster)
         }
 
         Cause? cause = await cluster.FindCause(set, cancellationToken);
-        Latest = cause;
+        LatestCause = cause;
         lastDiagnosisAt = cluster.Clock.GetTimestamp();
         pauseSeconds = Math.Min(pauseSeconds + 1, MaxPauseSeconds);
         if (cause is null)
@@ -50,7 +50,7 @@ internal sealed class CauseWatch(ClusterConnection cluster)
             firstCause = cause;
         }
 
-        return cause.Repeats(firstCause) ? cause : null;
+        return cause.HasRecurredSince(firstCause) ? cause : null;
     }
 
     private bool ShouldDiagnose(PetSetObservation set)
@@ -65,18 +65,18 @@ internal sealed class CauseWatch(ClusterConnection cluster)
 
         return WaitRules.LooksStuck(set)
             || (ExpectsAllPods && WaitRules.LacksPods(set))
-            || cluster.Clock.GetElapsedTime(startedAt) > WaitRules.LongestSilence;
+            || cluster.Clock.GetElapsedTime(startedAt) > WaitRules.DiagnosisDelay;
     }
 
     /// <summary>Returns the error that ends the wait. It has the ID of the timeout that would follow.</summary>
     /// <param name="problem">
     /// Completes a sentence that starts with the set, for example <c>cannot become stable</c>.
     /// </param>
-    public static ConsulPetsException Error(Cause cause, ObservedWorkload workload, string problem) =>
+    public static ConsulPetsException CreateError(Cause cause, ObservedWorkload workload, string problem) =>
         new(
             ErrorId.WaitTimedOut,
             $"'{workload.FullName}' {problem}. {cause.Explanation}",
-            cause.AdviceFor(workload),
+            cause.CreateAdvice(workload),
             workload.FullName
         )
         {

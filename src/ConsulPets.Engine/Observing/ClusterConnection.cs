@@ -60,7 +60,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         return new ConsulClient(connection);
     }
 
-    public PodCommand CommandIn(ObservedWorkload workload, ObservedPod pod) =>
+    public PodCommand CreatePodCommand(ObservedWorkload workload, ObservedPod pod) =>
         new(Api.Connection, workload.Namespace, pod.Name, pod.Container);
 
     /// <summary>Returns an observation with its cause.</summary>
@@ -72,16 +72,16 @@ internal sealed record ClusterConnection(KubernetesApi Api)
 
     /// <summary>Returns the agent that responded for an observation.</summary>
     public ConsulClient Agent(PetSetObservation observation) =>
-        Agent(observation.Workload, ReadOrder.Responding(observation));
+        Agent(observation.Workload, ReadOrder.GetRespondingPod(observation));
 
     /// <summary>Returns the sessions of all nodes. Null if they cannot be read.</summary>
-    public Task<IReadOnlyList<ObservedSession>?> SessionsAsync(
+    public Task<IReadOnlyList<ObservedSession>?> ReadSessionsAsync(
         PetSetObservation set,
         CancellationToken cancellationToken
     ) =>
         new LargeReader(this, set).ReadOptionalAsync(
             "sessions",
-            static sizes => sizes.Uncounted,
+            static sizes => sizes.UncountedList,
             static (agent, deadline) => agent.ReadSessionsAsync(deadline),
             cancellationToken
         );
@@ -94,7 +94,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
             workload.Namespace,
             workload.Name,
             cancellationToken
-        ) ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
+        ) ?? throw PetSetObserver.CreateNotFoundError(workload.Namespace, workload.Name);
 
     /// <summary>Returns a value for a check or a diagnosis, or why it cannot be read.</summary>
     /// <param name="timeout">
@@ -117,7 +117,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         }
         catch (ConsulPetsException failure) when (timeout is not null || !failure.EndsCommand)
         {
-            return new(null, PetSetObserver.FailureOf(failure));
+            return new(null, PetSetObserver.ToFailure(failure));
         }
         catch (OperationCanceledException) when (timeout is not null && !cancellationToken.IsCancellationRequested)
         {

@@ -27,7 +27,7 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
     }
 
     /// <summary>Waits for the next event, but at most for the timeout and for 10 seconds.</summary>
-    public async Task NextAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task WaitForNextAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var timeoutSource = new CancellationTokenSource(timeout < MaxWait ? timeout : MaxWait, cluster.Clock);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(

@@ -20,7 +20,7 @@ internal static class ConnectionProbe
     /// Returns the name of the connecting server if <paramref name="server"/> closes its connection. Null if the
     /// connection stays open, or if the probe cannot run.
     /// </summary>
-    public static async Task<string?> RefusedAsync(
+    public static async Task<string?> FindRefusedServerAsync(
         ClusterConnection cluster,
         PetSetObservation set,
         ObservedPod server,
@@ -30,9 +30,11 @@ internal static class ConnectionProbe
         // The leader has the most connections.
         var matcher = new ServerMatcher(set);
         ObservedPod[] otherPods = [.. set.Pods.Where(pod => pod.Running && pod.Name != server.Name)];
-        ObservedPod? leader = otherPods.FirstOrDefault(pod => matcher.Role(matcher.IdOf(pod)) == RaftRole.Leader);
+        ObservedPod? leader = otherPods.FirstOrDefault(pod =>
+            matcher.GetRole(matcher.FindRaftId(pod)) == RaftRole.Leader
+        );
         ObservedPod? sourcePod = leader ?? otherPods.FirstOrDefault();
-        if (sourcePod is null || matcher.Member(server) is not { } member)
+        if (sourcePod is null || matcher.FindMember(server) is not { } member)
         {
             return null;
         }
@@ -49,7 +51,7 @@ internal static class ConnectionProbe
                     member.Address,
                     member.Tags.GetValueOrDefault("port", "8300"),
                 ];
-                string output = await cluster.CommandIn(set.Workload, sourcePod).ReadAsync(command, deadline);
+                string output = await cluster.CreatePodCommand(set.Workload, sourcePod).ReadAsync(command, deadline);
                 return output.Trim();
             },
             cancellationToken

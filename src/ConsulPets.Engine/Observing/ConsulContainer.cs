@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Observing;
 internal static partial class ConsulContainer
 {
     /// <summary>What the Raft statistics of a server say about a voter.</summary>
-    public const string Vote = "Suffrage:Voter";
+    public const string VoterMarker = "Suffrage:Voter";
 
     /// <summary>Returns the container that most likely runs Consul. A wrong image does not change the result.</summary>
     public static JsonElement Find(JsonElement podSpec) =>
@@ -18,7 +18,7 @@ internal static partial class ConsulContainer
     public static int IndexOf(JsonElement podSpec) =>
         podSpec
             .Items("containers")
-            .Select(static (container, index) => (Index: index, Points: ConsulSigns.Points(container)))
+            .Select(static (container, index) => (Index: index, Points: ConsulDetector.Score(container)))
             .OrderByDescending(static candidate => candidate.Points)
             .FirstOrDefault()
             .Index;
@@ -35,7 +35,7 @@ internal static partial class ConsulContainer
     }
 
     /// <summary>Returns the references to ConfigMaps that the Consul container mounts, or reads as variables.</summary>
-    public static IEnumerable<JsonElement> ConfigMaps(JsonElement podSpec)
+    public static IEnumerable<JsonElement> GetConfigMapReferences(JsonElement podSpec)
     {
         JsonElement container = Find(podSpec);
         HashSet<string> mountedVolumes =
@@ -56,14 +56,14 @@ internal static partial class ConsulContainer
     /// Returns the files and folders that Consul reads at its start and at each reload. The entry point of the image
     /// adds the first one.
     /// </summary>
-    public static IEnumerable<string> ConfigurationPaths(JsonElement container) =>
+    public static IEnumerable<string> GetConfigurationPaths(JsonElement container) =>
         ConfigurationPathRegex()
             .Matches(container.CommandLine())
             .Select(static path => path.Value.TrimEnd('/'))
             .Prepend("/consul/config")
             .Distinct();
 
-    public static bool Declares(JsonElement container, int number) =>
+    public static bool DeclaresPort(JsonElement container, int number) =>
         container.Items("ports").Any(port => port.Number("containerPort") == number);
 
     /// <summary>Returns whether a probe of the container waits for the vote of its server.</summary>
@@ -71,7 +71,7 @@ internal static partial class ConsulContainer
         container
             .Texts("readinessProbe", "exec", "command")
             .Concat(container.Texts("startupProbe", "exec", "command"))
-            .Any(static word => word.Contains(Vote, StringComparison.Ordinal));
+            .Any(static word => word.Contains(VoterMarker, StringComparison.Ordinal));
 
     [GeneratedRegex("""(?<=-config-(?:dir|file)[= ]["']?)/[\w./-]+""", RegexOptions.CultureInvariant)]
     private static partial Regex ConfigurationPathRegex();
@@ -79,13 +79,13 @@ internal static partial class ConsulContainer
     /// <summary>
     /// Returns the lowest memory limit that applies. During a resize, the status still has the previous one.
     /// </summary>
-    public static MemoryLimit? MemoryLimitOf(JsonElement pod, JsonElement container, JsonElement? status)
+    public static MemoryLimit? FindMemoryLimit(JsonElement pod, JsonElement container, JsonElement? status)
     {
         JsonElement?[] sources = [container, status, pod.Find("spec")];
         long? lowestLimit = sources.Min(static source =>
             Quantity.ParseBytes(source?.TextOrNull("resources", "limits", "memory"))
         );
-        return lowestLimit is null ? null : MemoryLimit.Of(lowestLimit.Value, ReadVariable);
+        return lowestLimit is null ? null : MemoryLimit.FromEnvironment(lowestLimit.Value, ReadVariable);
 
         string ReadVariable(string name) =>
             container.Items("env").LastOrDefault(variable => variable.Text("name") == name).Text("value");

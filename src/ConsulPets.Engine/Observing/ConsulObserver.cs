@@ -8,7 +8,7 @@ internal static class ConsulObserver
     /// <returns>The first view with a leader, otherwise the first view, otherwise the last failure.</returns>
     public static async Task<(ObservedConsul? View, ConsulPetsException? Failure)> AskAnyAsync(
         IEnumerable<ConsulClient> agents,
-        ConsulQuestions questions,
+        ConsulReadOptions questions,
         Action<string>? onSkip,
         CancellationToken cancellationToken
     )
@@ -44,7 +44,7 @@ internal static class ConsulObserver
     /// </summary>
     public static async Task<ObservedConsul> AskAsync(
         ConsulClient agent,
-        ConsulQuestions questions,
+        ConsulReadOptions questions,
         CancellationToken cancellationToken
     )
     {
@@ -119,10 +119,10 @@ internal static class ConsulObserver
     }
 
     /// <summary>Adds the members that other agents know to a view.</summary>
-    public static async Task<ObservedConsul> AddOthersAsync(
+    public static async Task<ObservedConsul> MergeMembersAsync(
         ObservedConsul view,
         IEnumerable<ConsulClient> otherAgents,
-        ConsulQuestions questions,
+        ConsulReadOptions questions,
         Action<string>? onSkip,
         CancellationToken cancellationToken
     )

@@ -25,7 +25,7 @@ internal static class ConsulRoles
 
     /// <param name="workload">A workload from the cluster or a manifest, or the data of a ControllerRevision.</param>
     /// <param name="configMaps">The known ConfigMaps. Only those that the Consul container uses count.</param>
-    public static ConsulRole Of(JsonElement workload, PetSetKind kind, IReadOnlyList<JsonElement> configMaps)
+    public static ConsulRole Detect(JsonElement workload, PetSetKind kind, IReadOnlyList<JsonElement> configMaps)
     {
         JsonElement podSpec = workload.PodSpec();
         JsonElement container = ConsulContainer.Find(podSpec);
@@ -46,26 +46,27 @@ internal static class ConsulRoles
         }
 
         Dictionary<string, string> podLabels = workload.Template().Labels();
-        bool hasConsulLabel = ConsulSigns.IsNamed(podLabels) || ConsulSigns.IsNamed(workloadLabels);
-        int score = ConsulSigns.Points(container) + (hasConsulLabel ? ConsulSigns.Proof : 0);
-        if (score < ConsulSigns.Proof)
+        bool hasConsulLabel = ConsulDetector.IsNamedConsul(podLabels) || ConsulDetector.IsNamedConsul(workloadLabels);
+        int score = ConsulDetector.Score(container) + (hasConsulLabel ? ConsulDetector.ConclusiveScore : 0);
+        if (score < ConsulDetector.ConclusiveScore)
         {
             return score == 0 ? ConsulRole.None : ConsulRole.Unclear;
         }
 
-        if (ConsulSigns.IsServer(container) || HasServerSetting(podSpec, configMaps))
+        if (ConsulDetector.IsServer(container) || HasServerSetting(podSpec, configMaps))
         {
             return ConsulRole.Server;
         }
 
         // Labels and ports can belong to another program, for example Vault with Consul as a sidecar.
-        bool isMainProgram = hasConsulLabel || (ConsulSigns.IsNamed(container) && ConsulContainer.IsMain(podSpec));
+        bool isMainProgram =
+            hasConsulLabel || (ConsulDetector.IsNamedConsul(container) && ConsulContainer.IsMain(podSpec));
         if (isMainProgram && (HasComponent(workloadLabels, "server") || HasComponent(podLabels, "server")))
         {
             return ConsulRole.Server;
         }
 
-        if (ConsulSigns.IsClient(container) || HasComponent(podLabels, "client"))
+        if (ConsulDetector.IsClient(container) || HasComponent(podLabels, "client"))
         {
             return ConsulRole.Client;
         }
@@ -73,7 +74,7 @@ internal static class ConsulRoles
         return
             isMainProgram
             && kind == PetSetKind.StatefulSet
-            && ConsulContainer.Declares(container, ConsulSigns.ServerPort)
+            && ConsulContainer.DeclaresPort(container, ConsulDetector.ServerPort)
             ? ConsulRole.Server
             : ConsulRole.Agent;
     }
@@ -82,12 +83,12 @@ internal static class ConsulRoles
     {
         HashSet<string> referencedNames =
         [
-            .. ConsulContainer.ConfigMaps(podSpec).Select(static reference => reference.Text("name")),
+            .. ConsulContainer.GetConfigMapReferences(podSpec).Select(static reference => reference.Text("name")),
         ];
         return configMaps
             .Where(map => referencedNames.Contains(map.Name()))
             .SelectMany(static map => map.Map("data"))
-            .Any(static entry => ConsulSigns.IsServerSetting(entry.Key, entry.Value));
+            .Any(static entry => ConsulDetector.IsServerSetting(entry.Key, entry.Value));
     }
 
     private static bool HasComponent(Dictionary<string, string> labels, string component) =>

@@ -13,7 +13,7 @@ internal sealed class EndpointReader(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        if (await HeadlessServiceAsync(workload, cancellationToken) is not { } service)
+        if (await FindHeadlessServiceAsync(workload, cancellationToken) is not { } service)
         {
             return [];
         }
@@ -60,7 +60,7 @@ internal sealed class EndpointReader(KubernetesApi api)
     /// Returns the headless Service, which a StatefulSet names. A DaemonSet uses the one whose selector matches its
     /// Pods. Null if there is none.
     /// </summary>
-    public async Task<string?> HeadlessServiceAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<string?> FindHeadlessServiceAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         if (workload.ServiceName is { } serviceName)
         {

@@ -10,16 +10,17 @@ namespace ConsulPets.Engine.Observing;
 /// <param name="paths">JSON pointers, expressions of jq, and field managers.</param>
 internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
 {
-    public bool CoverAll => paths.Any(static path => path is "" or "/spec" or ".spec" or KubernetesApi.FieldManager);
+    public bool IsEverythingExempt =>
+        paths.Any(static path => path is "" or "/spec" or ".spec" or KubernetesApi.FieldManager);
 
     /// <summary>The exempt parts, in the words of <see cref="GitOpsRules"/>.</summary>
-    public IReadOnlyList<string> Writes => [.. paths.Select(FindExemptPart).OfType<string>().Distinct()];
+    public IReadOnlyList<string> ExemptParts => [.. paths.Select(FindExemptPart).OfType<string>().Distinct()];
 
     /// <summary>
     /// Argo CD matches the group and the kind with wildcards. An empty group is that of Kubernetes itself, which has no
     /// workloads.
     /// </summary>
-    public static GitOpsExemptions OfArgo(IEnumerable<JsonElement> rules, string kind, JsonElement item) =>
+    public static GitOpsExemptions FromArgoRules(IEnumerable<JsonElement> rules, string kind, JsonElement item) =>
         FromRules(
             rules.Where(rule =>
                 FileSystemName.MatchesSimpleExpression(rule.Text("group"), GetApiGroup(kind), ignoreCase: false)
@@ -30,7 +31,7 @@ internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
         );
 
     /// <summary>The target of Flux is a selector of Kustomize, with regular expressions.</summary>
-    public static GitOpsExemptions OfFlux(IEnumerable<JsonElement> rules, string kind, JsonElement item) =>
+    public static GitOpsExemptions FromFluxRules(IEnumerable<JsonElement> rules, string kind, JsonElement item) =>
         FromRules(
             rules.Where(rule =>
                 Matches(rule.Text("target", "group"), GetApiGroup(kind))

@@ -14,7 +14,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
     private const string HelmGroup = "helm.toolkit.fluxcd.io";
 
     /// <summary>Returns the controller that the labels, annotations, or field managers of an object name.</summary>
-    public static GitOpsController? Marked(JsonElement item)
+    public static GitOpsController? FindInMetadata(JsonElement item)
     {
         Dictionary<string, string> labels = item.Labels();
         string[] managers = [.. item.Items("metadata", "managedFields").Select(static entry => entry.Text("manager"))];
@@ -40,7 +40,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
             return new GitOpsController(GitOpsController.Application, namespaceName, application?[^1]);
         }
 
-        return HasGitOpsAnnotation(item) ? new GitOpsController(GitOpsController.Unnamed, null, null) : null;
+        return HasGitOpsAnnotation(item) ? new GitOpsController(GitOpsController.UnknownKind, null, null) : null;
 
         GitOpsController FromFluxLabels(string kind, string group) =>
             new(kind, labels.GetValueOrDefault($"{group}/namespace"), labels.GetValueOrDefault($"{group}/name"));
@@ -70,7 +70,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        GitOpsController? controllerHint = Marked(item) is { } hint
+        GitOpsController? controllerHint = FindInMetadata(item) is { } hint
             ? hint with
             {
                 IsHidden = HasGitOpsAnnotation(item),
@@ -86,7 +86,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
         }
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
         {
-            return new(controllerHint, PetSetObserver.FailureOf(failure));
+            return new(controllerHint, PetSetObserver.ToFailure(failure));
         }
     }
 
@@ -94,9 +94,12 @@ internal sealed class GitOpsReader(KubernetesApi api)
     /// Returns when a controller last changed a configuration file of a set whose Pods wait for a rollout. Null if it
     /// never did.
     /// </summary>
-    public async Task<ConfigMapChange?> SettingsAsync(JsonElement workload, CancellationToken cancellationToken)
+    public async Task<ConfigMapChange?> FindLastSettingsChangeAsync(
+        JsonElement workload,
+        CancellationToken cancellationToken
+    )
     {
-        IEnumerable<string> names = PlacementReader.Update(workload).IsOnDelete
+        IEnumerable<string> names = PlacementReader.ParseUpdateStrategy(workload).IsOnDelete
             ? new TemplateReferences(workload).ConfigMaps
             : [];
         JsonElement?[] maps = await Task.WhenAll(
@@ -139,7 +142,8 @@ internal sealed class GitOpsReader(KubernetesApi api)
     private static bool IsGitOpsManager(string manager) =>
         manager is "kustomize-controller" or "helm-controller" || IsArgo(manager);
 
-    private static bool HasGitOpsAnnotation(JsonElement item) => item.Annotations().ContainsKey(GitOpsController.Mark);
+    private static bool HasGitOpsAnnotation(JsonElement item) =>
+        item.Annotations().ContainsKey(GitOpsController.AnnotationName);
 
     public static bool IsArgo(string manager) => manager.StartsWith("argocd", StringComparison.Ordinal);
 
@@ -186,7 +190,11 @@ internal sealed class GitOpsReader(KubernetesApi api)
 
             foreach (JsonElement entry in application.Items("status", "resources").Where(TracksItem))
             {
-                var exemptions = GitOpsExemptions.OfArgo(application.Items("spec", "ignoreDifferences"), kind, item);
+                var exemptions = GitOpsExemptions.FromArgoRules(
+                    application.Items("spec", "ignoreDifferences"),
+                    kind,
+                    item
+                );
                 GitOpsController controller = CreateController(
                     GitOpsController.Application,
                     application,
@@ -268,7 +276,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
             controllerHint.Kind,
             definition.Value,
             mode,
-            GitOpsExemptions.OfFlux(ignoreRules, kind, item)
+            GitOpsExemptions.FromFluxRules(ignoreRules, kind, item)
         );
     }
 
@@ -310,13 +318,13 @@ internal sealed class GitOpsReader(KubernetesApi api)
     ) =>
         new(kind, definition.Namespace(), definition.Name())
         {
-            Mode = mode == SyncMode.ByItself && exemptions.CoverAll ? SyncMode.Unknown : mode,
-            Exempt = exemptions.Writes,
+            Mode = mode == SyncMode.ByItself && exemptions.IsEverythingExempt ? SyncMode.Unknown : mode,
+            Exempt = exemptions.ExemptParts,
             HasParent =
                 definition.Owners().Any()
                 || definition.Labels().GetValueOrDefault(PetSetLabels.Instance, definition.Name()) != definition.Name()
                 || (
-                    Marked(definition) is { Name: not null } parent
+                    FindInMetadata(definition) is { Name: not null } parent
                     && (parent.Kind, parent.Name) != (kind, definition.Name())
                 ),
         };

@@ -11,7 +11,7 @@ internal sealed record ManagingTool(string Name, string Effect)
 {
     private static readonly string[] MetadataPrefixes =
     [
-        GitOpsController.Mark,
+        GitOpsController.AnnotationName,
         "meta.helm.sh/",
         "helm.toolkit.fluxcd.io/",
         "kustomize.toolkit.fluxcd.io/",
@@ -19,17 +19,17 @@ internal sealed record ManagingTool(string Name, string Effect)
         "kubectl.kubernetes.io/",
     ];
 
-    public static ManagingTool Of(GitOpsController controller) =>
+    public static ManagingTool Identify(GitOpsController controller) =>
         new(controller.Tool, $"{controller.Tool} overwrites changes when it synchronizes");
 
     /// <summary>Returns the tool that manages an object.</summary>
-    public static ManagingTool? Of(JsonElement item)
+    public static ManagingTool? Identify(JsonElement item)
     {
         Dictionary<string, string> labels = item.Labels();
         Dictionary<string, string> annotations = item.Annotations();
-        if (GitOpsReader.Marked(item) is { } controller)
+        if (GitOpsReader.FindInMetadata(item) is { } controller)
         {
-            return Of(controller);
+            return Identify(controller);
         }
 
         if (annotations.ContainsKey("cert-manager.io/certificate-name"))

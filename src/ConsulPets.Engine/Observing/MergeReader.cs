@@ -8,15 +8,15 @@ namespace ConsulPets.Engine.Observing;
 internal sealed class MergeReader(ClusterConnection cluster)
 {
     /// <exception cref="ConsulPetsException">TwoClusters.</exception>
-    public async Task RefuseAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task EnsureNotMergedAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         IReadOnlyList<CatalogCopy> copies = await ReadAsync(set, cancellationToken);
-        if (MergedClusters.Of(set.Workload, copies) is { } cause)
+        if (MergedClusters.FindCause(set.Workload, copies) is { } cause)
         {
             throw new ConsulPetsException(
                 ErrorId.TwoClusters,
                 cause.Detail,
-                cause.AdviceFor(set.Workload),
+                cause.CreateAdvice(set.Workload),
                 set.Workload.FullName
             )
             {
@@ -27,18 +27,18 @@ internal sealed class MergeReader(ClusterConnection cluster)
 
     /// <summary>Returns the neighbors of a set that was not observed, unless they have other data.</summary>
     /// <exception cref="ConsulPetsException">TwoClusters.</exception>
-    public async Task<IReadOnlyList<ObservedNeighbor>> RefuseAsync(
+    public async Task<IReadOnlyList<ObservedNeighbor>> EnsureNotMergedAsync(
         ObservedWorkload workload,
         CancellationToken cancellationToken
     )
     {
         var finder = new NeighborFinder(cluster);
         IReadOnlyList<ObservedNeighbor> neighbors = await finder.FindAsync(workload, cancellationToken);
-        if (finder.HasSearched)
+        if (finder.HasForeignServers)
         {
-            var questions = new ConsulQuestions(ToleratesRefusal: true);
+            var questions = new ConsulReadOptions(ToleratesRefusal: true);
             PetSetObservation set = await cluster.Observer.ObserveAsync(workload, questions, cancellationToken);
-            await RefuseAsync(set with { Neighbors = neighbors }, cancellationToken);
+            await EnsureNotMergedAsync(set with { Neighbors = neighbors }, cancellationToken);
         }
 
         return neighbors;
@@ -50,7 +50,7 @@ internal sealed class MergeReader(ClusterConnection cluster)
     {
         if (
             set is not { Consul: { HasLeader: true } consul, Workload.Restore: null }
-            || !MergedClusters.HasOutsiders(set.Pods, consul.Members)
+            || !MergedClusters.HasExternalServers(set.Pods, consul.Members)
         )
         {
             return [];
@@ -59,7 +59,10 @@ internal sealed class MergeReader(ClusterConnection cluster)
         IReadOnlyList<ObservedNeighbor> neighbors = set.Neighbors;
         if (neighbors.Count == 0)
         {
-            PetSetObservation setWithNeighbors = await new NeighborFinder(cluster).AddAsync(set, cancellationToken);
+            PetSetObservation setWithNeighbors = await new NeighborFinder(cluster).AddNeighborsAsync(
+                set,
+                cancellationToken
+            );
             neighbors = setWithNeighbors.Neighbors;
         }
 
@@ -78,7 +81,7 @@ internal sealed class MergeReader(ClusterConnection cluster)
         return [.. copies.OfType<CatalogCopy>()];
 
         bool IsHealthy(ObservedPod pod) =>
-            pod.Running && ServerMatcher.MemberFor(pod, consul.Members)?.NodeId is { } id && consul.IsHealthy(id);
+            pod.Running && ServerMatcher.MatchMember(pod, consul.Members)?.NodeId is { } id && consul.IsHealthy(id);
 
         Task<CatalogCopy?> ReadCopyAsync(string? setName, Func<ConsulClient> connect) =>
             cluster.TryAsync("cannot compare the data", async () =>

@@ -10,10 +10,10 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
     private readonly Dictionary<string, ObservedWorkload> neighborsByUid = new(StringComparer.Ordinal);
 
     /// <summary>Whether gossip has servers that are not from the set.</summary>
-    public bool HasSearched => searchedMembers.Count > 0;
+    public bool HasForeignServers => searchedMembers.Count > 0;
 
     /// <summary>Returns an observation with the neighbors of the set.</summary>
-    public async Task<PetSetObservation> AddAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<PetSetObservation> AddNeighborsAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         if (set.Consul is null)
         {
@@ -35,8 +35,8 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
-        foreach (ConsulClient agent in PetSetObserver.AskingOrder(pods).Select(pod => cluster.Agent(workload, pod)))
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
+        foreach (ConsulClient agent in PetSetObserver.OrderForQueries(pods).Select(pod => cluster.Agent(workload, pod)))
         {
             IReadOnlyList<ObservedMember>? members = await cluster.TryAsync(workload.FullName, async () =>
                 (await agent.ReadMembersAsync(wan: false, cancellationToken)).Members
@@ -62,7 +62,7 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
             .. members.Where(member =>
                 member.IsServer
                 && PodNaming.ParseOrdinal(member.Name, workload.Name) is null
-                && !pods.Any(pod => ServerMatcher.MemberFor(pod, members) == member)
+                && !pods.Any(pod => ServerMatcher.MatchMember(pod, members) == member)
             ),
         ];
         if (foreignServers.Any(member => !searchedMembers.Contains(member.Name)))
@@ -81,7 +81,7 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
         async Task<ObservedNeighbor> ReadNeighborAsync(ObservedWorkload neighbor)
         {
             ObservedWorkload latestWorkload = await cluster.Observer.ReadAgainAsync(neighbor, cancellationToken);
-            IReadOnlyList<ObservedPod> neighborPods = await cluster.Observer.PodsAsync(neighbor, cancellationToken);
+            IReadOnlyList<ObservedPod> neighborPods = await cluster.Observer.ReadPodsAsync(neighbor, cancellationToken);
             return new ObservedNeighbor(latestWorkload, neighborPods);
         }
     }
@@ -116,13 +116,13 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
                 continue;
             }
 
-            IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(candidate, cancellationToken);
+            IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(candidate, cancellationToken);
 
             // The Pod of a server that restarts is missing for a moment. Another Pod can have the address of a server
             // that has stopped.
             bool MatchesByName(ObservedMember member) =>
                 PodNaming.ParseOrdinal(member.Name, candidate.Name) is { } ordinal
-                    ? candidate.Wants(ordinal)
+                    ? candidate.IncludesOrdinal(ordinal)
                     : pods.Any(pod => pod.Name == member.Name);
             bool MatchesByAddress(ObservedMember member) =>
                 pods.Any(pod => pod.HasAddress(member.Address))

@@ -12,7 +12,11 @@ internal static class OperationAnnotation
 
     private static readonly JsonSerializerOptions SerializerOptions = new(JsonSerializerDefaults.Web)
     {
-        Converters = { new JsonStringEnumConverter<ChangeWay>(EarlierState.WayNames), new JsonStringEnumConverter() },
+        Converters =
+        {
+            new JsonStringEnumConverter<UpdateMethod>(LegacyState.MethodNames),
+            new JsonStringEnumConverter(),
+        },
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     };
 
@@ -21,7 +25,7 @@ internal static class OperationAnnotation
     public static string Write(OperationState state)
     {
         JsonObject fields = JsonSerializer.SerializeToNode(state, SerializerOptions)!.AsObject();
-        EarlierState.Write(fields);
+        LegacyState.AddLegacyFields(fields);
         return fields.ToJsonString();
     }
 
@@ -71,7 +75,7 @@ internal static class OperationAnnotation
     }
 
     /// <summary>Returns a hash of a stored Pod template. The order of fields does not matter.</summary>
-    public static string HashOf(JsonElement template)
+    public static string ComputeHash(JsonElement template)
     {
         using var bytes = new MemoryStream();
         using (var writer = new Utf8JsonWriter(bytes))
@@ -87,7 +91,7 @@ internal static class OperationAnnotation
         var json = JsonNode.Parse(text);
         if (typeof(T) == typeof(OperationState) && json is JsonObject fields)
         {
-            EarlierState.Read(fields);
+            LegacyState.ConvertToCurrent(fields);
         }
 
         return json.Deserialize<T>(SerializerOptions);

@@ -16,7 +16,7 @@ internal static class PetSetLabels
     public const string Instance = "app.kubernetes.io/instance";
 
     /// <summary>Selects the objects of all sets that this module has created.</summary>
-    public const string OfAllSets = $"{Name}=consul,{Component}=server,{ManagedBy}={Manager}";
+    public const string AllSetsSelector = $"{Name}=consul,{Component}=server,{ManagedBy}={Manager}";
 
     /// <summary>Marks a workload as Consul servers with the value <c>server</c>, if nothing else shows it.</summary>
     public const string Component = "app.kubernetes.io/component";
@@ -24,10 +24,10 @@ internal static class PetSetLabels
     /// <summary>The value of <see cref="ManagedBy"/> for objects of this module.</summary>
     public const string Manager = "consulpets";
 
-    public static bool IsOurs(JsonElement item) => item.Labels().GetValueOrDefault(ManagedBy) == Manager;
+    public static bool IsManagedByModule(JsonElement item) => item.Labels().GetValueOrDefault(ManagedBy) == Manager;
 
     /// <summary>Returns the labels that select a set's Pods. They cannot be changed while the set exists.</summary>
-    public static Dictionary<string, string> Selector(string set) =>
+    public static Dictionary<string, string> GetSelector(string set) =>
         new(StringComparer.Ordinal)
         {
             [Name] = "consul",
@@ -36,20 +36,20 @@ internal static class PetSetLabels
         };
 
     /// <summary>Returns the labels of every object of a set.</summary>
-    public static Dictionary<string, string> All(string set) =>
-        new(Selector(set), StringComparer.Ordinal) { [ManagedBy] = Manager };
+    public static Dictionary<string, string> GetAll(string set) =>
+        new(GetSelector(set), StringComparer.Ordinal) { [ManagedBy] = Manager };
 
     /// <summary>Returns the selector as a query parameter of the API.</summary>
-    public static string SelectorText(string set) =>
-        string.Join(',', Selector(set).Select(static label => $"{label.Key}={label.Value}"));
+    public static string FormatSelector(string set) =>
+        string.Join(',', GetSelector(set).Select(static label => $"{label.Key}={label.Value}"));
 
     /// <summary>Returns labels as JSON.</summary>
-    public static JsonObject Json(IEnumerable<KeyValuePair<string, string>> labels) =>
+    public static JsonObject ToJson(IEnumerable<KeyValuePair<string, string>> labels) =>
         new(labels.Select(static label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value)));
 
     /// <summary>Returns labels as JSON. Required labels replace the user's.</summary>
-    public static JsonObject Json(
+    public static JsonObject ToJson(
         IEnumerable<KeyValuePair<string, string>> labels,
         Dictionary<string, string> requiredLabels
-    ) => Json(labels.Where(label => !requiredLabels.ContainsKey(label.Key)).Concat(requiredLabels));
+    ) => ToJson(labels.Where(label => !requiredLabels.ContainsKey(label.Key)).Concat(requiredLabels));
 }

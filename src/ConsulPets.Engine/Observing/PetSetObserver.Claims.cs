@@ -49,7 +49,7 @@ internal sealed partial class PetSetObserver
                 {
                     claims.Add(claim.Value);
                 }
-                else if (!workload.Wants(ordinal))
+                else if (!workload.IncludesOrdinal(ordinal))
                 {
                     break;
                 }
@@ -59,7 +59,7 @@ internal sealed partial class PetSetObserver
         return
         [
             .. claims
-                .Select(claim => WorkloadReader.Claim(claim, workload))
+                .Select(claim => WorkloadReader.ParseClaim(claim, workload))
                 .Where(static claim => claim.Ordinal is not null)
                 .OrderBy(static claim => claim.Name, PodNameComparer.Instance),
         ];
@@ -84,7 +84,7 @@ internal sealed partial class PetSetObserver
             );
             if (claim is { } json)
             {
-                claims.Add(WorkloadReader.Claim(json, workload));
+                claims.Add(WorkloadReader.ParseClaim(json, workload));
             }
         }
 

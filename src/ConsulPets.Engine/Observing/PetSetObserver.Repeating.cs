@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Observing;
 internal sealed partial class PetSetObserver
 {
     /// <summary>How long a check is repeated after a transient failure.</summary>
-    public static readonly TimeSpan LongestRecovery = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
@@ -15,7 +15,7 @@ internal sealed partial class PetSetObserver
     /// <param name="isTransient">Returns whether the evaluation shows a transient failure.</param>
     public Task<(PetSetObservation Observation, T Judgment)> CheckWithRetryAsync<T>(
         ObservedWorkload workload,
-        ConsulQuestions questions,
+        ConsulReadOptions questions,
         Func<PetSetObservation, T> evaluate,
         Func<T, PetSetObservation, bool> isTransient,
         CancellationToken cancellationToken
@@ -49,7 +49,7 @@ internal sealed partial class PetSetObserver
             "Consul reports an unhealthy server or no leader. Checking again for up to 10 seconds"
         );
         long startedAt = cluster.Clock.GetTimestamp();
-        while (isTransient(result) && cluster.Clock.GetElapsedTime(startedAt) < LongestRecovery)
+        while (isTransient(result) && cluster.Clock.GetElapsedTime(startedAt) < RecoveryTimeout)
         {
             await Task.Delay(RetryInterval, cluster.Clock, cancellationToken);
             result = await check();

@@ -37,14 +37,14 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         IReadOnlyList<ObservedWorkload> workloads = await FindWorkloadsAsync(namespaceName, name, cancellationToken);
         if (workloads.Count == 0)
         {
-            throw await MissingAsync(namespaceName, name, cancellationToken);
+            throw await ExplainMissingSetAsync(namespaceName, name, cancellationToken);
         }
 
         return workloads[0];
     }
 
     /// <summary>Returns the error for a set that was not found. A workload with this name can exist.</summary>
-    public async Task<ConsulPetsException> MissingAsync(
+    public async Task<ConsulPetsException> ExplainMissingSetAsync(
         string? namespaceName,
         string name,
         CancellationToken cancellationToken
@@ -58,7 +58,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         );
         if (matches.Count > 0)
         {
-            return WorkloadFinder.NotServers(matches[0].Workload, matches[0].Role);
+            return WorkloadFinder.CreateNotServersError(matches[0].Workload, matches[0].Role);
         }
 
         IReadOnlyList<ObservedWorkload> otherSets = await FindWorkloadsAsync(namespaceName, null, cancellationToken);
@@ -83,13 +83,14 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                     + "Move-ConsulLeader -To, or Test-ConsulQuorum -Without.",
                 $"{owner.Namespace}/{name}"
             )
-            : NotFound(namespaceName, name, otherSets.Select(static set => set.Name));
+            : CreateNotFoundError(namespaceName, name, otherSets.Select(static set => set.Name));
         if (namespaceName is null)
         {
             return notFound;
         }
 
-        notFound = await WorkloadFinder.DeploymentAsync(cluster, namespaceName, name, cancellationToken) ?? notFound;
+        notFound = await WorkloadFinder.FindDeploymentErrorAsync(cluster, namespaceName, name, cancellationToken)
+            ?? notFound;
         return await new StatefulSetCopy(cluster, namespaceName, name).CreateNotFoundErrorAsync(
             notFound,
             cancellationToken
@@ -97,7 +98,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     }
 
     /// <summary>Returns the names of the Pods of one set, or of all sets in a namespace.</summary>
-    public async Task<IReadOnlyList<string>> PetNamesAsync(
+    public async Task<IReadOnlyList<string>> ReadPodNamesAsync(
         string namespaceName,
         string? set,
         CancellationToken cancellationToken
@@ -105,7 +106,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     {
         IReadOnlyList<ObservedWorkload> workloads = await FindWorkloadsAsync(namespaceName, set, cancellationToken);
         IReadOnlyList<ObservedPod>[] pods = await Task.WhenAll(
-            workloads.Select(workload => PodsAsync(workload, cancellationToken))
+            workloads.Select(workload => ReadPodsAsync(workload, cancellationToken))
         );
         return [.. pods.SelectMany(static list => list).Select(static pod => pod.Name)];
     }
@@ -117,14 +118,14 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             workload.Namespace,
             workload.Name,
             cancellationToken
-        ) ?? throw NotFound(workload.Namespace, workload.Name);
-        return WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
+        ) ?? throw CreateNotFoundError(workload.Namespace, workload.Name);
+        return WorkloadReader.ParseWorkload(json, workload.Kind) with { Scope = workload.Scope };
     }
 
     /// <summary>Observes a workload that was just read.</summary>
     public async Task<PetSetObservation> ObserveAsync(
         ObservedWorkload workload,
-        ConsulQuestions questions,
+        ConsulReadOptions questions,
         CancellationToken cancellationToken
     )
     {
@@ -134,8 +135,8 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             [],
             questions
         );
-        IReadOnlyList<ObservedPod> pods = await PodsAsync(workload, cancellationToken);
-        IEnumerable<ConsulClient> agents = AskingOrder(pods).Select(pod => cluster.Agent(workload, pod));
+        IReadOnlyList<ObservedPod> pods = await ReadPodsAsync(workload, cancellationToken);
+        IEnumerable<ConsulClient> agents = OrderForQueries(pods).Select(pod => cluster.Agent(workload, pod));
         Task<((ObservedConsul? View, ConsulPetsException? Failure) Answer, ConsulPetsException? Refusal)> consulTask =
             CatchDenialAsync(
                 ConsulObserver.AskAnyAsync(agents, questions, cluster.OnDetail, cancellationToken),
@@ -153,14 +154,14 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             && view is not null
             && pods.Any(pod =>
                 pod is { Running: true, Deleting: false }
-                && ServerMatcher.MemberFor(pod, view.Members) is not { Status: ConsulMemberStatus.Alive }
+                && ServerMatcher.MatchMember(pod, view.Members) is not { Status: ConsulMemberStatus.Alive }
             );
         if (view is not null && questions.EveryAgent)
         {
-            IEnumerable<ConsulClient> otherAgents = AskingOrder(pods)
+            IEnumerable<ConsulClient> otherAgents = OrderForQueries(pods)
                 .Where(pod => pod.Name != view.AnsweredBy)
                 .Select(pod => cluster.Agent(workload, pod));
-            view = await ConsulObserver.AddOthersAsync(
+            view = await ConsulObserver.MergeMembersAsync(
                 view,
                 otherAgents,
                 questions,
@@ -173,20 +174,25 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         {
             view = view with
             {
-                LeavingToLeader = await AskLeaderForLeavingMembersAsync(workload, pods, view, cancellationToken),
+                ReportedAsLeavingByLeader = await AskLeaderForLeavingMembersAsync(
+                    workload,
+                    pods,
+                    view,
+                    cancellationToken
+                ),
             };
         }
 
         bool shouldAskEachServer = questions.EveryServer || canBeIsolated || view is not { HasLeader: true };
         IReadOnlyList<ObservedServer> servers = shouldAskEachServer
-            ? await ServersAsync(workload, pods, cancellationToken)
+            ? await ReadServersAsync(workload, pods, cancellationToken)
             : [];
         string? tokenProblem = cluster.Route?.FindTokenProblem(workload);
-        view = UnknownToken.Explain(view, servers, pods, tokenProblem, cluster.Clock.GetUtcNow());
+        view = UnknownToken.MarkDeniedIfOverdue(view, servers, pods, tokenProblem, cluster.Clock.GetUtcNow());
         string noConsulReason = pods.Count == 0 ? "there are no Pods" : "no Consul server runs yet";
         return new PetSetObservation
         {
-            Taken = cluster.Clock.GetUtcNow(),
+            ObservedAt = cluster.Clock.GetUtcNow(),
             Context = cluster.Api.Connection.Context,
             KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
             Workload = workload,
@@ -195,12 +201,12 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                 workload.ClaimTemplates.Count > 0
                     ? templateClaims
                     : await ReadNamedClaimsAsync(workload, pods, cancellationToken),
-            ClaimsRefusal = FailureOf(claimsRefusal),
+            ClaimsRefusal = ToFailure(claimsRefusal),
             Consul = view,
             Servers = servers,
-            Settings = VisibleSettings.Of(cluster.Api.Connection, workload),
-            ConsulRefusal = FailureOf(consulRefusal),
-            ConsulFailure = FailureOf(failure),
+            Settings = VisibleSettings.CreateDeferred(cluster.Api.Connection, workload),
+            ConsulRefusal = ToFailure(consulRefusal),
+            ConsulFailure = ToFailure(failure),
             TokenProblem = tokenProblem,
             IsTokenWithheld = cluster.Route?.WithholdsToken(workload) == true,
             ConsulProblem = view is null ? (failure ?? consulRefusal)?.Message ?? noConsulReason : null,
@@ -209,7 +215,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
 
     public async Task<PetSetObservation> ObserveAgainAsync(
         ObservedWorkload workload,
-        ConsulQuestions questions,
+        ConsulReadOptions questions,
         CancellationToken cancellationToken
     )
     {
@@ -221,7 +227,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     /// Returns the Pods that run, with the ready ones first, then the oldest, because an agent knows only what happened
     /// since its start.
     /// </summary>
-    public static IEnumerable<ObservedPod> AskingOrder(IReadOnlyList<ObservedPod> pods) =>
+    public static IEnumerable<ObservedPod> OrderForQueries(IReadOnlyList<ObservedPod> pods) =>
         pods.Where(static pod => pod.Running).OrderBy(GetQueryRank).ThenBy(static pod => pod.Started);
 
     private static int GetQueryRank(ObservedPod pod) =>
@@ -233,7 +239,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             _ => 3,
         };
 
-    public async Task<IReadOnlyList<ObservedServer>> ServersAsync(
+    public async Task<IReadOnlyList<ObservedServer>> ReadServersAsync(
         ObservedWorkload workload,
         IReadOnlyList<ObservedPod> pods,
         CancellationToken cancellationToken
@@ -255,7 +261,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     )
     {
         ObservedPod? pod = pods.FirstOrDefault(pod =>
-            pod.Running && ServerMatcher.MemberFor(pod, view.Members)?.NodeId == view.Leader?.Id
+            pod.Running && ServerMatcher.MatchMember(pod, view.Members)?.NodeId == view.Leader?.Id
         );
         if (view.Leader is null || pod is null)
         {
@@ -276,7 +282,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         ];
     }
 
-    public async Task<IReadOnlyList<ObservedPod>> PodsAsync(
+    public async Task<IReadOnlyList<ObservedPod>> ReadPodsAsync(
         ObservedWorkload workload,
         CancellationToken cancellationToken
     )
@@ -293,7 +299,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         return await Task.WhenAll(podsOfSet.Select(ReadPodAsync));
 
         bool BelongsToSet(JsonElement pod) =>
-            WorkloadReader.OwnerUid(pod) is { } ownerUid ? ownerUid == workload.Uid : CanBeAdopted(pod, workload);
+            WorkloadReader.FindOwnerUid(pod) is { } ownerUid ? ownerUid == workload.Uid : CanBeAdopted(pod, workload);
 
         async Task<ObservedPod> ReadPodAsync(JsonElement pod)
         {
@@ -323,7 +329,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     {
         bool hasUnmatchedMember = view.Members.Any(member =>
             member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-            && !pods.Any(pod => ServerMatcher.MemberFor(pod, view.Members) == member)
+            && !pods.Any(pod => ServerMatcher.MatchMember(pod, view.Members) == member)
         );
         bool NeedsIdentification(ObservedPod pod)
         {
@@ -332,7 +338,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                 return false;
             }
 
-            ObservedMember? member = ServerMatcher.MemberFor(pod, view.Members);
+            ObservedMember? member = ServerMatcher.MatchMember(pod, view.Members);
             return member is null ? hasUnmatchedMember : ServerMatcher.NeedsConfirmation(pod, member);
         }
 
@@ -366,7 +372,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     private static async Task<(T Answer, ConsulPetsException? Refusal)> CatchDenialAsync<T>(
         Task<T> call,
         T fallback,
-        ConsulQuestions questions
+        ConsulReadOptions questions
     )
     {
         try
@@ -381,10 +387,10 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     }
 
     [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(failure))]
-    public static ObservedFailure? FailureOf(ConsulPetsException? failure) =>
+    public static ObservedFailure? ToFailure(ConsulPetsException? failure) =>
         failure is null ? null : new ObservedFailure(failure.ErrorId, failure.Message, failure.Advice);
 
-    public static ConsulPetsException NotFound(
+    public static ConsulPetsException CreateNotFoundError(
         string? namespaceName,
         string name,
         IEnumerable<string>? existingNames = null

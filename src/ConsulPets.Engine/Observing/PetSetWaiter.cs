@@ -87,12 +87,13 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
         // Returns why the wait continues. Null if the condition is met.
         async Task<string?> CheckAsync()
         {
-            var questions = new ConsulQuestions(
+            var questions = new ConsulReadOptions(
                 Leader: condition is not null && observation is not null && WaitRules.OnlyGossipCanLag(observation)
             );
             observation = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
             WaitVerdict verdict = evaluate(observation);
-            needsPolling = verdict.OnlyConsul || WaitRules.LooksStuck(observation) || WaitRules.LacksPods(observation);
+            needsPolling =
+                verdict.NeedsPolling || WaitRules.LooksStuck(observation) || WaitRules.LacksPods(observation);
             if (!verdict.IsMet && condition is { } goal)
             {
                 await ThrowIfWaitCannotSucceedAsync(observation, goal);
@@ -100,9 +101,9 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
 
             // The wait continues, because an administrator can raise the quota.
             bool isPodRejected =
-                WaitRules.LacksPods(observation) && causeWatch.Latest is { Kind: CauseKind.PodRejected };
-            rejection = isPodRejected ? causeWatch.Latest : null;
-            leavingServer = condition is null ? null : WaitRules.Leaving(observation);
+                WaitRules.LacksPods(observation) && causeWatch.LatestCause is { Kind: CauseKind.PodRejected };
+            rejection = isPodRejected ? causeWatch.LatestCause : null;
+            leavingServer = condition is null ? null : WaitRules.FindLeavingServer(observation);
             if (verdict.IsMet)
             {
                 return null;
@@ -113,7 +114,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
 
         async Task ThrowIfWaitCannotSucceedAsync(PetSetObservation set, WaitCondition goal)
         {
-            if (WaitRules.FinalAnswer(set) is { } failure)
+            if (WaitRules.FindPermanentAccessError(set) is { } failure)
             {
                 string message = $"'{workload.FullName}' {problem}, and waiting does not help. {failure.Message}";
                 throw new ConsulPetsException(ErrorId.WaitTimedOut, message, failure.Advice, workload.FullName)
@@ -122,10 +123,10 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
                 };
             }
 
-            Cause? cause = await causeWatch.LastingAsync(set, cancellationToken);
+            Cause? cause = await causeWatch.FindPersistentCauseAsync(set, cancellationToken);
             if (cause is not null && WaitRules.Prevents(cause, goal, set))
             {
-                throw CauseWatch.Error(cause, workload, $"{problem}, and waiting does not help");
+                throw CauseWatch.CreateError(cause, workload, $"{problem}, and waiting does not help");
             }
         }
 
@@ -134,7 +135,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             string timeoutProblem = FormattableString.Invariant($"{problem} within {timeout.TotalSeconds:0} seconds");
             if (rejection is not null)
             {
-                return CauseWatch.Error(rejection, workload, timeoutProblem);
+                return CauseWatch.CreateError(rejection, workload, timeoutProblem);
             }
 
             string message = $"'{workload.FullName}' {timeoutProblem}: {reason.TrimEnd('.')}.";

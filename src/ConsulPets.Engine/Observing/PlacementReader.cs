@@ -7,13 +7,13 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal static class PlacementReader
 {
-    public static ObservedUpdate Update(JsonElement workload) =>
+    public static ObservedUpdate ParseUpdateStrategy(JsonElement workload) =>
         new(
             workload.TextOrNull("spec", "updateStrategy", "type") ?? "RollingUpdate",
             workload.TextOrNull("status", "currentRevision")
         );
 
-    public static ObservedPlacement Placement(JsonElement workload)
+    public static ObservedPlacement ParsePlacement(JsonElement workload)
     {
         JsonElement spec = workload.PodSpec();
         Dictionary<string, string> labels = workload.Template().Labels();
@@ -44,7 +44,7 @@ internal static class PlacementReader
         };
     }
 
-    public static ObservedNode Node(JsonElement node)
+    public static ObservedNode ParseNode(JsonElement node)
     {
         Dictionary<string, string> labels = node.Labels();
         string name = node.Name();
@@ -61,9 +61,9 @@ internal static class PlacementReader
     /// <param name="policyVersion">
     /// The API version of the object. An empty selector matches every Pod in v1, and none in v1beta1.
     /// </param>
-    public static ObservedBudget Budget(JsonElement budget, string policyVersion)
+    public static ObservedBudget ParseBudget(JsonElement budget, string policyVersion)
     {
-        LabelSelector? selector = budget.Find("spec", "selector") is { } json ? Selector(json) : null;
+        LabelSelector? selector = budget.Find("spec", "selector") is { } json ? ParseSelector(json) : null;
         return new ObservedBudget(
             budget.Name(),
             selector is { IsEmpty: true } && policyVersion == "v1beta1" ? null : selector,
@@ -104,9 +104,9 @@ internal static class PlacementReader
     }
 
     private static bool SelectsLabels(JsonElement rule, Dictionary<string, string> labels) =>
-        rule.Find("labelSelector") is { } selector && Selector(selector).Matches(labels);
+        rule.Find("labelSelector") is { } selector && ParseSelector(selector).Matches(labels);
 
-    public static LabelSelector Selector(JsonElement selector) =>
+    public static LabelSelector ParseSelector(JsonElement selector) =>
         new(selector.Map("matchLabels"), [.. selector.Items("matchExpressions").Select(ParseRequirement)]);
 
     private static LabelSelector ParseNodeTerm(JsonElement term) =>

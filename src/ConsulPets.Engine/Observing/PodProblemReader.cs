@@ -40,7 +40,7 @@ internal static class PodProblemReader
         );
     }
 
-    public static IEnumerable<ObservedContainer> Containers(JsonElement pod)
+    public static IEnumerable<ObservedContainer> ParseContainers(JsonElement pod)
     {
         string[] kinds = ["initContainer", "container"];
         foreach (string kind in kinds)
@@ -57,7 +57,7 @@ internal static class PodProblemReader
     private static ObservedContainer ParseContainer(JsonElement container, JsonElement status)
     {
         JsonElement? termination = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
-        ContainerEnd? end = ParseTermination(termination ?? default);
+        ContainerTermination? end = ParseTermination(termination ?? default);
 
         // Parsing a quantity loads the client library, which would slow down the first command.
         long? memoryLimit = end is { IsOutOfMemory: true }
@@ -73,7 +73,7 @@ internal static class PodProblemReader
         );
     }
 
-    private static ContainerEnd? ParseTermination(JsonElement termination)
+    private static ContainerTermination? ParseTermination(JsonElement termination)
     {
         if (termination.Time("finishedAt") is not { } finishedAt)
         {
@@ -83,7 +83,13 @@ internal static class PodProblemReader
         DateTimeOffset startedAt = termination.Time("startedAt") ?? finishedAt;
         string reason = termination.Text("reason");
         string? message = reason is "StartError" or "ContainerCannotRun" ? termination.TextOrNull("message") : null;
-        return new ContainerEnd(termination.Count("exitCode"), reason, finishedAt, finishedAt - startedAt, message);
+        return new ContainerTermination(
+            termination.Count("exitCode"),
+            reason,
+            finishedAt,
+            finishedAt - startedAt,
+            message
+        );
     }
 
     private static PodProblem? FindContainerProblem(JsonElement status)

@@ -44,9 +44,9 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
             ["kind"] = "ConfigMap",
             ["metadata"] = new JsonObject
             {
-                ["name"] = $"{NameOf(workload.Name)}-{ComputeHash(data)}",
+                ["name"] = $"{GetInitialName(workload.Name)}-{ComputeHash(data)}",
                 ["namespace"] = workload.Namespace,
-                ["labels"] = PetSetLabels.Json(
+                ["labels"] = PetSetLabels.ToJson(
                     currentMap.Labels().OrderBy(static label => label.Key, StringComparer.Ordinal)
                 ),
             },
@@ -55,22 +55,23 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     }
 
     /// <summary>Returns the name of the ConfigMap of a new set.</summary>
-    public static string NameOf(string set) => $"{set}-server";
+    public static string GetInitialName(string set) => $"{set}-server";
 
     /// <summary>Returns whether a ConfigMap has a name that the module gives to the configuration of a set.</summary>
-    public static bool IsOwn(string name, string set) => name == NameOf(set) || IsFromUpdate(name, set);
+    public static bool IsGeneratedName(string name, string set) =>
+        name == GetInitialName(set) || IsFromUpdate(name, set);
 
     /// <summary>Returns whether an update created the ConfigMap of this name.</summary>
     public static bool IsFromUpdate(string name, string set)
     {
-        string prefix = $"{NameOf(set)}-";
+        string prefix = $"{GetInitialName(set)}-";
         return name.StartsWith(prefix, StringComparison.Ordinal)
             && name.Length == prefix.Length + HashLength
             && name[prefix.Length..].All(char.IsAsciiHexDigitLower);
     }
 
     /// <summary>Returns the set's Pod templates, current and previous, from its ControllerRevisions.</summary>
-    public async Task<IReadOnlyList<JsonElement>> RevisionsAsync(
+    public async Task<IReadOnlyList<JsonElement>> ReadRevisionsAsync(
         ObservedWorkload workload,
         CancellationToken cancellationToken
     )
@@ -82,11 +83,11 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
             null,
             cancellationToken
         );
-        return [.. revisions.Where(revision => WorkloadReader.OwnerUid(revision) == workload.Uid)];
+        return [.. revisions.Where(revision => WorkloadReader.FindOwnerUid(revision) == workload.Uid)];
     }
 
     /// <summary>Returns <c>bootstrap_expect</c> from these ConfigMaps and from the servers' command line.</summary>
-    public async Task<ObservedBootstrap> BootstrapAsync(
+    public async Task<ObservedBootstrap> ReadBootstrapAsync(
         ObservedWorkload workload,
         JsonElement json,
         CancellationToken cancellationToken
@@ -94,8 +95,8 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     {
         IReadOnlyList<JsonElement> maps = await FindAsync(workload, cancellationToken);
         int? argument = BootstrapSettings.ReadArgument(ConsulContainer.Find(json.PodSpec()));
-        IEnumerable<int> changeableValues = Values(maps.Where(CanChange));
-        IEnumerable<int> immutableValues = Values(maps.Where(static map => !CanChange(map)));
+        IEnumerable<int> changeableValues = GetBootstrapValues(maps.Where(CanChange));
+        IEnumerable<int> immutableValues = GetBootstrapValues(maps.Where(static map => !CanChange(map)));
         int? fixedValue = argument ?? immutableValues.Cast<int?>().Min();
         return new ObservedBootstrap([.. changeableValues], fixedValue);
     }
@@ -104,7 +105,7 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     /// Returns the files in the ConfigMaps of a Pod template. If an update has not created one yet, the earlier ones
     /// stand in for it.
     /// </summary>
-    public async Task<IEnumerable<string>> FilesAsync(
+    public async Task<IEnumerable<string>> ReadFilesAsync(
         ObservedWorkload workload,
         JsonElement template,
         CancellationToken cancellationToken
@@ -130,14 +131,14 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     /// Returns when anyone but this module last changed a configuration file that a Pod template mounts. Null if
     /// nothing shows it.
     /// </summary>
-    public async Task<DateTimeOffset?> LastForeignChangeAsync(
+    public async Task<DateTimeOffset?> FindLastExternalChangeAsync(
         ObservedWorkload workload,
         JsonElement template,
         CancellationToken cancellationToken
     )
     {
         IEnumerable<string> names = ConsulContainer
-            .ConfigMaps(template.GetProperty("spec"))
+            .GetConfigMapReferences(template.GetProperty("spec"))
             .Select(static map => map.Text("name"))
             .Distinct();
         JsonElement?[] maps = await Task.WhenAll(
@@ -154,10 +155,10 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     }
 
     // Version 0.1 created immutable ConfigMaps.
-    public static bool CanChange(JsonElement map) => !map.Is("immutable") || PetSetLabels.IsOurs(map);
+    public static bool CanChange(JsonElement map) => !map.Is("immutable") || PetSetLabels.IsManagedByModule(map);
 
     /// <summary>Returns the values of <c>bootstrap_expect</c>.</summary>
-    public static IEnumerable<int> Values(IEnumerable<JsonElement> maps) =>
+    public static IEnumerable<int> GetBootstrapValues(IEnumerable<JsonElement> maps) =>
         maps.SelectMany(static map => map.Map("data").Values).Select(BootstrapSettings.Read).OfType<int>();
 
     private static string ComputeHash(JsonObject data)
@@ -175,7 +176,7 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement> revisions = await RevisionsAsync(workload, cancellationToken);
+        IReadOnlyList<JsonElement> revisions = await ReadRevisionsAsync(workload, cancellationToken);
         var maps = new List<JsonElement>();
         IEnumerable<string> names = revisions
             .SelectMany(static revision => new TemplateReferences(revision.GetProperty("data")).ConfigMaps)

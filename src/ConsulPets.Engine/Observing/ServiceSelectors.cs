@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Observing;
 internal static class ServiceSelectors
 {
     /// <summary>Returns null if the Service has its normal selector.</summary>
-    public static TemporarySelector? Temporary(JsonElement service)
+    public static TemporarySelector? FindTemporary(JsonElement service)
     {
         if (!service.Annotations().ContainsKey(TemporarySelector.Annotation))
         {
@@ -15,7 +15,7 @@ internal static class ServiceSelectors
         }
 
         // Git can have taken over the Service since, and an export for Git selects the label permanently.
-        string[] keys = ManagingTool.Of(service) is null
+        string[] keys = ManagingTool.Identify(service) is null
             ? [TemporarySelector.PodNameLabel, ServiceLabel.Name]
             : [TemporarySelector.PodNameLabel];
         Dictionary<string, string> labels = service
@@ -25,12 +25,13 @@ internal static class ServiceSelectors
         return labels.Count == 0 ? null : new(service.Name(), labels);
     }
 
-    public static Dictionary<string, string> Normal(JsonElement service) => Restored(service).Map("spec", "selector");
+    public static Dictionary<string, string> GetNormal(JsonElement service) =>
+        WithNormalSelector(service).Map("spec", "selector");
 
     /// <summary>Returns the Service with its normal selector.</summary>
-    public static JsonElement Restored(JsonElement service)
+    public static JsonElement WithNormalSelector(JsonElement service)
     {
-        if (Temporary(service) is not { } temporarySelector)
+        if (FindTemporary(service) is not { } temporarySelector)
         {
             return service;
         }

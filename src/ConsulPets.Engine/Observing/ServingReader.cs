@@ -14,16 +14,16 @@ internal sealed class ServingReader(ClusterConnection cluster)
     private readonly Dictionary<PodIdentity, Attempt> lastAttempts = [];
 
     /// <summary>Whether a server must also accept a new connection from another server.</summary>
-    public bool TriesConnections { get; init; }
+    public bool ProbesConnections { get; init; }
 
     /// <summary>How long a server has for the first attempt.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan FirstAttemptTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns the latest results, by the UID of each Pod.</summary>
-    public IReadOnlyDictionary<string, ObservedReads> For(PetSetObservation set) =>
+    public IReadOnlyDictionary<string, ObservedReads> GetResults(PetSetObservation set) =>
         set
-            .Pods.Where(pod => lastAttempts.ContainsKey(PodIdentity.Of(pod)))
-            .ToDictionary(static pod => pod.Uid, pod => lastAttempts[PodIdentity.Of(pod)].Reads);
+            .Pods.Where(pod => lastAttempts.ContainsKey(PodIdentity.FromPod(pod)))
+            .ToDictionary(static pod => pod.Uid, pod => lastAttempts[PodIdentity.FromPod(pod)].Reads);
 
     /// <returns>True if that took so long that the observation is outdated.</returns>
     public async Task<bool> AskAsync(PetSetObservation set, CancellationToken cancellationToken)
@@ -33,7 +33,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
         Attempt[] attempts = await Task.WhenAll(pods.Select(pod => ProbeAsync(set, pod, start, cancellationToken)));
         foreach ((ObservedPod pod, Attempt attempt) in pods.Zip(attempts))
         {
-            lastAttempts[PodIdentity.Of(pod)] = attempt;
+            lastAttempts[PodIdentity.FromPod(pod)] = attempt;
         }
 
         return cluster.Clock.GetUtcNow() - start > SlowResponseTime;
@@ -41,7 +41,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
 
     private bool IsDue(ObservedPod pod, DateTimeOffset now)
     {
-        Attempt? lastAttempt = lastAttempts.GetValueOrDefault(PodIdentity.Of(pod));
+        Attempt? lastAttempt = lastAttempts.GetValueOrDefault(PodIdentity.FromPod(pod));
         return lastAttempt is null || lastAttempt.Next <= now;
     }
 
@@ -53,10 +53,10 @@ internal sealed class ServingReader(ClusterConnection cluster)
     )
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Attempt? lastAttempt = lastAttempts.GetValueOrDefault(PodIdentity.Of(pod));
+        Attempt? lastAttempt = lastAttempts.GetValueOrDefault(PodIdentity.FromPod(pod));
 
         // A distant or busy server gets more time in the second attempt.
-        timeoutSource.CancelAfter(lastAttempt is null ? Patience : Timeout.InfiniteTimeSpan);
+        timeoutSource.CancelAfter(lastAttempt is null ? FirstAttemptTimeout : Timeout.InfiniteTimeSpan);
         ObservedReads reads;
         try
         {
@@ -69,9 +69,9 @@ internal sealed class ServingReader(ClusterConnection cluster)
             reads = new(ReadResult.Silent, "no response");
         }
 
-        if (TriesConnections && reads.Result == ReadResult.Answered)
+        if (ProbesConnections && reads.Result == ReadResult.Answered)
         {
-            string? refusedServer = await ConnectionProbe.RefusedAsync(cluster, set, pod, cancellationToken);
+            string? refusedServer = await ConnectionProbe.FindRefusedServerAsync(cluster, set, pod, cancellationToken);
             if (refusedServer is not null)
             {
                 reads = reads with
@@ -91,7 +91,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
                 + (lastAttempt is null ? PauseAfterSilence : 3 * PauseAfterSilence),
             _ => now,
         };
-        return new(reads with { Lasting = now - since }, since, nextAttemptAt);
+        return new(reads with { Duration = now - since }, since, nextAttemptAt);
     }
 
     /// <param name="Since">When the server first had this result.</param>
@@ -108,7 +108,14 @@ internal sealed class ServingReader(ClusterConnection cluster)
         bool Ready
     )
     {
-        public static PodIdentity Of(ObservedPod pod) =>
-            new(pod.Uid, pod.ContainerId, pod.Revision, pod.Changed?.By, pod.Changed?.IsComplete, pod.Ready);
+        public static PodIdentity FromPod(ObservedPod pod) =>
+            new(
+                pod.Uid,
+                pod.ContainerId,
+                pod.Revision,
+                pod.LastInPlaceChange?.ChangedBy,
+                pod.LastInPlaceChange?.IsComplete,
+                pod.Ready
+            );
     }
 }

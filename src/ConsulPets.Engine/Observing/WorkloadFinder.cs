@@ -29,7 +29,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     }
 
     /// <summary>Returns the error for a workload that does not show that it runs Consul servers.</summary>
-    public static ConsulPetsException NotServers(ObservedWorkload workload, ConsulRole role)
+    public static ConsulPetsException CreateNotServersError(ObservedWorkload workload, ConsulRole role)
     {
         string kind = $"{workload.Kind}";
         ShellCommand labels = $"{PetSetLabels.Component}=server";
@@ -39,7 +39,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         );
         if (role is ConsulRole.None or ConsulRole.Client)
         {
-            return PetSetObserver.NotFound(workload.Namespace, workload.Name);
+            return PetSetObserver.CreateNotFoundError(workload.Namespace, workload.Name);
         }
 
         string verb = role == ConsulRole.Agent ? "runs" : "may run";
@@ -55,7 +55,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     /// Returns the error for a Deployment that runs Consul. Null if there is none, or if it cannot be read, as with the
     /// module's own roles.
     /// </summary>
-    public static async Task<ConsulPetsException?> DeploymentAsync(
+    public static async Task<ConsulPetsException?> FindDeploymentErrorAsync(
         ClusterConnection cluster,
         string namespaceName,
         string name,
@@ -65,12 +65,12 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         JsonElement? json = await cluster.TryAsync($"cannot look for a Deployment '{name}'", () =>
             cluster.Api.FindAsync(KubernetesResource.Deployments, namespaceName, name, cancellationToken)
         );
-        if (json is not { } deployment || ConsulRoles.Of(deployment, PetSetKind.StatefulSet, []) < ConsulRole.Agent)
+        if (json is not { } deployment || ConsulRoles.Detect(deployment, PetSetKind.StatefulSet, []) < ConsulRole.Agent)
         {
             return null;
         }
 
-        string? risk = ConsulSigns.IsDevelopment(ConsulContainer.Find(deployment.PodSpec()))
+        string? risk = ConsulDetector.IsDevelopment(ConsulContainer.Find(deployment.PodSpec()))
             ? " It runs Consul with -dev, so each restart loses all data."
             : null;
 
@@ -104,8 +104,8 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
 
         async Task<(ObservedWorkload Workload, ConsulRole Role)> ClassifyAsync(JsonElement item)
         {
-            ObservedWorkload workload = WorkloadReader.Workload(item, kind);
-            ConsulRole role = ConsulRoles.Of(item, kind, []);
+            ObservedWorkload workload = WorkloadReader.ParseWorkload(item, kind);
+            ConsulRole role = ConsulRoles.Detect(item, kind, []);
             bool isRoleCertain =
                 role is ConsulRole.Server or ConsulRole.Client || (role == ConsulRole.None && name is null);
             if (!isRoleCertain)
@@ -131,12 +131,15 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         // Someone can have written a template with which no server starts. The others still run.
         Task<IReadOnlyList<JsonElement>> revisionsTask = IsRolledOut(item, workload)
             ? Task.FromResult<IReadOnlyList<JsonElement>>([])
-            : ReadIfAllowedAsync(() => new ServerConfigMaps(api).RevisionsAsync(workload, cancellationToken), workload);
+            : ReadIfAllowedAsync(
+                () => new ServerConfigMaps(api).ReadRevisionsAsync(workload, cancellationToken),
+                workload
+            );
         IReadOnlyList<JsonElement> maps = await configMapsTask;
         IEnumerable<JsonElement> templates = (await revisionsTask)
             .Select(static revision => revision.GetProperty("data"))
             .Prepend(item);
-        return templates.Max(template => ConsulRoles.Of(template, workload.Kind, maps));
+        return templates.Max(template => ConsulRoles.Detect(template, workload.Kind, maps));
     }
 
     private async Task<IReadOnlyList<JsonElement>> ReadConfigMapsAsync(
@@ -146,7 +149,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     )
     {
         IEnumerable<string> names = ConsulContainer
-            .ConfigMaps(podSpec)
+            .GetConfigMapReferences(podSpec)
             .Select(static reference => reference.Text("name"))
             .Distinct();
         JsonElement?[] maps = await Task.WhenAll(

@@ -21,12 +21,12 @@ internal static class WorkloadReader
     /// <param name="workload">
     /// A workload that runs Consul servers. <see cref="ConsulRoles"/> decides whether it does.
     /// </param>
-    public static ObservedWorkload Workload(JsonElement workload, PetSetKind kind)
+    public static ObservedWorkload ParseWorkload(JsonElement workload, PetSetKind kind)
     {
         JsonElement podSpec = workload.PodSpec();
         JsonElement container = ConsulContainer.Find(podSpec);
         bool isStatefulSet = kind == PetSetKind.StatefulSet;
-        GitOpsController? controller = GitOpsReader.Marked(workload);
+        GitOpsController? controller = GitOpsReader.FindInMetadata(workload);
         return new ObservedWorkload
         {
             Name = workload.Name(),
@@ -46,19 +46,19 @@ internal static class WorkloadReader
                 workload.TextOrNull("status", "currentRevision") is { } currentRevision
                 && currentRevision == workload.Text("status", "updateRevision"),
             // A set from the output of "helm template" has Helm's labels too.
-            Tool = WasAppliedByModule(workload) ? controller?.Tool : ManagingTool.Of(workload)?.Name,
+            Tool = WasAppliedByModule(workload) ? controller?.Tool : ManagingTool.Identify(workload)?.Name,
             Controller = controller,
             Release = workload.TextOrNull("metadata", "annotations", "meta.helm.sh/release-name"),
             HostNetwork = podSpec.Is("hostNetwork"),
             Image = container.Text("image"),
             Resources = container.Find("resources")?.GetRawText() ?? "{}",
-            SettingsConfigMap = VisibleSettings.ConfigMapOf(podSpec, workload.Name()),
+            SettingsConfigMap = VisibleSettings.FindConfigMapName(podSpec, workload.Name()),
             IsReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
             HasGuard = workload.Find("spec", "template", "metadata", "annotations", ServerStart.Annotation) is not null,
-            EmptiedBy = EmptyingCommand.ContainerIn(podSpec),
-            ChoosesNodeId = EmptyingCommand.ChoosesNodeId(podSpec),
+            EmptiedBy = DataWipeDetector.FindWipingContainer(podSpec),
+            ChoosesNodeId = DataWipeDetector.ChoosesNodeId(podSpec),
             WaitsOnlyForVote = workload.Count("spec", "minReadySeconds") == MinReadySeconds,
-            IsOnDelete = PlacementReader.Update(workload).IsOnDelete,
+            IsOnDelete = PlacementReader.ParseUpdateStrategy(workload).IsOnDelete,
             StartsInOrder = isStatefulSet && workload.Text("spec", "podManagementPolicy") == "OrderedReady",
             ServiceName = workload.TextOrNull("spec", "serviceName"),
             ClaimTemplates = [.. workload.Items("spec", "volumeClaimTemplates").Select(static claim => claim.Name())],
@@ -68,9 +68,9 @@ internal static class WorkloadReader
             TemplateLabels = workload.Template().Labels(),
             Credentials = CredentialLocator.Locate(workload),
             TokenSecret = workload.Annotations().GetValueOrDefault(SecretNames.TokenAnnotation),
-            CAConfigMap = SecretNames.CAConfigMap(workload.Annotations()),
-            Protection = Protection(workload),
-            Protecting = ProtectionGoal.Parse(
+            CAConfigMap = SecretNames.FindCAConfigMap(workload.Annotations()),
+            Protection = ParseProtection(workload),
+            PendingProtection = ProtectionGoal.Parse(
                 workload.TextOrNull("metadata", "annotations", ProtectionGoal.AnnotationName)
             ),
             UpgradeSnapshot = workload.TextOrNull("metadata", "annotations", UpgradeSnapshot.AnnotationName)
@@ -82,10 +82,10 @@ internal static class WorkloadReader
                 workload.Annotations().GetValueOrDefault(OperationAnnotation.Name)
             ),
             HasOperation = workload.Annotations().ContainsKey(OperationAnnotation.Name),
-            Repaired = workload.Annotations().GetValueOrDefault(UnfinishedOperation.RepairAnnotation),
-            IsOurs = PetSetLabels.IsOurs(workload),
+            RepairSurvivor = workload.Annotations().GetValueOrDefault(UnfinishedOperation.RepairAnnotation),
+            IsCreatedByModule = PetSetLabels.IsManagedByModule(workload),
             Created = workload.Created() ?? DateTimeOffset.UtcNow,
-            Changed = workload
+            ChangedAt = workload
                 .Items("metadata", "managedFields")
                 .Where(static entry => entry.Find("fieldsV1", "f:spec") is not null)
                 .Max(static entry => entry.Time("time")),
@@ -97,7 +97,7 @@ internal static class WorkloadReader
     }
 
     /// <param name="owner">A workload, or the data of a revision.</param>
-    public static ProtectionStages? Protection(JsonElement owner) =>
+    public static ProtectionStages? ParseProtection(JsonElement owner) =>
         ProtectionStages.Parse(
             owner.TextOrNull("spec", "template", "metadata", "annotations", ProtectionStages.AnnotationName)
         );
@@ -118,7 +118,7 @@ internal static class WorkloadReader
         bool isDeleting = pod.IsDeleting();
         (string phase, string? detail) = DescribePhase(pod, status, isDeleting);
         (string? dataFolder, string? dataClaim) = FindDataVolume(pod, container);
-        var ports = ApiPorts.Of(container);
+        var ports = ApiPorts.FromContainer(container);
         JsonElement readyCondition = pod.Items("status", "conditions")
             .FirstOrDefault(static condition => condition.Text("type") == "Ready");
         return new ObservedPod
@@ -130,7 +130,7 @@ internal static class WorkloadReader
             Problem = isDeleting ? null : PodProblemReader.Read(pod),
             Ready = !isDeleting && readyCondition.Text("status") == "True",
             ReadyChanged = readyCondition.Time("lastTransitionTime"),
-            Containers = [.. PodProblemReader.Containers(pod)],
+            Containers = [.. PodProblemReader.ParseContainers(pod)],
             Running = status?.Find("state", "running") is not null,
             Deleting = isDeleting,
             DeletionDue = pod.Time("metadata", "deletionTimestamp"),
@@ -140,10 +140,10 @@ internal static class WorkloadReader
             LastStopped = status?.Time("lastState", "terminated", "finishedAt"),
             ContainerId = status?.Text("containerID") ?? string.Empty,
             StartedImage = $"{status?.Text("image")} {status?.Text("imageID")}",
-            Restarted = OperationAnnotation.TryRead<InPlaceRestart>(
+            LastInPlaceRestart = OperationAnnotation.TryRead<InPlaceRestart>(
                 pod.TextOrNull("metadata", "annotations", InPlaceRestart.AnnotationName)
             ),
-            Changed = OperationAnnotation.TryRead<InPlaceChange>(
+            LastInPlaceChange = OperationAnnotation.TryRead<InPlaceChange>(
                 pod.TextOrNull("metadata", "annotations", InPlaceChange.AnnotationName)
             ),
             ResourcesChanged = pod.Items("metadata", "managedFields")
@@ -154,15 +154,15 @@ internal static class WorkloadReader
             Addresses = [.. pod.Items("status", "podIPs").Select(static address => address.Text("ip"))],
             Image = container.Text("image"),
             Container = containerName,
-            MemoryLimit = ConsulContainer.MemoryLimitOf(pod, container, status),
+            MemoryLimit = ConsulContainer.FindMemoryLimit(pod, container, status),
             HasGuard = pod.Find("metadata", "annotations", ServerStart.Annotation) is not null,
             DataFolder = dataFolder ?? PetSetVolumes.DataFolder,
             DataClaim = dataClaim,
             KeepsData = container.ValueKind != JsonValueKind.Object || KeepsData(pod, container),
             HasTemporaryFolder = HasTemporaryDataFolder(pod, container),
             Revision = pod.Labels().GetValueOrDefault("controller-revision-hash"),
-            IsLabeledInside = pod.Labels().GetValueOrDefault(ServiceLabel.Name) is { } label
-                ? label == ServiceLabel.Inside
+            HasServingLabel = pod.Labels().GetValueOrDefault(ServiceLabel.Name) is { } label
+                ? label == ServiceLabel.ServingValue
                 : null,
             IsOutsideService = pod.Annotations().ContainsKey(ServiceLabel.OutsideAnnotation),
             Claims =
@@ -182,10 +182,10 @@ internal static class WorkloadReader
         };
     }
 
-    public static ObservedClaim Claim(JsonElement claim, ObservedWorkload workload) =>
-        Claim(claim, workload.Name, workload.ClaimTemplates);
+    public static ObservedClaim ParseClaim(JsonElement claim, ObservedWorkload workload) =>
+        ParseClaim(claim, workload.Name, workload.ClaimTemplates);
 
-    public static ObservedClaim Claim(JsonElement claim, string set, IReadOnlyList<string> templates)
+    public static ObservedClaim ParseClaim(JsonElement claim, string set, IReadOnlyList<string> templates)
     {
         string name = claim.Name();
         return new ObservedClaim(
@@ -211,24 +211,24 @@ internal static class WorkloadReader
     public static bool IsTemporary(JsonElement volume) =>
         TemporaryVolumeKinds.Any(kind => volume.Find(kind) is not null);
 
-    public static string? OwnerUid(JsonElement item) =>
+    public static string? FindOwnerUid(JsonElement item) =>
         item.Owners()
             .Where(static owner => owner.Is("controller"))
             .Select(static owner => owner.TextOrNull("uid"))
             .FirstOrDefault();
 
     // The Pod does not show a folder from a configuration file. Then the first mounted claim has the data.
-    private static (string? Folder, string? Claim) FindDataVolume(JsonElement pod, JsonElement container)
+    private static (string? Folder, string? ParseClaim) FindDataVolume(JsonElement pod, JsonElement container)
     {
-        string? folder = DataFolder.Of(container, []);
-        (string Folder, string Claim)[] claims =
+        string? folder = DataFolder.Find(container, []);
+        (string Folder, string ParseClaim)[] claims =
         [
             .. from mount in container.Items("volumeMounts")
             join volume in pod.Items("spec", "volumes") on mount.Text("name") equals volume.Text("name")
             where volume.Find("persistentVolumeClaim") is not null
             select (mount.Text("mountPath"), volume.Text("persistentVolumeClaim", "claimName")),
         ];
-        string? dataMountPath = folder is null ? null : DataFolder.Mount(container, folder)?.Text("mountPath");
+        string? dataMountPath = folder is null ? null : DataFolder.FindMount(container, folder)?.Text("mountPath");
         foreach ((string mountPath, string claim) in claims)
         {
             if (mountPath == dataMountPath)
@@ -252,12 +252,12 @@ internal static class WorkloadReader
     // folder can have a volume of its own.
     private static bool HasTemporaryDataFolder(JsonElement pod, JsonElement container)
     {
-        if (!ImageReference.Parse(container.Text("image")).IsConsul || DataFolder.Of(container, []) is not { } folder)
+        if (!ImageReference.Parse(container.Text("image")).IsConsul || DataFolder.Find(container, []) is not { } folder)
         {
             return false;
         }
 
-        string? name = DataFolder.Mount(container, $"{folder}/raft")?.Text("name");
+        string? name = DataFolder.FindMount(container, $"{folder}/raft")?.Text("name");
         return name is null
             || pod.Items("spec", "volumes").Any(volume => volume.Text("name") == name && IsTemporary(volume));
     }
@@ -283,7 +283,11 @@ internal static class WorkloadReader
     }
 
     // Returns the reason why the container waits, which is more useful than the phase.
-    private static (string Phase, string? Detail) DescribePhase(JsonElement pod, JsonElement? status, bool isDeleting)
+    private static (string DescribePhase, string? Detail) DescribePhase(
+        JsonElement pod,
+        JsonElement? status,
+        bool isDeleting
+    )
     {
         if (isDeleting)
         {

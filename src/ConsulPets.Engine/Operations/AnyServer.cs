@@ -7,10 +7,10 @@ internal sealed class AnyServer(ClusterConnection cluster, PetSetObservation set
 {
     public async Task<bool> WriteAsync(Func<ConsulClient, Task<bool>> write)
     {
-        ObservedPod firstPod = ReadOrder.Responding(set);
+        ObservedPod firstPod = ReadOrder.GetRespondingPod(set);
         var remainingPods = new Queue<ObservedPod>([
             firstPod,
-            .. ReadOrder.Healthy(set).Where(pod => pod.Uid != firstPod.Uid),
+            .. ReadOrder.GetHealthyPods(set).Where(pod => pod.Uid != firstPod.Uid),
         ]);
         while (true)
         {

@@ -62,7 +62,7 @@ internal sealed partial class DependentReader(ClusterConnection cluster)
     {
         JsonElement template = (await cluster.GetAsync(workload, cancellationToken)).Template();
         JsonElement container = ConsulContainer.Find(template.GetProperty("spec"));
-        IEnumerable<string> files = await new ServerConfigMaps(cluster.Api).FilesAsync(
+        IEnumerable<string> files = await new ServerConfigMaps(cluster.Api).ReadFilesAsync(
             workload,
             template,
             cancellationToken

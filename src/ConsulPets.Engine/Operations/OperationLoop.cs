@@ -285,10 +285,10 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
     private async Task ThrowIfBlockedAsync(OperationObservation observation, CancellationToken cancellationToken)
     {
-        Cause? cause = await causeWatch.LastingAsync(observation.Set, cancellationToken);
+        Cause? cause = await causeWatch.FindPersistentCauseAsync(observation.Set, cancellationToken);
         if (cause is not null && new OperationView(operation, observation).IsPreventedBy(cause))
         {
-            throw CauseWatch.Error(cause, workload, "cannot complete the operation");
+            throw CauseWatch.CreateError(cause, workload, "cannot complete the operation");
         }
     }
 
@@ -351,15 +351,15 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     }
 
     private bool ShouldRetryRefusal(PlanRefusal refusal, PetSetObservation set) =>
-        WaitRules.CanPassSoon(refusal, set)
-        && cluster.Clock.GetElapsedTime(refusedSince!.Value) < PetSetObserver.LongestRecovery;
+        WaitRules.IsTransientRefusal(refusal, set)
+        && cluster.Clock.GetElapsedTime(refusedSince!.Value) < PetSetObserver.RecoveryTimeout;
 
     // A short timeout shortens the wait, because scripts expect DisruptionBudgetExceeded and not WaitTimedOut.
     private bool ShouldWaitForBudget(PetSetObservation set)
     {
         budgetRefusedSince ??= cluster.Clock.GetTimestamp();
         TimeSpan waitTime = cluster.Clock.GetElapsedTime(budgetRefusedSince.Value);
-        return WaitRules.BudgetCanLag(set) && waitTime < WaitRules.LongestBudgetLag && waitTime < timeout / 2;
+        return WaitRules.BudgetCanLag(set) && waitTime < WaitRules.MaxBudgetLag && waitTime < timeout / 2;
     }
 
     // Returns whether a retry can succeed. A restart of named servers does not wait for a disruption budget, because

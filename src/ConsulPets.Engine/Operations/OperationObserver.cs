@@ -17,8 +17,8 @@ internal sealed class OperationObserver(
     private const int MinGracePeriodSeconds = 15;
 
     // Operations that remove dead servers need the view of every agent.
-    private static readonly ConsulQuestions AskEveryAgent = new(EveryAgent: true, Leader: true);
-    private static readonly ConsulQuestions AskLeader = new(Leader: true);
+    private static readonly ConsulReadOptions AskEveryAgent = new(EveryAgent: true, Leader: true);
+    private static readonly ConsulReadOptions AskLeader = new(Leader: true);
 
     private readonly NeighborFinder neighborFinder = new(cluster);
     private readonly DataComparer comparer = sharedComparer ?? new(cluster);
@@ -58,7 +58,7 @@ internal sealed class OperationObserver(
         ServingReader? servingReader = null;
         if (planHistory is not null && ServingGate.IsNeeded(operation))
         {
-            servingReader = new ServingReader(cluster) { TriesConnections = operation.LimitsConnections };
+            servingReader = new ServingReader(cluster) { ProbesConnections = operation.LimitsConnections };
         }
 
         return new OperationObserver(cluster, operation.Kind, comparer)
@@ -104,7 +104,7 @@ internal sealed class OperationObserver(
         return (
             WithProbeResults(observation) with
             {
-                Data = shouldCompare ? comparer.For(observation.Set) : null,
+                Data = shouldCompare ? comparer.GetResult(observation.Set) : null,
             },
             resourceVersion
         );
@@ -118,7 +118,11 @@ internal sealed class OperationObserver(
         }
 
         var view = new OperationView(Operation!, observation);
-        return observation with { Reads = ServingReader.For(observation.Set), WriteTrials = writeTester.For(view) };
+        return observation with
+        {
+            Reads = ServingReader.GetResults(observation.Set),
+            WriteTrials = writeTester.For(view),
+        };
     }
 
     private async Task<(OperationObservation Observation, string Version)> ReadAsync(
@@ -133,7 +137,10 @@ internal sealed class OperationObserver(
         using var readAhead = new ReadAhead(History, cancellationToken);
         Task<TemporarySelector?> selectorTask = new ClientServices(cluster, workload).TemporaryAsync(cancellationToken);
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
-        ObservedWorkload currentWorkload = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
+        ObservedWorkload currentWorkload = WorkloadReader.ParseWorkload(json, workload.Kind) with
+        {
+            Scope = workload.Scope,
+        };
         string target = workload.FullName;
         if (currentWorkload.Uid != workload.Uid)
         {
@@ -150,7 +157,7 @@ internal sealed class OperationObserver(
             ChooseQuestions(currentWorkload),
             cancellationToken
         );
-        set = await neighborFinder.AddAsync(set, cancellationToken);
+        set = await neighborFinder.AddNeighborsAsync(set, cancellationToken);
         recentObservations.Add(set);
         PetSetObservation? confirmingObservation = FindEarlierObservation(set, OperationView.ConfirmationInterval);
         if (confirmingObservation is not null)
@@ -167,14 +174,18 @@ internal sealed class OperationObserver(
             Selector = await selectorTask,
             Following = InPlaceReturn.Following(FindEarlierObservation(set, InPlaceReturn.Interval), set),
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
-            TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),
-            OnDelete = PlacementReader.Update(json).IsOnDelete,
+            TemplateHash = OperationAnnotation.ComputeHash(json.GetProperty("spec").GetProperty("template")),
+            OnDelete = PlacementReader.ParseUpdateStrategy(json).IsOnDelete,
             PartitionBeforePause = RolloutPause.FindPreviousPartition(json),
             Autopilot = await ReadAutopilotAsync(set, cancellationToken),
             State = OperationAnnotation.Read(json.Annotations(), workload.Kind, target),
             Bootstrap =
                 kind == OperationKind.Resize
-                    ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(currentWorkload, json, cancellationToken)
+                    ? await new ServerConfigMaps(cluster.Api).ReadBootstrapAsync(
+                        currentWorkload,
+                        json,
+                        cancellationToken
+                    )
                     : new([], null),
             LeavesOnTerminate = NeedsLeaveSetting(currentWorkload)
                 ? await DoAllLeaveOnTerminateAsync(set, json, cancellationToken)
@@ -189,12 +200,12 @@ internal sealed class OperationObserver(
         return (observation, json.ResourceVersion());
     }
 
-    private ConsulQuestions ChooseQuestions(ObservedWorkload workload)
+    private ConsulReadOptions ChooseQuestions(ObservedWorkload workload)
     {
         bool removesDeadServers =
             workload.Kind == PetSetKind.DaemonSet
             || kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume or OperationKind.Reset;
-        ConsulQuestions questions = removesDeadServers ? AskEveryAgent : AskLeader;
+        ConsulReadOptions questions = removesDeadServers ? AskEveryAgent : AskLeader;
         return questions with { EveryServer = IsRestartingInPlace() };
     }
 
@@ -206,7 +217,7 @@ internal sealed class OperationObserver(
         }
 
         PetSetObservation lastObservation = recentObservations[^1];
-        return lastObservation.Pods.Any(pod => pod.WasSignaledLately(lastObservation.Taken));
+        return lastObservation.Pods.Any(pod => pod.WasSignaledRecently(lastObservation.ObservedAt));
     }
 
     private bool NeedsLeaveSetting(ObservedWorkload workload) =>
@@ -217,7 +228,7 @@ internal sealed class OperationObserver(
 
     private async Task<PetSetObservation> ObserveSetAsync(
         ObservedWorkload workload,
-        ConsulQuestions questions,
+        ConsulReadOptions questions,
         CancellationToken cancellationToken
     )
     {
@@ -246,7 +257,7 @@ internal sealed class OperationObserver(
             return false;
         }
 
-        return cluster.Clock.GetUtcNow() - recentObservations[^1].Taken < UnknownToken.LongestDelay;
+        return cluster.Clock.GetUtcNow() - recentObservations[^1].ObservedAt < UnknownToken.MaxReplicationDelay;
     }
 
     private async Task<IReadOnlyDictionary<string, ServerUpdate>> ReadUpdatesAsync(
@@ -257,7 +268,7 @@ internal sealed class OperationObserver(
     {
         if (recentObservations.LastOrDefault()?.Pods is not { } pods)
         {
-            pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+            pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
             reader.ForgetChanged(pods);
         }
 
@@ -266,7 +277,7 @@ internal sealed class OperationObserver(
 
     // Returns the latest observation that is old enough.
     private PetSetObservation? FindEarlierObservation(PetSetObservation set, TimeSpan minAge) =>
-        recentObservations.LastOrDefault(observation => set.Taken - observation.Taken >= minAge);
+        recentObservations.LastOrDefault(observation => set.ObservedAt - observation.ObservedAt >= minAge);
 
     // Each agent is asked once, because servers can have different configurations during an update. Returns null if an
     // agent does not respond.

@@ -64,6 +64,6 @@ internal sealed partial class OperationWriter
         return true;
 
         bool IsLeaderOrRespondingServer(ObservedMember member) =>
-            member.NodeId == consul.Leader?.Id || new ServerMatcher(set).Pod(member)?.Name == consul.AnsweredBy;
+            member.NodeId == consul.Leader?.Id || new ServerMatcher(set).FindPod(member)?.Name == consul.AnsweredBy;
     }
 }

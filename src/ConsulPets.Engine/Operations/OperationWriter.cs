@@ -297,7 +297,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
             patch["metadata"]!["annotations"]![UpgradeSnapshot.AnnotationName] = OperationAnnotation.Write(snapshot);
         }
 
-        string plannedHash = step.State?.Written.TemplateHash ?? observation.TemplateHash;
+        string plannedHash = step.State?.WrittenShape.TemplateHash ?? observation.TemplateHash;
         return new WorkloadWriter(cluster, workload).PatchAsync(patch, plannedHash, cancellationToken);
     }
 
@@ -309,7 +309,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
     {
         ObservedWorkload workload = observation.Set.Workload;
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
-        IEnumerable<string> addedClaimUids = step.State!.Accepted.Except(observation.State!.Accepted);
+        IEnumerable<string> addedClaimUids = step.State!.AcceptedClaims.Except(observation.State!.AcceptedClaims);
         IEnumerable<ObservedClaim> claims = observation.Set.Claims.Where(claim => addedClaimUids.Contains(claim.Uid));
         await new VolumeAccepter(cluster).AcceptAsync(
             workload.Namespace,

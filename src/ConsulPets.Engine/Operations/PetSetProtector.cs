@@ -42,7 +42,7 @@ internal sealed class PetSetProtector(
             plan.Add(new ConsulPetStep("check the ACLs of", workload.Name, "so that nobody else can bootstrap them"));
         }
 
-        if (plan.Count == 0 && observation.Set.Workload.Protecting is not null)
+        if (plan.Count == 0 && observation.Set.Workload.PendingProtection is not null)
         {
             plan.Add(
                 new ConsulPetStep(
@@ -95,7 +95,7 @@ internal sealed class PetSetProtector(
             ProtectionStages? nextStages = rollouts.Count > 0 ? rollouts[0] : null;
 
             // Between two rollouts, nothing else shows that the command is not complete.
-            if (nextStages is not null && observation.Set.Workload.Protecting?.Arguments != goal)
+            if (nextStages is not null && observation.Set.Workload.PendingProtection?.Arguments != goal)
             {
                 await cluster.AnnotateAsync(
                     workload,
@@ -124,9 +124,9 @@ internal sealed class PetSetProtector(
                 objects
             ) with
             {
-                Security = stages.AddedBy(nextStages),
+                Security = stages.GetAddedFeatures(nextStages),
             };
-            if (specification.Security.IsAny)
+            if (specification.Security.HasAnyFeature)
             {
                 await AddSecretsAsync(specification, leaseToken);
             }
@@ -162,7 +162,10 @@ internal sealed class PetSetProtector(
         (ProtectionObservation Observation, PetSetObjects Objects) result = await cluster.Observer.RepeatAsync(
             () => ReadAsync(cancellationToken),
             attempt =>
-                WaitRules.CanPassSoon(ProtectionPlanner.Refusal(request, attempt.Observation), attempt.Observation.Set),
+                WaitRules.IsTransientRefusal(
+                    ProtectionPlanner.Refusal(request, attempt.Observation),
+                    attempt.Observation.Set
+                ),
             cancellationToken
         );
         ProtectionPlanner.Refusal(request, result.Observation)?.Throw(workload.FullName);
@@ -191,7 +194,7 @@ internal sealed class PetSetProtector(
         ObservedWorkload currentWorkload = settledSet.Workload;
         PetSetObservation set = await cluster.Observer.ObserveAsync(
             currentWorkload,
-            new ConsulQuestions(Wan: true),
+            new ConsulReadOptions(Wan: true),
             cancellationToken
         );
         JsonObject configuration = ServerConfigText.Parse(configMap.Json.Text("data", ServerConfigMaps.File));
@@ -201,14 +204,14 @@ internal sealed class PetSetProtector(
             SecretNames.ServerSecrets(workload.Name),
             cancellationToken
         );
-        bool hasGossipKey = SecretData.Configuration(secret ?? default)["encrypt"] is not null;
-        bool hasTls = currentWorkload.CAConfigMap is not null && ApiPorts.Of(container).Tls is not null;
+        bool hasGossipKey = SecretData.ParseConfiguration(secret ?? default)["encrypt"] is not null;
+        bool hasTls = currentWorkload.CAConfigMap is not null && ApiPorts.FromContainer(container).Tls is not null;
         bool hasAcls =
             currentWorkload.TokenSecret is not null
             && ServerConfiguration.Find(configuration, "acl.enabled")?.ToString() == "true";
         bool loadsSecrets = container.Texts("args").Contains(PodTemplate.SecretsArgument);
         PetSetSecurity security = loadsSecrets ? new PetSetSecurity(hasGossipKey, hasTls, hasAcls) : default;
-        ProtectionStages stages = currentWorkload.Protection ?? ProtectionStages.Of(security);
+        ProtectionStages stages = currentWorkload.Protection ?? ProtectionStages.Create(security);
 
         List<string> conflicts = [.. ProtectionSettings.FindConflicts(configuration, stages, request.Features)];
         List<SecurityFeature> pendingFeatures =

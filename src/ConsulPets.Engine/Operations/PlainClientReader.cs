@@ -26,7 +26,7 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
             );
         }
 
-        if (stages.Pending.Contains(SecurityFeature.Tls))
+        if (stages.PendingFeatures.Contains(SecurityFeature.Tls))
         {
             await AddLineAsync("Recent connections to port 8500 (including the connection of this command)", () =>
                 ReadAllClientAddressesAsync(cancellationToken)
@@ -85,7 +85,7 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
     )
     {
         string output = await cluster
-            .CommandIn(set.Workload, pod)
+            .CreatePodCommand(set.Workload, pod)
             .ReadAsync(["/bin/sh", "-c", "cat /proc/net/tcp*"], cancellationToken);
         return Callers(output, pod.PodIP);
     }

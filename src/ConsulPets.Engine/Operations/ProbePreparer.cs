@@ -134,7 +134,7 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
             ?? default;
         return secret
             .Map("data")
-            .Keys.ToDictionary(static file => file, file => SecretData.Entry(secret, file) ?? string.Empty);
+            .Keys.ToDictionary(static file => file, file => SecretData.FindEntry(secret, file) ?? string.Empty);
     }
 
     [GeneratedRegex("""agent_(master|recovery)" *: *"[^"]""", RegexOptions.CultureInvariant)]

@@ -22,7 +22,7 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? newCon
         JsonObject owner = new() { ["spec"] = new JsonObject { ["template"] = JsonObject.Create(template) } };
         var templateReferences = new TemplateReferences(JsonSerializer.SerializeToElement(owner));
         IEnumerable<IGrouping<(KubernetesResource, string), RequiredEntry>> references = templateReferences
-            .Required.Where(reference =>
+            .RequiredEntries.Where(reference =>
                 reference.Resource != KubernetesResource.ConfigMaps || reference.Name != newConfigMapName
             )
             .GroupBy(static reference => (reference.Resource, reference.Name));

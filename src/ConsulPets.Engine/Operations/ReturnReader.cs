@@ -69,7 +69,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
                 GetDesiredTemplate(workloadJson),
                 cancellationToken
             ),
-            CheckNodesAsync(set, PlacementReader.Placement(workloadJson), cancellationToken)
+            CheckNodesAsync(set, PlacementReader.ParsePlacement(workloadJson), cancellationToken)
         );
         return StartGuard.CheckScriptExists(set.Workload, GetDesiredTemplate(workloadJson))
             ?? refusals.OfType<PlanRefusal>().FirstOrDefault();
@@ -140,7 +140,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
             set,
             operation.Replicas.Value,
             placement,
-            [.. nodes.Select(PlacementReader.Node)]
+            [.. nodes.Select(PlacementReader.ParseNode)]
         );
     }
 
@@ -199,7 +199,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
             null,
             cancellationToken
         );
-        JsonElement[] serverPods = [.. pods.Where(pod => WorkloadReader.OwnerUid(pod) == workload.Uid)];
+        JsonElement[] serverPods = [.. pods.Where(pod => WorkloadReader.FindOwnerUid(pod) == workload.Uid)];
         return
         [
             .. excesses.Select(excess => new QuotaUse(

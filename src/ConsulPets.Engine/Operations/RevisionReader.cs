@@ -55,7 +55,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         string[] DescribeChanges(StoredRevision? before, StoredRevision after) =>
             before is null
                 ? []
-                : [.. SetupDifference.Between(setups[before], setups[after]).Select(static change => $"{change}")];
+                : [.. SetupDifference.FindBetween(setups[before], setups[after]).Select(static change => $"{change}")];
 
         static StoredRevision ParseStoredRevision(JsonElement json)
         {
@@ -79,12 +79,12 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     /// <summary>Returns whether the set had an image before the one that its servers run.</summary>
     public async Task<bool> HasRunAsync(string image, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         HashSet<string?> runningRevisions =
         [
             .. pods.Where(pod => pod.Image != image).Select(static pod => pod.Revision),
         ];
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
             workload,
             cancellationToken
         );
@@ -168,7 +168,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     )
     {
         var revisions = new List<(JsonElement, ServerSetup)>();
-        IReadOnlyList<JsonElement> allRevisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+        IReadOnlyList<JsonElement> allRevisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
             workload,
             cancellationToken
         );
@@ -191,7 +191,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         string? name = PodTemplateEditor
             .GetRequiredConfigMaps(template)
             .FirstOrDefault(mapName =>
-                configurations.ContainsKey(mapName) || ServerConfigMaps.IsOwn(mapName, workload.Name)
+                configurations.ContainsKey(mapName) || ServerConfigMaps.IsGeneratedName(mapName, workload.Name)
             );
         if (name is null)
         {

@@ -183,14 +183,14 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         );
         JsonElement workloadJson = await ReadWorkloadAsync(workload, cancellationToken);
         string target = workload.FullName;
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(api).RevisionsAsync(
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(api).ReadRevisionsAsync(
             workload,
             cancellationToken
         );
         (ObservedRevision? targetRevision, PlanRefusal? refusal) = RollbackRevision.Of(
             observation,
             OperationAnnotation.Read(workloadJson.Annotations(), workload.Kind, target),
-            OperationAnnotation.HashOf(workloadJson.GetProperty("spec").GetProperty("template")),
+            OperationAnnotation.ComputeHash(workloadJson.GetProperty("spec").GetProperty("template")),
             [.. revisions.Select(Revision)],
             revision
         );
@@ -204,7 +204,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             from candidate in revisions
             where Revision(candidate).Number >= targetRevision.Number
             orderby Revision(candidate).Number
-            select WorkloadReader.Protection(candidate.GetProperty("data"));
+            select WorkloadReader.ParseProtection(candidate.GetProperty("data"));
         bool isRevisionInUse = observation.Pods.Any(pod => pod.Revision == targetRevision.PodRevision);
         ProtectionPlanner.UndoRefusal(observation.Workload, [.. stages], isRevisionInUse)?.Throw(target);
 
@@ -245,7 +245,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         IReadOnlyList<JsonElement> maps = await api.ListAsync(
             KubernetesResource.ConfigMaps,
             workload.Namespace,
-            PetSetLabels.OfAllSets,
+            PetSetLabels.AllSetsSelector,
             null,
             cancellationToken
         );
@@ -267,7 +267,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             null,
             cancellationToken
         );
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(api).RevisionsAsync(
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(api).ReadRevisionsAsync(
             workload,
             cancellationToken
         );
@@ -324,7 +324,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         }
 
         JsonElement result = patchedWorkload.GetProperty("spec").GetProperty("template");
-        return new PreparedTemplate(patch, OperationAnnotation.HashOf(result), configMap)
+        return new PreparedTemplate(patch, OperationAnnotation.ComputeHash(result), configMap)
         {
             Template = result,
             Mutation = mutation,
@@ -332,7 +332,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                 GetVolumesWithoutGuard(Template(workloadJson)),
                 GetVolumesWithoutGuard(Template(patchedWorkload))
             ),
-            ReplacedHash = OperationAnnotation.HashOf(workloadJson.Template()),
+            ReplacedHash = OperationAnnotation.ComputeHash(workloadJson.Template()),
             Backups = await new BackupScheduler(cluster, workload).PlanCronJobUpdateAsync(
                 workloadJson.Template(),
                 result,
@@ -381,7 +381,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                 action = HelmValues.DescribeExtraConfigChange(extraConfig, serverConfig);
             }
 
-            if (PetSetLabels.IsOurs(map) && map.Find("data", ServerConfigMaps.File) is not null)
+            if (PetSetLabels.IsManagedByModule(map) && map.Find("data", ServerConfigMaps.File) is not null)
             {
                 ExpectedObjects.CheckSettings(
                     workload,

@@ -31,7 +31,7 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
     {
         string? image = await cluster.TryAsync("cannot read the image of the servers", async () =>
         {
-            IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+            IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
             return StoppedData.ImageOf(pods) ?? await BeforeSuspensionAsync(workload, cancellationToken);
         });
         if (image is not null)
@@ -76,13 +76,13 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
             return null;
         }
 
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
             workload,
             cancellationToken
         );
         return revisions
             .Select(static revision => revision.GetProperty("data"))
-            .Where(data => ComputeTemplateHash(data.Template()) == state.Written.TemplateHash)
+            .Where(data => ComputeTemplateHash(data.Template()) == state.WrittenShape.TemplateHash)
             .Select(static data => ConsulContainer.Find(data.PodSpec()).Text("image"))
             .FirstOrDefault();
     }
@@ -95,7 +95,7 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
     {
         JsonObject template = JsonObject.Create(storedTemplate)!;
         template.Remove("$patch");
-        return OperationAnnotation.HashOf(JsonSerializer.SerializeToElement(template));
+        return OperationAnnotation.ComputeHash(JsonSerializer.SerializeToElement(template));
     }
 
     private Task<bool> WriteAsync(string claim, string image, CancellationToken cancellationToken)

@@ -12,14 +12,14 @@ internal sealed class WriteTester(ClusterConnection cluster)
     private readonly ConcurrentDictionary<ServerIdentity, Attempt> attempts = new();
 
     /// <summary>Returns the results that still apply, by the UID of each Pod.</summary>
-    public IReadOnlyDictionary<string, WriteTrial> For(OperationView view)
+    public IReadOnlyDictionary<string, WriteProbeResult> For(OperationView view)
     {
-        var probes = new Dictionary<string, WriteTrial>();
+        var probes = new Dictionary<string, WriteProbeResult>();
         foreach (ObservedPod pod in view.Pets)
         {
             if (FindValidAttempt(view, pod) is { } attempt)
             {
-                probes[pod.Uid] = attempt.Trial with { Lasting = attempt.Last - attempt.First };
+                probes[pod.Uid] = attempt.Trial with { Duration = attempt.Last - attempt.First };
             }
         }
 
@@ -42,17 +42,17 @@ internal sealed class WriteTester(ClusterConnection cluster)
     private async Task ProbeServerAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)
     {
         ServerIdentity? leader = FindLeader(view);
-        WriteTrial? leaderProbe = null;
+        WriteProbeResult? leaderProbe = null;
         if (leader is not null && !view.IsLeader(pod))
         {
             leaderProbe = attempts.GetValueOrDefault(leader)?.Trial;
         }
 
-        WriteTrial probe;
+        WriteProbeResult probe;
         if (leaderProbe is { HasZeroRate: true, Lockout: null })
         {
             // A follower would hold the request for seconds, and then return the leader's error.
-            probe = new WriteTrial([
+            probe = new WriteProbeResult([
                 .. leaderProbe.Writes.Select(static write => write with { Result = WriteResult.Failed }),
             ]);
         }
@@ -61,7 +61,7 @@ internal sealed class WriteTester(ClusterConnection cluster)
             probe = await SendAsync(view, pod, cancellationToken);
         }
 
-        foreach (TriedWrite write in probe.Writes.Where(static write => write.Result != WriteResult.Works))
+        foreach (ProbedWrite write in probe.Writes.Where(static write => write.Result != WriteResult.Works))
         {
             cluster.OnDetail?.Invoke($"{pod.Name}: cannot confirm writes to {write.Endpoint}: {write.Message}");
         }
@@ -72,10 +72,14 @@ internal sealed class WriteTester(ClusterConnection cluster)
     }
 
     // A write that fails at the start of an operation is ignored from then on, so it must fail twice.
-    private async Task<WriteTrial> SendAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)
+    private async Task<WriteProbeResult> SendAsync(
+        OperationView view,
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
     {
         ConsulClient server = cluster.Agent(view.Workload, pod);
-        WriteTrial probe = await server.ProbeWritesAsync(cancellationToken);
+        WriteProbeResult probe = await server.ProbeWritesAsync(cancellationToken);
         if (!probe.CanRecover || view.Observation.State is not null)
         {
             return probe;
@@ -116,14 +120,19 @@ internal sealed class WriteTester(ClusterConnection cluster)
         view.Pets.Where(view.IsLeader).Select(ServerIdentity.Of).FirstOrDefault();
 
     /// <param name="Leader">Null if the leader was not a server of this set.</param>
-    private sealed record Attempt(WriteTrial Trial, ServerIdentity? Leader, DateTimeOffset First, DateTimeOffset Last);
+    private sealed record Attempt(
+        WriteProbeResult Trial,
+        ServerIdentity? Leader,
+        DateTimeOffset First,
+        DateTimeOffset Last
+    );
 
     // What changes when a server gets other settings.
     private sealed record ServerIdentity(string Uid, string Container, string? Revision, string? CompletedBy)
     {
         public static ServerIdentity Of(ObservedPod pod)
         {
-            string? completedBy = pod.Changed is { IsComplete: true } change ? change.By : null;
+            string? completedBy = pod.LastInPlaceChange is { IsComplete: true } change ? change.ChangedBy : null;
             return new(pod.Uid, pod.ContainerId, pod.CompleteRevision, completedBy);
         }
     }

@@ -78,11 +78,11 @@ internal sealed class LogReplay(
                 survivorPod.Name
             );
         JsonElement container = ConsulContainer.Find(podJson.GetProperty("spec"));
-        string? license = await ServerLicense.ConfiguredPathAsync(cluster, workload, podJson, cancellationToken);
+        string? license = await ServerLicense.FindConfiguredPathAsync(cluster, workload, podJson, cancellationToken);
         string[] arguments =
         [
             .. BuildScriptArguments(),
-            ConsulSigns.ProgramOf(container),
+            ConsulDetector.GetProgram(container),
             FindVersion(survivor)!.ToString(2),
             license ?? string.Empty,
         ];

@@ -204,7 +204,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     {
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(
             workload,
-            new ConsulQuestions(EveryServer: serverRelyingOnGuard is not null),
+            new ConsulReadOptions(EveryServer: serverRelyingOnGuard is not null),
             cancellationToken
         );
         if (!set.CanDropWrites)
@@ -213,13 +213,13 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         }
 
         await comparer.CompareAsync(set, cancellationToken);
-        if (comparer.For(set).Obstacle is { } reason)
+        if (comparer.GetResult(set).SkipReason is { } reason)
         {
             cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
         }
 
         return StepResult.FromDecision(
-            QuorumRepairPlanner.AfterRepair(set, comparer.For(set), serverRelyingOnGuard),
+            QuorumRepairPlanner.AfterRepair(set, comparer.GetResult(set), serverRelyingOnGuard),
             workload
         );
     }
@@ -227,13 +227,16 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     private async Task<QuorumRepairObservation> ObserveAsync(CancellationToken cancellationToken)
     {
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
-        ObservedWorkload currentWorkload = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
+        ObservedWorkload currentWorkload = WorkloadReader.ParseWorkload(json, workload.Kind) with
+        {
+            Scope = workload.Scope,
+        };
         PetSetObservation set = await cluster.Observer.ObserveAsync(
             currentWorkload,
-            new ConsulQuestions(Leader: true, EveryServer: true),
+            new ConsulReadOptions(Leader: true, EveryServer: true),
             cancellationToken
         );
-        string? serverUnderRepair = currentWorkload.Repaired;
+        string? serverUnderRepair = currentWorkload.RepairSurvivor;
         serverRelyingOnGuard = json.Annotations().GetValueOrDefault(UnfinishedOperation.GuardedRepairAnnotation);
         bool? hasPeersFile = false;
         if (set.Servers.Any(server => server.Pod == serverUnderRepair))
@@ -242,7 +245,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         }
 
         Fact<GossipKeyUse>? gossipKeys = null;
-        if (set.Consul is { HasLeader: false } && new Survivors(set).Newest is { } newestSurvivor)
+        if (set.Consul is { HasLeader: false } && new Survivors(set).NewestServer is { } newestSurvivor)
         {
             gossipKeys = await new GossipKeyReader(cluster).ReadAsync(set, cancellationToken, newestSurvivor.Pod);
         }
@@ -257,7 +260,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             GossipKeys = gossipKeys,
             Bootstrap = set.Consul is { HasLeader: true }
                 ? new([], null)
-                : await configuration.BootstrapAsync(currentWorkload, json, cancellationToken),
+                : await configuration.ReadBootstrapAsync(currentWorkload, json, cancellationToken),
             IsStarted = isStarted || serverUnderRepair is not null,
             OnlyRejoins = onlyRejoins && serverUnderRepair is null,
         };

@@ -30,7 +30,7 @@ internal sealed class SurvivorData(
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedServer> servers = IsSaved ? [] : new Survivors(set).WithData;
+        IReadOnlyList<ObservedServer> servers = IsSaved ? [] : new Survivors(set).ServersWithData;
         Dictionary<string, ConsulPetsException> archiveErrors = [];
         foreach (ObservedServer server in servers)
         {
@@ -158,7 +158,7 @@ internal sealed class SurvivorData(
     )
     {
         SurvivorRoom memoryBudget = await GetRaftFolder(set, server).RoomAsync(cancellationToken);
-        memoryBudget = memoryBudget with { Limit = memoryBudget.Limit?.With(server.Start) };
+        memoryBudget = memoryBudget with { Limit = memoryBudget.Limit?.WithSoftLimit(server.Start) };
         if (!memoryBudget.AllowsSnapshot)
         {
             cluster.OnDetail?.Invoke(

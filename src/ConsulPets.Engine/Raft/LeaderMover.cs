@@ -24,7 +24,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
             set => LeaderTransferPlanner.Plan(targetName, set, dataComparison),
             // An older server can be unhealthy for a moment.
             (plan, set) =>
-                WaitRules.CanPassSoon(plan.Plan.Refusal, set)
+                WaitRules.IsTransientRefusal(plan.Plan.Refusal, set)
                 || (targetName is null && plan.Warning is not null && WaitRules.CanRecoverSoon(set)),
             cancellationToken
         );
@@ -152,13 +152,13 @@ internal sealed class LeaderMover(ClusterConnection cluster)
             async timeoutToken =>
             {
                 await comparer.CompareAsync(set, timeoutToken);
-                return comparer.For(set);
+                return comparer.GetResult(set);
             },
             ComparisonTimeout,
             cancellationToken
         );
-        DataComparison result = comparison.Value ?? new() { Obstacle = comparison.Failure!.Message.TrimEnd('.') };
-        if ((result.Obstacle ?? result.Waiting) is { } reason)
+        DataComparison result = comparison.Value ?? new() { SkipReason = comparison.Failure!.Message.TrimEnd('.') };
+        if ((result.SkipReason ?? result.WaitReason) is { } reason)
         {
             cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
         }

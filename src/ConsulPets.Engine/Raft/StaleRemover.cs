@@ -11,8 +11,8 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     /// <summary>The time between two observations. A server that only missed a probe is alive again by then.</summary>
     public static readonly TimeSpan BetweenObservations = TimeSpan.FromSeconds(5);
 
-    private static readonly ConsulQuestions AskEveryAgent = new(EveryAgent: true);
-    private static readonly ConsulQuestions AskEveryAgentAndWan = new(Wan: true, EveryAgent: true);
+    private static readonly ConsulReadOptions AskEveryAgent = new(EveryAgent: true);
+    private static readonly ConsulReadOptions AskEveryAgentAndWan = new(Wan: true, EveryAgent: true);
     private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
@@ -32,7 +32,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     {
         bool isKnown = false;
         ConsulPetsException? failure = null;
-        foreach (ObservedPod pod in PetSetObserver.AskingOrder(observation.Pods))
+        foreach (ObservedPod pod in PetSetObserver.OrderForQueries(observation.Pods))
         {
             try
             {
@@ -175,7 +175,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        TimeSpan age = clock.GetUtcNow() - firstObservation.Taken;
+        TimeSpan age = clock.GetUtcNow() - firstObservation.ObservedAt;
         if (age < BetweenObservations)
         {
             await Task.Delay(
@@ -223,7 +223,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
 
     private Task<(PetSetObservation Observation, ConsulPetPlan Plan)> PlanAsync(
         ObservedWorkload workload,
-        ConsulQuestions questions,
+        ConsulReadOptions questions,
         Func<PetSetObservation, ConsulPetPlan> plan,
         CancellationToken cancellationToken
     ) =>
@@ -231,7 +231,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             workload,
             questions,
             plan,
-            static (plan, observation) => WaitRules.CanPassSoon(plan.Refusal, observation),
+            static (plan, observation) => WaitRules.IsTransientRefusal(plan.Refusal, observation),
             cancellationToken
         );
 

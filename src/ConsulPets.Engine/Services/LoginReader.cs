@@ -109,7 +109,9 @@ internal sealed class LoginReader(ServiceReads reads)
             "acl:read",
             list =>
                 list.Items()
-                    .Select(token => CatalogEntries.ParseLoginToken(token.Deserialize<TokenEntry>()!, view.Set.Taken))
+                    .Select(token =>
+                        CatalogEntries.ParseLoginToken(token.Deserialize<TokenEntry>()!, view.Set.ObservedAt)
+                    )
                     .OfType<LoginToken>()
                     .ToArray()
         );

@@ -166,7 +166,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     )
     {
         ObservedPod? server = set.Pods.FirstOrDefault(pod =>
-            pod.Ready && ServerMatcher.MemberFor(pod, set.Consul!.Members)?.Name == node
+            pod.Ready && ServerMatcher.MatchMember(pod, set.Consul!.Members)?.Name == node
         );
         if (server is null)
         {
@@ -203,7 +203,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             null,
             null
         );
-        ServicePod pod = new ServicePodReader(set.Taken).Read(json, services);
+        ServicePod pod = new ServicePodReader(set.ObservedAt).Read(json, services);
         if (pod is { IsInjected: true, Names: [], Services: null })
         {
             // Only its Kubernetes Service has its name in Consul. A wrong guess would look like a missing service.

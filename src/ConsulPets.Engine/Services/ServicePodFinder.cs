@@ -16,7 +16,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     // The API server searches all Pods for each address.
     private const int MaxAddressLookups = 5;
 
-    private readonly ServicePodReader reader = new(view.Set.Taken);
+    private readonly ServicePodReader reader = new(view.Set.ObservedAt);
 
     public async Task<ServiceView> AddAsync()
     {

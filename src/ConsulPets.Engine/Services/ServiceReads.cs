@@ -18,7 +18,7 @@ internal sealed class ServiceReads(
 
     public ClusterConnection Cluster => cluster;
 
-    public ConsulClient Agent { get; } = cluster.Agent(set.Workload, ReadOrder.First(set));
+    public ConsulClient Agent { get; } = cluster.Agent(set.Workload, ReadOrder.PreferFollower(set));
 
     public ConcurrentQueue<(ServiceLink Link, ObservedFailure Failure)> Unread { get; } = new();
 

@@ -131,7 +131,7 @@ internal sealed class PetSetSession : IDisposable
             tls = tls with { SkipVerification = tls.SkipVerification || skipVerification };
             if (!tls.HasCA && !tls.SkipVerification)
             {
-                tls = tls with { CACertificates = await credentials.CACertificateAsync(cancellationToken) };
+                tls = tls with { CACertificates = await credentials.GetCACertificateAsync(cancellationToken) };
             }
         }
 

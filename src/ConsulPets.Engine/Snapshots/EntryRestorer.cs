@@ -249,7 +249,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         }
 
         JsonObject[] records = await target.ReadAsync(
-            static sizes => sizes.Uncounted,
+            static sizes => sizes.UncountedList,
             (consul, _) => consul.ReadIntentionsAsync(cancellationToken),
             cancellationToken
         );

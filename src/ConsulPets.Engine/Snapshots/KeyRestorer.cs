@@ -133,7 +133,10 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
         // would fit into the leader's memory.
         async Task<Dictionary<string, KeyEntry>?> TryReadAsync(ConsulClient consul, KeyScope? scope)
         {
-            if (batch.Length > 1 && ReadSize.OfKeys(batch.Length, KeyEntry.MaxTransactionBytes).Memory > target.Spare)
+            if (
+                batch.Length > 1
+                && ReadSize.EstimateKeys(batch.Length, KeyEntry.MaxTransactionBytes).Memory > target.Spare
+            )
             {
                 return null;
             }

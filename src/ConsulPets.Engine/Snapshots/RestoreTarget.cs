@@ -24,7 +24,7 @@ internal sealed class RestoreTarget(
     public ConsulSnapshot? Previous { get; private set; }
 
     /// <summary>The memory that the leader has for a request of <see cref="ReadAsync"/>.</summary>
-    public long Spare => leaderAccess.Reader.SpareOf(leaderAccess.Leader);
+    public long Spare => leaderAccess.Reader.GetFreeMemory(leaderAccess.Leader);
 
     /// <summary>Checks that the set accepts the restore.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken) =>
@@ -102,11 +102,14 @@ internal sealed class RestoreTarget(
         ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
         PetSetObservation observation = await cluster.Observer.RepeatAsync(
             () => cluster.Observer.ObserveAsync(currentWorkload, default, cancellationToken),
-            static attempt => WaitRules.CanPassSoon(ConsulPreconditions.Check(attempt), attempt),
+            static attempt => WaitRules.IsTransientRefusal(ConsulPreconditions.Check(attempt), attempt),
             cancellationToken
         );
         KeyRestoreRules.Refusal(request, scope, observation)?.Throw(workload.FullName);
-        leaderAccess = (new LargeReader(cluster, observation) { Waits = true }, ReadOrder.Leader(observation));
+        leaderAccess = (
+            new LargeReader(cluster, observation) { WaitsForMemory = true },
+            ReadOrder.PreferLeader(observation)
+        );
         return observation;
     }
 }

@@ -48,7 +48,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
     private string[] GetNotesWithoutPods(MeshView view)
     {
         bool hasFailedRead = view.UnreadParts.Any(static read => read.Failure is { IsDenied: false });
-        return set.Workload.IsOfChart && hasFailedRead ? [UnknownEffectNote] : [];
+        return set.Workload.IsFromChart && hasFailedRead ? [UnknownEffectNote] : [];
     }
 
     private async Task<IReadOnlyList<string>> ReadPlanAsync(RestoreRequest request, CancellationToken cancellationToken)
@@ -56,7 +56,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         MeshView currentMesh = await new MeshReader(cluster, set).ReadAsync(cancellationToken);
 
         // A set of this module gets its token back from its configuration.
-        string? token = set.Workload.IsOurs
+        string? token = set.Workload.IsCreatedByModule
             ? null
             : await cluster.ReadOptionalAsync(
                 timeoutToken => cluster.Agent(set).FindTokenSecretAsync(timeoutToken),

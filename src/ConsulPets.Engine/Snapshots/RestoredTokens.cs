@@ -29,7 +29,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
             leader.ReadCurrentAccessorAsync(cancellationToken)
         );
         string? secret = await cluster.TryAsync("cannot read the Secret", () =>
-            new PetSetCredentials(cluster.Api, workload).TokenAsync(cancellationToken)
+            new PetSetCredentials(cluster.Api, workload).GetTokenAsync(cancellationToken)
         );
         string? secretAccessor = secret is null
             ? null

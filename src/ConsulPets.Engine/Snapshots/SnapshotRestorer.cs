@@ -37,7 +37,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 RestoreObservation observation = await ObserveAsync(cancellationToken);
                 return (observation, decision: Decide(observation));
             },
-            static attempt => WaitRules.CanPassSoon(attempt.decision.Refusal, attempt.observation.Set),
+            static attempt => WaitRules.IsTransientRefusal(attempt.decision.Refusal, attempt.observation.Set),
             cancellationToken
         );
         firstDecision.Refusal?.Throw(Workload.FullName);
@@ -55,7 +55,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
         RestoreState? state = FindRestoreState(currentWorkload);
         PetSetObservation set = await Cluster.Observer.ObserveAsync(
             currentWorkload,
-            new ConsulQuestions(ToleratesRefusal: state is not null),
+            new ConsulReadOptions(ToleratesRefusal: state is not null),
             cancellationToken
         );
         var observation = new RestoreObservation { Set = set, State = state };
@@ -231,7 +231,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     private ConsulClient GetLeaderClient(PetSetObservation set)
     {
         ObservedMember? leader = set.Consul?.Members.FirstOrDefault(member => member.NodeId == set.Consul.Leader?.Id);
-        ObservedPod? pod = leader is null ? null : new ServerMatcher(set).Pod(leader);
+        ObservedPod? pod = leader is null ? null : new ServerMatcher(set).FindPod(leader);
         return pod is null ? Cluster.Agent(set) : Cluster.Agent(set.Workload, pod);
     }
 

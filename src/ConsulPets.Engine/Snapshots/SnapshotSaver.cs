@@ -19,7 +19,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         Task<ConsulClient[]> serversTask = ListServersAsync(cancellationToken);
         Task mergeCheck = stale
             ? Task.CompletedTask
-            : new MergeReader(cluster).RefuseAsync(workload, cancellationToken);
+            : new MergeReader(cluster).EnsureNotMergedAsync(workload, cancellationToken);
         await Task.WhenAll(serversTask, mergeCheck);
         ConsulClient[] servers = await serversTask;
         int attempts = Math.Max(MinAttempts, servers.Length);
@@ -94,8 +94,12 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     {
         PetSetObservation set = await cluster.Observer.RepeatAsync(
             () =>
-                cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken),
-            static attempt => attempt.Consul is not { HasLeader: true } && !LeaderDiagnosis.HasLasted(attempt),
+                cluster.Observer.ObserveAsync(
+                    workload,
+                    new ConsulReadOptions(ToleratesRefusal: true),
+                    cancellationToken
+                ),
+            static attempt => attempt.Consul is not { HasLeader: true } && !LeaderDiagnosis.IsElectionOverdue(attempt),
             cancellationToken
         );
         if (set.Consul is { HasLeader: true })
@@ -137,16 +141,16 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     /// <summary>Returns the running servers. The leader is first, then the server with the newest data.</summary>
     private async Task<ConsulClient[]> ListServersAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         IEnumerable<ConsulClient> clients = PetSetObserver
-            .AskingOrder(pods)
+            .OrderForQueries(pods)
             .Select(pod => cluster.Agent(workload, pod));
         (ConsulClient Server, bool IsLeader, long Index)[] states = await Task.WhenAll(clients.Select(ReadStateAsync));
         if (states.Length == 0)
         {
             var observation = new PetSetObservation
             {
-                Taken = default,
+                ObservedAt = default,
                 Workload = workload,
                 Pods = pods,
             };

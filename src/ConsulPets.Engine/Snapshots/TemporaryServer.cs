@@ -26,7 +26,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     public async Task<T> UseAsync<T>(Func<ConsulClient, Task<T>> work, CancellationToken cancellationToken)
     {
         JsonElement set = await cluster.GetAsync(workload, cancellationToken);
-        string? license = await ServerLicense.ConfiguredPathAsync(
+        string? license = await ServerLicense.FindConfiguredPathAsync(
             cluster,
             workload,
             set.GetProperty("spec").GetProperty("template"),

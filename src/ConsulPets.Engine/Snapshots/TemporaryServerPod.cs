@@ -45,7 +45,7 @@ internal static class TemporaryServerPod
             ["name"] = Container,
             ["image"] = image,
             ["command"] = new JsonArray([
-                .. BuildCommand(ConsulSigns.ProgramOf(server), name)
+                .. BuildCommand(ConsulDetector.GetProgram(server), name)
                     .Concat(options)
                     .Select(static word => (JsonNode)word),
             ]),

@@ -39,7 +39,7 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
         CancellationToken cancellationToken
     )
     {
-        Dictionary<string, string> selector = PetSetLabels.Selector(setName);
+        Dictionary<string, string> selector = PetSetLabels.GetSelector(setName);
         IReadOnlyList<JsonElement> pods = await api.ListAsync(
             KubernetesResource.Pods,
             namespaceName,
@@ -48,7 +48,7 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
             cancellationToken
         );
         IEnumerable<JsonElement> orphans = pods.Where(static pod =>
-            WorkloadReader.OwnerUid(pod) is null && !pod.IsDeleting()
+            WorkloadReader.FindOwnerUid(pod) is null && !pod.IsDeleting()
         );
         return [.. orphans.Where(pod => MountsAnyClaim(pod, claims) || selector.All(pod.Labels().Contains))];
     }

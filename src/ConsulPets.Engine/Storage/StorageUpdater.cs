@@ -46,7 +46,7 @@ internal sealed class StorageUpdater(
             await CheckAdmissionAsync(set, cancellationToken);
         }
 
-        return (desiredSettings, observation, ManagingTool.Of(JsonSerializer.SerializeToElement(set)));
+        return (desiredSettings, observation, ManagingTool.Identify(JsonSerializer.SerializeToElement(set)));
     }
 
     protected override Decision<StorageStep> Decide(
@@ -125,7 +125,7 @@ internal sealed class StorageUpdater(
         );
         if (liveSet is null && savedSet is null)
         {
-            throw PetSetObserver.NotFound(Workload.Namespace, Workload.Name);
+            throw PetSetObserver.CreateNotFoundError(Workload.Namespace, Workload.Name);
         }
 
         JsonObject set = liveSet is null ? savedSet!.DeepClone().AsObject() : CopyForRecreation(liveSet.Value);
@@ -183,7 +183,7 @@ internal sealed class StorageUpdater(
             return;
         }
 
-        IReadOnlyList<ObservedPod> pods = await Cluster.Observer.PodsAsync(Workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = await Cluster.Observer.ReadPodsAsync(Workload, cancellationToken);
         if (mutation.StartsRollout && image != Workload.Image && pods.All(static pod => pod.Ready))
         {
             throw mutation.ToRefusal(image).ToException(Workload.FullName);
@@ -222,7 +222,7 @@ internal sealed class StorageUpdater(
         [
             .. from claim in claims
             let ordinal = PodNaming.ParseClaimOrdinal(claim.Name(), template, Workload.Name)
-            where ordinal is not null && Workload.Wants(ordinal.Value)
+            where ordinal is not null && Workload.IncludesOrdinal(ordinal.Value)
             select (claim, ordinal.Value),
         ];
     }

@@ -26,7 +26,7 @@ internal sealed class VolumePod(ClusterConnection cluster, ObservedWorkload work
         ) ?? default;
         JsonElement container = pod.Items("spec", "containers")
             .FirstOrDefault(container => container.Text("name") == server.Container);
-        JsonElement mount = DataFolder.Mount(container, server.DataFolder) ?? default;
+        JsonElement mount = DataFolder.FindMount(container, server.DataFolder) ?? default;
         JsonElement volume = pod.Items("spec", "volumes")
             .FirstOrDefault(volume => volume.Text("name") == mount.Text("name"));
         if (volume.ValueKind == JsonValueKind.Undefined)

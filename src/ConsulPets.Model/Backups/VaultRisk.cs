@@ -25,7 +25,7 @@ internal static class VaultRisk
     /// <summary>Returns whether a temporary server with an image starts the service mesh by default.</summary>
     public static bool StartsMesh(string image, PetSetObservation set)
     {
-        Version? runningVersion = set.Consul?.VersionOf(set.Consul.Leader?.Id);
+        Version? runningVersion = set.Consul?.FindVersion(set.Consul.Leader?.Id);
         ImageReference reference = ImageReference.Parse(image);
         Version? tagVersion = reference.IsConsul ? reference.Version : null;
         bool isServerImage = ImageReference.AreSame(image, set.Workload.Image);

@@ -18,9 +18,9 @@ internal static class ConsulPreconditions
         }
 
         bool isKnownToLackLeader = consul is { Leader: null, FilteredByAcls: false, IsDenied: false };
-        if (isKnownToLackLeader && LeaderDiagnosis.Of(observation) is { } diagnosis)
+        if (isKnownToLackLeader && LeaderDiagnosis.Diagnose(observation) is { } diagnosis)
         {
-            return diagnosis.Refusal(observation.Workload);
+            return diagnosis.ToRefusal(observation.Workload);
         }
 
         string setName = observation.Workload.Name;
@@ -125,9 +125,9 @@ internal static class ConsulPreconditions
             return RefuseSuspendedSet(workload);
         }
 
-        if (LeaderDiagnosis.Of(observation) is { } diagnosis)
+        if (LeaderDiagnosis.Diagnose(observation) is { } diagnosis)
         {
-            return diagnosis.Refusal(workload);
+            return diagnosis.ToRefusal(workload);
         }
 
         string reason = observation.ConsulProblem?.TrimEnd('.') ?? "no Pod is running";

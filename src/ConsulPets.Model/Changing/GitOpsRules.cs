@@ -45,7 +45,7 @@ internal static class GitOpsRules
                 "Make the change in Git, and roll it out with Update-ConsulPetSet. "
                     + "Or pause the controller, retry with -Force, and commit the change before you resume the "
                     + "controller. If the set is no longer applied from Git, "
-                    + $"remove its annotation '{GitOpsController.Mark}'. The steps are in {Runbook}."
+                    + $"remove its annotation '{GitOpsController.AnnotationName}'. The steps are in {Runbook}."
             );
         }
 

@@ -84,7 +84,7 @@ internal abstract record Suggestion
             ),
             Change change => ShellCommand.Create($"Update-ConsulPetSet {set}{change.Arguments}"),
             Undo undo => ShellCommand.Create($"Undo-ConsulPetSet {set}{(int?)undo.Revision:-ToRevision}"),
-            Protect protect => protect.Goal.Command(set),
+            Protect protect => protect.Goal.ToCommand(set),
             Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Create(
                 $"{resize.ToCommand(set)} -WhatIf"
             ),

@@ -123,7 +123,7 @@ internal static class ExistingSetRules
     /// Returns whether Raft has the specified settings of Autopilot. Set-ConsulAutopilot does not change the
     /// configuration files.
     /// </summary>
-    public static bool HasAutopilot(AutopilotConfiguration liveSettings, WrittenAutopilot desiredSettings) =>
+    public static bool HasAutopilot(AutopilotConfiguration liveSettings, ConfiguredAutopilot desiredSettings) =>
         IsUnsetOrEqual(desiredSettings.CleanupDeadServers, liveSettings.CleanupDeadServers)
         && IsUnsetOrEqual(desiredSettings.LastContactThreshold, liveSettings.LastContactThreshold)
         && IsUnsetOrEqual(desiredSettings.MaxTrailingLogs, liveSettings.MaxTrailingLogs)

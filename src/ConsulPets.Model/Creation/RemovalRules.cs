@@ -84,7 +84,7 @@ internal static class RemovalRules
             return null;
         }
 
-        string remedy = workload is null ? "Save a snapshot first." : podBoundData.Cure(workload).Remedy;
+        string remedy = workload is null ? "Save a snapshot first." : podBoundData.SuggestRemedy(workload).Remedy;
         return new PlanRefusal(
             ErrorId.DataWouldBeLost,
             $"Removing '{set}' would delete its data. {podBoundData.Detail}",
@@ -109,7 +109,7 @@ internal static class RemovalRules
         }
 
         int removedVoters = set.Pods.Count(pod =>
-            matcher.Peer(matcher.Member(pod)?.NodeId) is { IsVoter: true } peer && set.Consul.IsHealthy(peer.Id)
+            matcher.FindPeer(matcher.FindMember(pod)?.NodeId) is { IsVoter: true } peer && set.Consul.IsHealthy(peer.Id)
         );
         RaftQuorum quorumAfter = quorum with { HealthyVoters = quorum.HealthyVoters - removedVoters };
         if (quorumAfter.HasQuorum)

@@ -38,7 +38,7 @@ internal static class StateProjection
             Namespace = set.Namespace,
             Context = set.Context,
             KubeConfig = set.KubeConfig,
-            Time = observation.Taken.LocalDateTime,
+            Time = observation.ObservedAt.LocalDateTime,
             Status = set.Status,
             Message = ToPrintable(set.Message),
             Leader = set.Leader is null ? null : ToPrintable(set.Leader),
@@ -49,7 +49,7 @@ internal static class StateProjection
             WaitingFor =
                 set.Operation is not null && DescribeWait(observation) is { } reason ? ToPrintable(reason) : null,
             LastBackup = backups is [var backup, ..] ? backup.NewestTestedBackup?.Time : null,
-            Backup = DescribeBackups(backups, observation.Taken),
+            Backup = DescribeBackups(backups, observation.ObservedAt),
             CertificateExpires = nextToExpire?.NotAfter.LocalDateTime,
             Certificate = DescribeCertificate(observation, nextToExpire, isReadable: certificates is not null),
             Servers = servers,
@@ -139,12 +139,12 @@ internal static class StateProjection
             return !isReadable || usesTls ? "unknown" : "none";
         }
 
-        if (certificate.NotAfter < observation.Taken)
+        if (certificate.NotAfter < observation.ObservedAt)
         {
             return ToPrintable($"expired ({certificate.Owner})");
         }
 
-        int remainingDays = (certificate.NotAfter - observation.Taken).Days;
+        int remainingDays = (certificate.NotAfter - observation.ObservedAt).Days;
         return ToPrintable($"expires in {Phrases.Count(remainingDays, "day")} ({certificate.Owner})");
     }
 
@@ -196,7 +196,7 @@ internal static class StateProjection
         long? highestIndex = observation.Consul?.Health?.Max(static health => health.LastIndex)
             ?? serverInfos.Max(FindLastIndex);
         IEnumerable<ConsulPetState> serversWithoutPod = observation
-            .Workload.WantedOrdinals.Where(ordinal => serverInfos.All(serverInfo => serverInfo.Ordinal != ordinal))
+            .Workload.DesiredOrdinals.Where(ordinal => serverInfos.All(serverInfo => serverInfo.Ordinal != ordinal))
             .Select(ordinal => new ConsulPetState
             {
                 Name = Invariant($"{observation.Workload.Name}-{ordinal}"),
@@ -212,7 +212,7 @@ internal static class StateProjection
         ];
 
         long? FindLastIndex(ConsulPet serverInfo) =>
-            matcher.Health(serverInfo.NodeId)?.LastIndex
+            matcher.FindHealth(serverInfo.NodeId)?.LastIndex
             ?? observation.Servers.FirstOrDefault(server => server.Pod == serverInfo.Name)?.Log?.Index;
 
         ConsulPetState CreateServerState(ObservedPod pod, ConsulPet serverInfo)
@@ -225,7 +225,7 @@ internal static class StateProjection
             }
             else if (observation.Consul is { Health: not null, FilteredByAcls: false })
             {
-                isHealthy = matcher.Health(serverInfo.NodeId) is { Healthy: true };
+                isHealthy = matcher.FindHealth(serverInfo.NodeId) is { Healthy: true };
             }
             return new ConsulPetState
             {
@@ -234,7 +234,7 @@ internal static class StateProjection
                 LogLag = isRunning && highestIndex - FindLastIndex(serverInfo) is { } lag ? Math.Max(lag, 0) : null,
                 Healthy = isHealthy,
                 Ready = serverInfo.Ready,
-                Reason = DescribeProblem(pod, matcher.Member(pod), isUnhealthy: isHealthy is false),
+                Reason = DescribeProblem(pod, matcher.FindMember(pod), isUnhealthy: isHealthy is false),
                 Node = serverInfo.Node,
                 Version = serverInfo.Version is null ? null : ToPrintable(serverInfo.Version),
                 Restarts = serverInfo.Restarts,
@@ -281,6 +281,6 @@ internal static class StateProjection
             return $"paused after {canary}";
         }
 
-        return WaitRules.Judge(WaitCondition.Updated, observation) is { IsMet: false } wait ? wait.Missing : null;
+        return WaitRules.Evaluate(WaitCondition.Updated, observation) is { IsMet: false } wait ? wait.Missing : null;
     }
 }

@@ -227,8 +227,8 @@ internal static class CAPlanner
         string[] otherServers =
         [
             .. OtherServers
-                .InDatacenter(set)
-                .Concat(OtherServers.InOtherDatacenters(set))
+                .FindInDatacenter(set)
+                .Concat(OtherServers.FindInOtherDatacenters(set))
                 .Select(static member => member.Name),
         ];
         if (otherServers.Length == 0 || observation.IsExpired)
@@ -294,7 +294,7 @@ internal static class CAPlanner
             ];
         }
 
-        return observation.Set.Workload.Credentials.IsCAOfChart
+        return observation.Set.Workload.Credentials.IsCAFromChart
             ? nodes.Prepend("the Deployments of the Helm release")
             : nodes;
     }

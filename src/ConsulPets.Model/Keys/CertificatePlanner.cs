@@ -90,13 +90,17 @@ internal static class CertificatePlanner
         IReadOnlyList<ObservedCertificate> certificatesInUse
     )
     {
-        if (certificatesInUse.Any(certificate => certificate.IsRenewed && certificate.NotAfter < set.Taken.AddDays(1)))
+        if (
+            certificatesInUse.Any(certificate =>
+                certificate.IsRenewed && certificate.NotAfter < set.ObservedAt.AddDays(1)
+            )
+        )
         {
             return CertificateStep.Reload;
         }
 
         ObservedCertificate? expiredCertificate = certificatesInUse.FirstOrDefault(certificate =>
-            certificate.NotAfter <= set.Taken
+            certificate.NotAfter <= set.ObservedAt
         );
         if (expiredCertificate is null || set.Workload.Replicas <= 1)
         {

@@ -82,7 +82,7 @@ internal static class ClientAgents
                 .Agents.Where(static agent => agent.HasPreviousCertificate)
                 .Select(static agent => agent.Name),
         ];
-        bool needNewCertificates = rotation.IsPromoted ? rotation.IsReissued : !workload.Credentials.IsCAOfChart;
+        bool needNewCertificates = rotation.IsPromoted ? rotation.IsReissued : !workload.Credentials.IsCAFromChart;
         return outdatedAgents.Length > 0 && needNewCertificates
             ? Refuse(
                 $"their certificates are from the previous CA: {Phrases.List(outdatedAgents)}",
@@ -103,7 +103,7 @@ internal static class ClientAgents
     {
         CredentialReferences credentials = observation.Set.Workload.Credentials;
         bool isPromoted = observation.Rotation is { IsPromoted: true };
-        if (credentials.IsCAOfChart && isPromoted)
+        if (credentials.IsCAFromChart && isPromoted)
         {
             return "Restart the agents of the Helm release, which get a certificate when they start. "
                 + "Issue certificates for other agents from the new CA.";

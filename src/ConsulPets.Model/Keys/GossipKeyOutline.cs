@@ -51,7 +51,7 @@ internal static class GossipKeyOutline
     {
         PetSetObservation set = observation.Set;
         IEnumerable<string> serversWithoutPod = OtherServers
-            .InDatacenter(set)
+            .FindInDatacenter(set)
             .Where(member => !HasPod(member))
             .Select(static member => member.Name);
         IEnumerable<string> unchangeableSets = observation
@@ -69,7 +69,7 @@ internal static class GossipKeyOutline
         ];
 
         bool HasPod(ObservedMember member) =>
-            set.PodsWithNeighbors.Any(pod => ServerMatcher.MemberFor(pod, set.Consul!.Members) == member);
+            set.PodsWithNeighbors.Any(pod => ServerMatcher.MatchMember(pod, set.Consul!.Members) == member);
     }
 
     private static GossipKeyStep GetFirstStep(StoredGossipKeys keys)

@@ -42,7 +42,7 @@ internal static class GossipKeyPlanner
     /// <summary>Refuses while members without a key are allowed, because they cannot take part in a rotation.</summary>
     public static PlanRefusal? CheckEncryptionEnforced(ObservedWorkload workload)
     {
-        if (workload.Protection is not { } protection || !protection.Pending.Contains(SecurityFeature.Gossip))
+        if (workload.Protection is not { } protection || !protection.PendingFeatures.Contains(SecurityFeature.Gossip))
         {
             return null;
         }
@@ -251,7 +251,7 @@ internal static class GossipKeyPlanner
             return refusal.Message;
         }
 
-        if (WaitRules.Judge(WaitCondition.Stable, observation.Set) is { IsMet: false } verdict)
+        if (WaitRules.Evaluate(WaitCondition.Stable, observation.Set) is { IsMet: false } verdict)
         {
             return verdict.Missing;
         }

@@ -34,7 +34,7 @@ internal static class MeshClients
         }
 
         // Unlike a missing permission, a failed request can succeed in the next run.
-        bool canHaveMesh = view.Pods.Count > 0 || observation.Set.Workload.Credentials.IsCAOfChart;
+        bool canHaveMesh = view.Pods.Count > 0 || observation.Set.Workload.Credentials.IsCAFromChart;
         (string part, ObservedFailure? failure) = view.UnreadParts.FirstOrDefault(static read =>
             read.Failure is { IsDenied: false }
         );

@@ -34,7 +34,7 @@ internal static class ReloadPlanner
         where TStep : struct, Enum
     {
         LoadedFiles[] outdatedServers = [.. servers.Where(static server => server.IsCurrent is false or null)];
-        LoadedFiles? nextServer = outdatedServers.FirstOrDefault(server => ShouldReload(server, set.Taken));
+        LoadedFiles? nextServer = outdatedServers.FirstOrDefault(server => ShouldReload(server, set.ObservedAt));
         if (nextServer is not null)
         {
             return new(reloadStep, nextServer.Server, [.. outdatedServers.Select(static files => files.Server)]);

@@ -38,7 +38,7 @@ internal static class PodNaming
     public static bool CanBelongTo(string name, ObservedWorkload set) =>
         set.Kind == PetSetKind.DaemonSet
             ? IsFromDaemonSet(name, set.Name)
-            : ParseOrdinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
+            : ParseOrdinal(name, set.Name) is { } ordinal && set.IncludesOrdinal(ordinal);
 
     /// <summary>
     /// Returns <c>consul</c> for <c>consul-0</c> and <c>consul-1</c>. Null if the names do not belong to one

@@ -78,7 +78,7 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
     /// <summary>
     /// Whether a person must revert a change at its source. Then neither a rollback nor the rest of an operation helps.
     /// </summary>
-    public bool NeedsOwner { get; init; }
+    public bool NeedsRevertAtSource { get; init; }
 
     /// <summary>Whether Consul's own health report is wrong, so that no other command is safe.</summary>
     public bool HasTwoClusters => Kind is CauseKind.MergedClusters or CauseKind.TwoClusters;
@@ -91,7 +91,7 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
     /// Returns whether the cause has occurred again since an earlier diagnosis. The first one proves little: a server
     /// that crashed can already have a new configuration, and only wait for its next start.
     /// </summary>
-    public bool Repeats(Cause? earlier)
+    public bool HasRecurredSince(Cause? earlier)
     {
         if (earlier?.Occurrence is not { } earlierTime || Occurrence is not { } time)
         {
@@ -101,7 +101,7 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
         return earlier.Kind == Kind && time > earlierTime;
     }
 
-    public Advice AdviceFor(ObservedWorkload workload)
+    public Advice CreateAdvice(ObservedWorkload workload)
     {
         if (Fix is null)
         {

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Observing;
 
 /// <summary>The Autopilot settings in the server configuration. Null for missing settings.</summary>
-internal sealed record WrittenAutopilot(
+internal sealed record ConfiguredAutopilot(
     bool? CleanupDeadServers,
     TimeSpan? LastContactThreshold,
     long? MaxTrailingLogs,
@@ -18,7 +18,7 @@ internal sealed record WrittenAutopilot(
 internal static partial class ConsulSettingDifferences
 {
     // hashicorp/consul, agent/config/default.go
-    private static readonly WrittenAutopilot Defaults = new(
+    private static readonly ConfiguredAutopilot Defaults = new(
         true,
         TimeSpan.FromMilliseconds(200),
         250,
@@ -29,7 +29,7 @@ internal static partial class ConsulSettingDifferences
     /// <summary>
     /// Returns the servers whose version differs from the tag of the image. Empty if the tag is not a version.
     /// </summary>
-    public static IEnumerable<ConsulPetSetDifference> Versions(PetSetObservation observation)
+    public static IEnumerable<ConsulPetSetDifference> CompareVersions(PetSetObservation observation)
     {
         Match match = VersionTagPattern().Match(observation.Workload.Image);
         if (!match.Success || observation.Consul is not { } consul)
@@ -43,11 +43,11 @@ internal static partial class ConsulSettingDifferences
             .Members.Where(member =>
                 member.IsServer
                 && member.Status == ConsulMemberStatus.Alive
-                && matcher.Pod(member) is not null
+                && matcher.FindPod(member) is not null
                 && member.Build.Split('-', '+')[0] != desiredVersion
             )
             .Select(member =>
-                CreateDifference(observation, matcher.Pod(member)!.Name, "version", member.Build, desiredVersion)
+                CreateDifference(observation, matcher.FindPod(member)!.Name, "version", member.Build, desiredVersion)
             );
     }
 
@@ -55,10 +55,10 @@ internal static partial class ConsulSettingDifferences
     /// Returns the Autopilot settings that differ from the configuration. MinQuorum must match the current size, not
     /// the size at bootstrap.
     /// </summary>
-    public static IEnumerable<ConsulPetSetDifference> Autopilot(
+    public static IEnumerable<ConsulPetSetDifference> CompareAutopilot(
         PetSetObservation observation,
         AutopilotConfiguration live,
-        WrittenAutopilot configuredSettings
+        ConfiguredAutopilot configuredSettings
     )
     {
         int minQuorum =

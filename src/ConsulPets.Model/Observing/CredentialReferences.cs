@@ -22,7 +22,7 @@ internal sealed record CredentialReferences
     /// <summary>
     /// Whether HashiCorp's Helm chart created the CA. ConsulPets stores the certificate in a ConfigMap.
     /// </summary>
-    public bool IsCAOfChart => CAKey is not null && CACertificate is { Kind: "Secret" };
+    public bool IsCAFromChart => CAKey is not null && CACertificate is { Kind: "Secret" };
 
     /// <summary>Whether HashiCorp's Helm chart issues a new server certificate from the CA at each upgrade.</summary>
     public bool IsIssuedByChart { get; init; }

@@ -19,11 +19,11 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
     public const string Kustomization = "Kustomization";
     public const string HelmRelease = "HelmRelease";
 
-    /// <summary>The kind of a controller that only <see cref="Mark"/> shows.</summary>
-    public const string Unnamed = "controller";
+    /// <summary>The kind of a controller that only <see cref="AnnotationName"/> shows.</summary>
+    public const string UnknownKind = "controller";
 
     /// <summary>The annotation of the objects in an export for GitOps.</summary>
-    public const string Mark = "consulpets.io/gitops";
+    public const string AnnotationName = "consulpets.io/gitops";
 
     public SyncMode Mode { get; init; } = SyncMode.Unknown;
 
@@ -39,8 +39,8 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
     public bool HasParent { get; init; }
 
     /// <summary>
-    /// Whether the object has the <see cref="Mark"/>, and nothing is known about a pause, because the controller's own
-    /// object was not found.
+    /// Whether the object has the <see cref="AnnotationName"/>, and nothing is known about a pause, because the
+    /// controller's own object was not found.
     /// </summary>
     public bool IsHidden { get; init; }
 
@@ -48,7 +48,7 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
         Kind switch
         {
             Application => "Argo CD",
-            Unnamed => "GitOps",
+            UnknownKind => "GitOps",
             _ => "Flux",
         };
 
@@ -74,6 +74,6 @@ internal sealed record ConfigMapChange(string ConfigMap, DateTimeOffset Time)
     /// <summary>
     /// Returns the Pods that can still run the previous settings. Both times come from the API server.
     /// </summary>
-    public IEnumerable<ObservedPod> Outdated(IEnumerable<ObservedPod> pods) =>
+    public IEnumerable<ObservedPod> FindOutdatedPods(IEnumerable<ObservedPod> pods) =>
         pods.Where(pod => pod.Created < Time && !pod.HasReloadedFilesOf(Time));
 }

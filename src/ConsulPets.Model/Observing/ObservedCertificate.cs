@@ -6,7 +6,7 @@ internal sealed record ObservedCertificate(string Owner, DateTimeOffset NotAfter
     /// <summary>
     /// How long before its end a certificate needs attention. The Secret is read only in this period.
     /// </summary>
-    public static readonly TimeSpan Notice = TimeSpan.FromDays(30);
+    public static readonly TimeSpan ExpiryWarningPeriod = TimeSpan.FromDays(30);
 
     /// <summary>The name of the CA that has issued it.</summary>
     public string? Issuer { get; init; }

@@ -10,7 +10,7 @@ internal sealed record ObservedContainer(
     DateTimeOffset? RunningSince,
     int Restarts,
     long? MemoryLimit,
-    ContainerEnd? End
+    ContainerTermination? End
 )
 {
     private static readonly TimeSpan ShortRun = TimeSpan.FromMinutes(5);
@@ -32,21 +32,21 @@ internal sealed record ObservedContainer(
             return true;
         }
 
-        bool isCrashLooping = Restarts >= 2 && previousRun.Ran < ShortRun;
-        bool hasOutlivedPreviousRun = now - startTime >= previousRun.Ran + TimeSpan.FromSeconds(3);
+        bool isCrashLooping = Restarts >= 2 && previousRun.RunTime < ShortRun;
+        bool hasOutlivedPreviousRun = now - startTime >= previousRun.RunTime + TimeSpan.FromSeconds(3);
         return isCrashLooping && !hasOutlivedPreviousRun;
     }
 
-    public bool WasKilledAfter(DateTimeOffset time) => End is { IsOutOfMemory: true } end && end.Finished > time;
+    public bool WasOomKilledAfter(DateTimeOffset time) => End is { IsOutOfMemory: true } end && end.Finished > time;
 }
 
 /// <param name="Reason">The kubelet's reason: Error, Completed, OOMKilled, StartError.</param>
 /// <param name="Message">Why the program could not be started. Null if it ran.</param>
-internal sealed record ContainerEnd(
+internal sealed record ContainerTermination(
     int Code,
     string Reason,
     DateTimeOffset Finished,
-    TimeSpan Ran,
+    TimeSpan RunTime,
     string? Message = null
 )
 {

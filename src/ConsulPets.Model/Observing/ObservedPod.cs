@@ -46,9 +46,9 @@ internal sealed record ObservedPod
     /// <summary>The name and the ID of the image that the kubelet has started.</summary>
     public string StartedImage { get; init; } = string.Empty;
 
-    public InPlaceRestart? Restarted { get; init; }
+    public InPlaceRestart? LastInPlaceRestart { get; init; }
 
-    public InPlaceChange? Changed { get; init; }
+    public InPlaceChange? LastInPlaceChange { get; init; }
 
     /// <summary>When its CPU or memory was last changed while it ran.</summary>
     public DateTimeOffset? ResourcesChanged { get; init; }
@@ -65,10 +65,10 @@ internal sealed record ObservedPod
     public bool HangsInShutdown(DateTimeOffset now) => (Running || Waiting.Count == 0) && IsRestartOverdue(now);
 
     private bool IsRestartOverdue(DateTimeOffset now) =>
-        Restarted is not null && Restarted.Container == ContainerId && !WasSignaledLately(now);
+        LastInPlaceRestart is not null && LastInPlaceRestart.Container == ContainerId && !WasSignaledRecently(now);
 
-    public bool WasSignaledLately(DateTimeOffset now) =>
-        Restarted is not null && Restarted.IsWithin(InPlaceRestart.Longest, now);
+    public bool WasSignaledRecently(DateTimeOffset now) =>
+        LastInPlaceRestart is not null && LastInPlaceRestart.IsWithin(InPlaceRestart.MaxDuration, now);
 
     public string? Node { get; init; }
 
@@ -126,13 +126,14 @@ internal sealed record ObservedPod
     public string? Revision { get; init; }
 
     /// <summary>The label <c>consulpets.io/serving</c>. Null if the Pod's revision lacks it.</summary>
-    public bool? IsLabeledInside { get; init; }
+    public bool? HasServingLabel { get; init; }
 
     /// <summary>Whether a command has taken it out of the Services for applications.</summary>
     public bool IsOutsideService { get; init; }
 
     /// <summary>The last revision that the server got completely.</summary>
-    public string? CompleteRevision => Revision == InPlaceChange.Revision ? Changed?.From : Revision;
+    public string? CompleteRevision =>
+        Revision == InPlaceChange.Revision ? LastInPlaceChange?.PreviousRevision : Revision;
 
     /// <summary>Returns whether the server started with a change of its ConfigMaps, or has loaded it since.</summary>
     public bool HasFilesOf(DateTimeOffset changeTime)
@@ -143,7 +144,7 @@ internal sealed record ObservedPod
 
     /// <summary>Returns whether an update in place has loaded a change of the ConfigMaps.</summary>
     public bool HasReloadedFilesOf(DateTimeOffset changeTime) =>
-        Changed?.FilesOf is { } loadedChangeTime && loadedChangeTime >= changeTime;
+        LastInPlaceChange?.FilesChangedAt is { } loadedChangeTime && loadedChangeTime >= changeTime;
 
     public IReadOnlyList<string> Claims { get; init; } = [];
 
@@ -161,7 +162,9 @@ internal sealed record ObservedPod
     public bool IsFailing(ObservedContainer container, DateTimeOffset now)
     {
         bool isRequestedRestart =
-            container.Name == Container && Restarted is not null && Restarts <= Restarted.Restarts + 1;
+            container.Name == Container
+            && LastInPlaceRestart is not null
+            && Restarts <= LastInPlaceRestart.Restarts + 1;
         return container.IsFailing(now) && !isRequestedRestart;
     }
 
@@ -185,17 +188,17 @@ internal sealed record ObservedPod
     public required DateTimeOffset Created { get; init; }
 
     /// <summary>When the Pod was created, or when Consul last restarted in place.</summary>
-    public DateTimeOffset Started => Restarted?.Time ?? Created;
+    public DateTimeOffset Started => LastInPlaceRestart?.Time ?? Created;
 
-    public int? OrdinalIn(ObservedWorkload workload) =>
+    public int? FindOrdinal(ObservedWorkload workload) =>
         workload.Kind == PetSetKind.StatefulSet ? PodNaming.ParseOrdinal(Name, workload.Name) : null;
 }
 
 /// <param name="Status">The status as kubectl shows it: Evicted, Init:0/1, OOMKilled.</param>
 internal sealed record PodProblem(string Status, string? Message);
 
-/// <param name="After">How long the container ran.</param>
-internal readonly record struct ContainerExit(int Code, TimeSpan After);
+/// <param name="RunTime">How long the container ran.</param>
+internal readonly record struct ContainerExit(int Code, TimeSpan RunTime);
 
 /// <summary>A container that has not started.</summary>
 /// <param name="Reason">The kubelet's reason: ContainerCreating, ErrImagePull, CrashLoopBackOff.</param>

@@ -20,12 +20,12 @@ internal enum ReadResult
 internal sealed record ObservedReads(ReadResult Result, string Message = "")
 {
     /// <summary>The endpoints whose read <c>http_config.block_endpoints</c> refuses, such as <c>/v1/kv</c>.</summary>
-    public IReadOnlyList<string> Blocked { get; init; } = [];
+    public IReadOnlyList<string> BlockedEndpoints { get; init; } = [];
 
     public bool BlocksAll { get; init; }
 
     /// <summary>How long each attempt has had this result.</summary>
-    public TimeSpan Lasting { get; init; }
+    public TimeSpan Duration { get; init; }
 
     /// <summary>How far the server's clock is ahead of this machine's.</summary>
     public TimeSpan ClockOffset { get; init; }

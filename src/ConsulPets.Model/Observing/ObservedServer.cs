@@ -27,15 +27,15 @@ internal sealed record ObservedServer
     public IReadOnlyList<ObservedMember> Members { get; init; } = [];
 
     /// <summary>The IDs of the members that it reports as alive.</summary>
-    public IReadOnlyList<string>? Alive { get; init; }
+    public IReadOnlyList<string>? AliveMemberIds { get; init; }
 
     /// <summary>The addresses that it joins when it starts (<c>retry_join</c>). Empty if unknown.</summary>
-    public IReadOnlyList<string> Joins { get; init; } = [];
+    public IReadOnlyList<string> JoinAddresses { get; init; } = [];
 
     /// <summary>
     /// The time since it last heard from a leader. The maximum if it has not done so since its start.
     /// </summary>
-    public TimeSpan? SinceLeader { get; init; }
+    public TimeSpan? TimeSinceLeaderContact { get; init; }
 
     /// <summary>The index of the last entry in its newest snapshot.</summary>
     public long? SnapshotIndex { get; init; }
@@ -54,7 +54,7 @@ internal sealed record ObservedServer
     public string? NodeId => Member?.NodeId;
 
     /// <summary>Returns a setting that is a whole number. Null if it is unknown.</summary>
-    public int? Number(string setting) =>
+    public int? FindIntegerSetting(string setting) =>
         int.TryParse(Settings.GetValueOrDefault(setting), CultureInfo.InvariantCulture, out int number) ? number : null;
 }
 

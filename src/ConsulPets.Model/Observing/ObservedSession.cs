@@ -19,7 +19,7 @@ internal sealed record ObservedSession(string Id, string Name, string Node, bool
     /// <summary>
     /// Returns the sentence for the result of a command. Null if none of the sessions has ended, or if that is unknown.
     /// </summary>
-    public static string? Ended(IEnumerable<ObservedSession> before, IReadOnlyList<ObservedSession>? after)
+    public static string? DescribeEnded(IEnumerable<ObservedSession> before, IReadOnlyList<ObservedSession>? after)
     {
         if (after is null)
         {

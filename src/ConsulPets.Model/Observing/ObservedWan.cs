@@ -3,12 +3,12 @@ namespace ConsulPets.Observing;
 /// <summary>What one server knows about the datacenters of its federation.</summary>
 /// <param name="Datacenter">The server's own datacenter.</param>
 /// <param name="Primary">The datacenter that stores the ACLs. Null if the token cannot read the configuration.</param>
-/// <param name="Joins">The addresses in <c>retry_join_wan</c>.</param>
+/// <param name="JoinAddresses">The addresses in <c>retry_join_wan</c>.</param>
 /// <param name="Members">The WAN pool. Empty if it is disabled.</param>
 internal sealed record ObservedWan(
     string Datacenter,
     string? Primary,
-    IReadOnlyList<string> Joins,
+    IReadOnlyList<string> JoinAddresses,
     IReadOnlyList<ObservedMember> Members
 )
 {
@@ -21,7 +21,7 @@ internal sealed record ObservedWan(
     /// <summary>
     /// The other datacenters, sorted by name. The primary is one of them even if no server has joined it.
     /// </summary>
-    public IReadOnlyList<string> Others =>
+    public IReadOnlyList<string> OtherDatacenters =>
         [
             .. Members
                 .Select(static member => member.Datacenter)
@@ -33,7 +33,7 @@ internal sealed record ObservedWan(
     /// <summary>
     /// Returns how a datacenter is connected to this server. For its own, returns whether any other one is.
     /// </summary>
-    public WanStatus StatusOf(string datacenter)
+    public WanStatus GetStatus(string datacenter)
     {
         bool isRemote = datacenter != Datacenter;
         IEnumerable<ObservedMember> servers = isRemote
@@ -60,7 +60,7 @@ internal sealed record ObservedWan(
         {
             Name = name,
             IsPrimary = Primary is null ? null : Primary == name,
-            Wan = StatusOf(name).ToString(),
+            Wan = GetStatus(name).ToString(),
             Leader = consul?.Leader?.Name,
             Voters = consul?.Quorum?.Voters,
             HealthyVoters = consul?.Quorum?.HealthyVoters,

@@ -7,10 +7,10 @@ namespace ConsulPets.Observing;
 internal sealed record ObservedWrites
 {
     /// <summary>On the leader, the time until a majority has stored an entry.</summary>
-    public double? Commit { get; init; }
+    public double? CommitMilliseconds { get; init; }
 
     /// <summary>The time in which this server stores an entry.</summary>
-    public double? Disk { get; init; }
+    public double? DiskMilliseconds { get; init; }
 
     /// <summary>The most frequent kind of entry, such as <c>kvs</c>.</summary>
     public string? TopKind { get; init; }

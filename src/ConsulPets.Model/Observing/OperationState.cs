@@ -72,7 +72,7 @@ internal sealed record WorkloadShape(int Replicas, int Partition, bool OnDelete,
 /// <param name="Partition">The partition with which another tool, such as Helm, had paused the rollout.</param>
 /// <param name="CleanupDeadServers">Whether this setting of Autopilot was on before servers restarted in place.</param>
 /// <param name="UpgradeMigration">Whether this feature of Autopilot was on before the version changed.</param>
-internal sealed record Borrowed(
+internal sealed record OriginalSettings(
     bool OnDelete = false,
     int Partition = 0,
     bool CleanupDeadServers = false,
@@ -83,7 +83,7 @@ internal sealed record Borrowed(
 /// <param name="Claim">The UID of the claim.</param>
 /// <param name="NodeId">Null if it does not identify the data.</param>
 /// <param name="Index">The last index in the Raft log of an only server.</param>
-internal sealed record KeptData(string Server, string Claim, string? NodeId, long? Index);
+internal sealed record DataBaseline(string Server, string Claim, string? NodeId, long? Index);
 
 /// <summary>
 /// The state of an operation. It is an annotation of the workload, and the request that changes the workload also
@@ -102,7 +102,7 @@ internal sealed record OperationState
 
     /// <summary>The operation's last write.</summary>
     [JsonPropertyName("written")]
-    public required WorkloadShape Written { get; init; }
+    public required WorkloadShape WrittenShape { get; init; }
 
     /// <summary>The requested template. Null if the template does not change.</summary>
     public string? TemplateHash { get; init; }
@@ -118,7 +118,7 @@ internal sealed record OperationState
     public VolumePolicy Volumes { get; init; }
 
     [JsonPropertyName("borrowed")]
-    public Borrowed Borrowed { get; init; } = new();
+    public OriginalSettings OriginalSettings { get; init; } = new();
 
     /// <summary>The turns that have begun. The last one is the current turn.</summary>
     public IReadOnlyList<ServerTurn> Turns { get; init; } = [];
@@ -129,7 +129,7 @@ internal sealed record OperationState
 
     /// <summary>The servers that the replaced operations have harmed.</summary>
     [JsonPropertyName("harmed")]
-    public IReadOnlyList<HarmedServer> Harmed { get; init; } = [];
+    public IReadOnlyList<HarmedServer> HarmedServers { get; init; } = [];
 
     /// <summary>Whether the user asked for new Pods although the template may differ only in its image.</summary>
     public bool ReplacesPods { get; init; }
@@ -151,7 +151,7 @@ internal sealed record OperationState
 
     /// <summary>The UIDs of the claims on which Consul starts, however old their data is.</summary>
     [JsonPropertyName("accepted")]
-    public IReadOnlyList<string> Accepted { get; init; } = [];
+    public IReadOnlyList<string> AcceptedClaims { get; init; } = [];
 
     /// <summary>
     /// The UIDs of the Pods to be replaced. Creation times are not precise enough, and the clocks of the API server and
@@ -170,7 +170,7 @@ internal sealed record OperationState
 
     /// <summary>The servers that the user named. Null for all.</summary>
     [JsonPropertyName("pets")]
-    public IReadOnlyList<string>? Pets { get; init; }
+    public IReadOnlyList<string>? NamedServers { get; init; }
 
     /// <summary>
     /// The node IDs of the set's servers before their turns. The operation removes only these from Raft.
@@ -185,7 +185,7 @@ internal sealed record OperationState
 
     /// <summary>The data with which the servers must return. Null if the operation does not check that.</summary>
     [JsonPropertyName("kept")]
-    public IReadOnlyList<KeptData>? Kept { get; init; }
+    public IReadOnlyList<DataBaseline>? DataBaselines { get; init; }
 
     /// <summary>The <see cref="DataComparison.EntriesIndex"/> before the operation.</summary>
     public long? EntriesIndex { get; init; }
@@ -201,21 +201,21 @@ internal sealed record OperationState
     /// The endpoints that each server blocked before its change, by the names in <see cref="MustServe"/>.
     /// </summary>
     [JsonPropertyName("blocked")]
-    public IReadOnlyDictionary<string, IReadOnlyList<string>>? Blocked { get; init; }
+    public IReadOnlyDictionary<string, IReadOnlyList<string>>? BlockedEndpoints { get; init; }
 
     /// <summary>The endpoints at which each server accepted writes before its change, by the same names.</summary>
     [JsonPropertyName("writable")]
-    public IReadOnlyDictionary<string, IReadOnlyList<string>>? Writable { get; init; }
+    public IReadOnlyDictionary<string, IReadOnlyList<string>>? WritableEndpoints { get; init; }
 
     /// <summary>
     /// The unfinished update or restart that a reset has replaced. It can continue when the reset is complete.
     /// </summary>
     [JsonPropertyName("replaced")]
-    public OperationState? Replaced { get; init; }
+    public OperationState? ReplacedOperation { get; init; }
 
     /// <summary>The server for which the update strategy is temporarily OnDelete.</summary>
     [JsonPropertyName("window")]
-    public string? Window { get; init; }
+    public string? OnDeleteServer { get; init; }
 
     /// <summary>The canary after which a run stopped.</summary>
     public string? StoppedAfter { get; init; }
@@ -244,10 +244,18 @@ internal sealed record OperationState
     public OperationState WithPartition(int partition) =>
         this with
         {
-            Written = Written with { Partition = partition, OnDelete = false },
+            WrittenShape = WrittenShape with { Partition = partition, OnDelete = false },
         };
 
-    public OperationState WithReplicas(int replicas) => this with { Written = Written with { Replicas = replicas } };
+    public OperationState WithReplicas(int replicas) =>
+        this with
+        {
+            WrittenShape = WrittenShape with { Replicas = replicas },
+        };
 
-    public OperationState WithOnDelete() => this with { Written = Written with { Partition = 0, OnDelete = true } };
+    public OperationState WithOnDelete() =>
+        this with
+        {
+            WrittenShape = WrittenShape with { Partition = 0, OnDelete = true },
+        };
 }

@@ -7,7 +7,7 @@ namespace ConsulPets.Observing;
 internal sealed record PetSetObservation
 {
     /// <summary>When the state was read. Rules use it as the current time.</summary>
-    public required DateTimeOffset Taken { get; init; }
+    public required DateTimeOffset ObservedAt { get; init; }
 
     /// <summary>Null inside a Pod.</summary>
     public string? Context { get; init; }
@@ -112,7 +112,7 @@ internal sealed record PetSetObservation
 
     public bool IsReadReplica(ObservedPod pod) => Consul is not null && Consul.IsReadReplica(FindNodeId(pod));
 
-    private string? FindNodeId(ObservedPod pod) => ServerMatcher.MemberFor(pod, Consul!.Members)?.NodeId;
+    private string? FindNodeId(ObservedPod pod) => ServerMatcher.MatchMember(pod, Consul!.Members)?.NodeId;
 
     // A set of read replicas depends on the voters of other sets.
     private int CountExpectedVoters(int servers, IEnumerable<ObservedPod> pods)
@@ -178,7 +178,7 @@ internal sealed record ObservedWorkload
     public string? Release { get; init; }
 
     /// <summary>Whether the template is from HashiCorp's Helm chart.</summary>
-    public bool IsOfChart => TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
+    public bool IsFromChart => TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
 
     /// <summary>The number of updated Pods. Null in a StatefulSet.</summary>
     public int? UpdatedPods { get; init; }
@@ -260,7 +260,7 @@ internal sealed record ObservedWorkload
     public ProtectionStages? Protection { get; init; }
 
     /// <summary>Null unless Protect-ConsulPetSet is running, or was interrupted.</summary>
-    public ProtectionGoal? Protecting { get; init; }
+    public ProtectionGoal? PendingProtection { get; init; }
 
     public UpgradeSnapshot? UpgradeSnapshot { get; init; }
 
@@ -279,15 +279,15 @@ internal sealed record ObservedWorkload
     /// <summary>
     /// The server that an unfinished repair makes the leader. It can form its own cluster when it restarts.
     /// </summary>
-    public string? Repaired { get; init; }
+    public string? RepairSurvivor { get; init; }
 
     /// <summary>Whether ConsulPets created it, according to the label <c>app.kubernetes.io/managed-by</c>.</summary>
-    public bool IsOurs { get; init; }
+    public bool IsCreatedByModule { get; init; }
 
     public required DateTimeOffset Created { get; init; }
 
     /// <summary>When a client last wrote its specification. Null if unknown.</summary>
-    public DateTimeOffset? Changed { get; init; }
+    public DateTimeOffset? ChangedAt { get; init; }
 
     /// <summary>The names of the revisions that a command has replaced before their rollout was complete.</summary>
     public IReadOnlyList<string> IncompleteRevisions { get; init; } = [];
@@ -295,10 +295,10 @@ internal sealed record ObservedWorkload
     public bool Deleting { get; init; }
 
     /// <summary>Empty in a DaemonSet.</summary>
-    public IEnumerable<int> WantedOrdinals =>
+    public IEnumerable<int> DesiredOrdinals =>
         Kind == PetSetKind.StatefulSet ? Enumerable.Range(FirstOrdinal, Replicas) : [];
 
-    public bool Wants(int ordinal) => WantedOrdinals.Contains(ordinal);
+    public bool IncludesOrdinal(int ordinal) => DesiredOrdinals.Contains(ordinal);
 }
 
 /// <param name="Ordinal">Null if the name does not come from a claim template.</param>
@@ -361,7 +361,7 @@ internal sealed record ObservedConsul
     public string? LeaderAddress { get; init; }
 
     /// <summary>The members that the leader's own agent reports as leaving. Empty if it was not asked.</summary>
-    public IReadOnlyList<string> LeavingToLeader { get; init; } = [];
+    public IReadOnlyList<string> ReportedAsLeavingByLeader { get; init; } = [];
 
     public string? Datacenter =>
         Members.FirstOrDefault(static member => member is { IsServer: true, Datacenter.Length: > 0 })?.Datacenter;
@@ -389,7 +389,7 @@ internal sealed record ObservedConsul
             : Health.Any(server => server.Id == id && server.Healthy);
 
     /// <summary>Returns the version that a server reports in gossip. Null if it is unknown.</summary>
-    public Version? VersionOf(string? id)
+    public Version? FindVersion(string? id)
     {
         ObservedMember? member = Members.FirstOrDefault(member => id is not null && member.NodeId == id);
         return ConsulBuild.Parse(member?.Build)?.Number;
@@ -401,13 +401,13 @@ internal sealed record ObservedConsul
     /// </summary>
     public bool IsNewer(string? id, string? otherId)
     {
-        Version? version = VersionOf(id);
-        Version? otherVersion = VersionOf(otherId);
+        Version? version = FindVersion(id);
+        Version? otherVersion = FindVersion(otherId);
         return version is not null && otherVersion is not null && version > otherVersion;
     }
 
     /// <summary>Returns whether a server is in Raft, and votes if it is expected to.</summary>
-    public bool HasItsRole(string? id)
+    public bool HasExpectedRole(string? id)
     {
         bool isPeer = Peers is not null && Peers.Any(peer => peer.Id == id);
         return isPeer && (IsVoter(id) || NeedsNoVote(id));

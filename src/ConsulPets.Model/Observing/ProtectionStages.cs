@@ -41,7 +41,7 @@ internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, b
     /// <summary>The parameters of the command, which are also the value of the annotation.</summary>
     public string Arguments => $"-{string.Join(" -", Features)}{(Enforce ? " -Enforce" : string.Empty)}";
 
-    public ShellCommand Command(string set)
+    public ShellCommand ToCommand(string set)
     {
         IEnumerable<ShellCommand> switches = Features.Select(static feature => ShellCommand.Create($" -{feature}"));
         return $"Protect-ConsulPetSet {set}{switches}{Enforce:-Enforce}";
@@ -58,16 +58,16 @@ internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, b
     /// Returns what continues an interrupted command. Version 0.3 did not record it, so only the features that have
     /// begun are completed.
     /// </summary>
-    public static ProtectionGoal Of(ObservedWorkload workload)
+    public static ProtectionGoal Create(ObservedWorkload workload)
     {
-        if (workload.Protecting is { } recordedGoal)
+        if (workload.PendingProtection is { } recordedGoal)
         {
             return recordedGoal;
         }
 
         if (workload.Protection is { } stages)
         {
-            return new ProtectionGoal(stages.Pending, Enforce: false);
+            return new ProtectionGoal(stages.PendingFeatures, Enforce: false);
         }
 
         SecurityFeature feature = workload switch
@@ -98,15 +98,15 @@ internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage 
         };
 
     /// <summary>The features that are on but not required.</summary>
-    public IReadOnlyList<SecurityFeature> Pending =>
+    public IReadOnlyList<SecurityFeature> PendingFeatures =>
         [.. Features.Where(feature => this[feature] is not (ProtectionStage.Off or ProtectionStage.Required))];
 
     /// <summary>Null if no feature is pending.</summary>
     public string? Annotation =>
-        Pending.Count == 0 ? null : string.Join(',', Features.Select(feature => $"{feature}={this[feature]}"));
+        PendingFeatures.Count == 0 ? null : string.Join(',', Features.Select(feature => $"{feature}={this[feature]}"));
 
     /// <summary>Returns the stages of a set that requires its features.</summary>
-    public static ProtectionStages Of(PetSetSecurity security)
+    public static ProtectionStages Create(PetSetSecurity security)
     {
         return new(ToStage(security.GossipEncryption), ToStage(security.Tls), ToStage(security.Acl));
 
@@ -144,10 +144,10 @@ internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage 
     }
 
     /// <summary>Returns the command for the pending features, without -Enforce.</summary>
-    public ShellCommand Command(string set) => new ProtectionGoal(Pending, Enforce: false).Command(set);
+    public ShellCommand ToCommand(string set) => new ProtectionGoal(PendingFeatures, Enforce: false).ToCommand(set);
 
     /// <summary>Returns the features whose secrets the next stages need, and these do not.</summary>
-    public PetSetSecurity AddedBy(ProtectionStages next)
+    public PetSetSecurity GetAddedFeatures(ProtectionStages next)
     {
         return new(IsAdded(SecurityFeature.Gossip), IsAdded(SecurityFeature.Tls), IsAdded(SecurityFeature.Acl));
 

@@ -86,7 +86,7 @@ internal sealed record SetupDifference(SetupKey Key, string? Before, string? Aft
     public IReadOnlyList<string> Servers { get; init; } = [];
 
     /// <summary>Returns the differences, with the image first.</summary>
-    public static IEnumerable<SetupDifference> Between(ServerSetup before, ServerSetup after)
+    public static IEnumerable<SetupDifference> FindBetween(ServerSetup before, ServerSetup after)
     {
         bool canCompareSettings = before.HasConfiguration && after.HasConfiguration;
         return before
@@ -111,7 +111,7 @@ internal sealed record SetupDifference(SetupKey Key, string? Before, string? Aft
     }
 
     /// <summary>Returns how one server (<see cref="After"/>) differs from the others (<see cref="Before"/>).</summary>
-    public string Contrast()
+    public string DescribeDeviation()
     {
         if (CanShowValues)
         {

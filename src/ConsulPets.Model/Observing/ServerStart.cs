@@ -19,7 +19,7 @@ internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
 
     public const string Guide = "docs/start-guard.md in the module folder";
 
-    public const string NotWithScripts =
+    public const string ScriptsNotice =
         "Servers that run scripts get the start guard only with Update-ConsulPetSet -StartGuard, "
         + $"because it changes their CONSUL_HTTP_ADDR. See {Guide}.";
 
@@ -33,20 +33,20 @@ internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
     /// The server's own. If the guard has reported another IP family, the server has assigned wrong virtual IP
     /// addresses.
     /// </param>
-    public static ServerStart Of(string header, string bindAddress, Version? version)
+    public static ServerStart Parse(string header, string bindAddress, Version? version)
     {
         Match match = HeaderPattern().Match(header);
         string loopbackAddress = bindAddress.Contains(':', StringComparison.Ordinal) ? "::1" : "127.0.0.1";
         bool isGuarded = match.Groups["guard"].Value == loopbackAddress;
         bool supportsSoftLimit = version is not null && version >= FirstWithSoftLimit;
-        long? softLimit = supportsSoftLimit ? MemoryLimit.SoftOf(match.Groups["memory"].Value) : null;
+        long? softLimit = supportsSoftLimit ? MemoryLimit.ParseSoftLimit(match.Groups["memory"].Value) : null;
         return new ServerStart(isGuarded, softLimit);
     }
 
     /// <summary>
     /// Returns the servers that report an unguarded start. A server that the token cannot read reports nothing.
     /// </summary>
-    public static IEnumerable<string> UnguardedIn(PetSetObservation set) =>
+    public static IEnumerable<string> FindUnguardedServers(PetSetObservation set) =>
         set
             .Servers.Where(static server => server is { Member: not null, Start.IsGuarded: false })
             .Select(static server => server.Pod);

@@ -14,10 +14,10 @@ internal sealed record TemporarySelector(string Service, IReadOnlyDictionary<str
     public string? OnlyServer => Labels.GetValueOrDefault(PodNameLabel);
 
     /// <summary>The command that restores the selector in any state of the set.</summary>
-    public Suggestion Fix => Suggestion.PatchService(Service, Removal().ToJsonString());
+    public Suggestion Fix => Suggestion.PatchService(Service, CreateRemovalPatch().ToJsonString());
 
     /// <summary>Returns the merge patch that restores the selector.</summary>
-    public JsonObject Removal()
+    public JsonObject CreateRemovalPatch()
     {
         var selector = new JsonObject();
         foreach (string key in Labels.Keys)

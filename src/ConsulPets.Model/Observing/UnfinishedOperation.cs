@@ -21,24 +21,24 @@ internal static class UnfinishedOperation
     public static string? Describe(ObservedWorkload workload) =>
         workload switch
         {
-            { Repaired: not null } => "Repair",
+            { RepairSurvivor: not null } => "Repair",
             { Restore: not null } => "Restore",
 
             // The state of a suspended set stays, because it contains the size.
             { Operation: { Kind: OperationKind.Suspend }, Replicas: 0 } => null,
-            { Operation: { } state } when IsVoid(workload, state) => null,
+            { Operation: { } state } when IsObsolete(workload, state) => null,
             { Operation: { } state } => Describe(state),
             { HasOperation: true } => "Unknown",
-            { Protecting: not null } => Protect,
+            { PendingProtection: not null } => Protect,
             _ => null,
         };
 
     /// <summary>
     /// Returns whether an operation restarts only servers that the set no longer has, because somebody has scaled it.
     /// </summary>
-    public static bool IsVoid(ObservedWorkload workload, OperationState state)
+    public static bool IsObsolete(ObservedWorkload workload, OperationState state)
     {
-        if (workload.Kind != PetSetKind.StatefulSet || state.Pets is not { Count: > 0 } servers)
+        if (workload.Kind != PetSetKind.StatefulSet || state.NamedServers is not { Count: > 0 } servers)
         {
             return false;
         }
@@ -67,6 +67,8 @@ internal static class UnfinishedOperation
             return Protect;
         }
 
-        return state.Pets is { } servers ? $"{state.Kind} of {string.Join(", ", servers)}" : state.Kind.ToString();
+        return state.NamedServers is { } servers
+            ? $"{state.Kind} of {string.Join(", ", servers)}"
+            : state.Kind.ToString();
     }
 }

@@ -7,22 +7,22 @@ namespace ConsulPets.Observing;
 internal static class UnknownToken
 {
     // The first leader creates the token, and servers that have just started learn it within seconds.
-    public static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxReplicationDelay = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Returns whether the server that answered has just started. While it applies its log, it can know a token without
     /// its policies.
     /// </summary>
-    public static bool CanBeLearned(PetSetObservation set) =>
+    public static bool CanStillReplicate(PetSetObservation set) =>
         set
             .Pods.Where(pod => pod.Name == set.Consul?.AnsweredBy)
-            .Any(pod => pod.RunningSince is { } startTime && set.Taken - startTime <= LongestDelay);
+            .Any(pod => pod.RunningSince is { } startTime && set.ObservedAt - startTime <= MaxReplicationDelay);
 
     /// <summary>
     /// Returns an agent's view, marked as denied if the servers have a leader and should know the token by now.
     /// </summary>
     /// <param name="problem">What is wrong with the token. Null if it is valid.</param>
-    public static ObservedConsul? Explain(
+    public static ObservedConsul? MarkDeniedIfOverdue(
         ObservedConsul? view,
         IReadOnlyList<ObservedServer> servers,
         IReadOnlyList<ObservedPod> pods,
@@ -36,7 +36,7 @@ internal static class UnknownToken
         }
 
         string? leaderAddress = servers.Select(static server => server.Leader).OfType<string>().FirstOrDefault();
-        bool shouldKnowToken = pods.All(pod => now - (pod.RunningSince ?? pod.Started) > LongestDelay);
+        bool shouldKnowToken = pods.All(pod => now - (pod.RunningSince ?? pod.Started) > MaxReplicationDelay);
         if (leaderAddress is null || !shouldKnowToken)
         {
             return view;

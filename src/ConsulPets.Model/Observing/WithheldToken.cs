@@ -13,7 +13,7 @@ internal static class WithheldToken
         + "Or specify a token with -Token.";
 
     /// <summary>Returns whether a token could have avoided an error.</summary>
-    public static bool Explains(ErrorId error) =>
+    public static bool CanCause(ErrorId error) =>
         error
             is ErrorId.ConsulPermissionDenied
                 or ErrorId.ConsulResultsFiltered
@@ -23,18 +23,18 @@ internal static class WithheldToken
     /// <summary>
     /// Returns the reason and what to do, or null if the token is not why an observation is incomplete.
     /// </summary>
-    public static string? Of(PetSetObservation observation)
+    public static string? FindExplanation(PetSetObservation observation)
     {
         bool isDenied = observation.ConsulRefusal is { } refusal
-            ? Explains(refusal.ErrorId)
+            ? CanCause(refusal.ErrorId)
             : observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
         return observation.IsTokenWithheld && isDenied ? Describe(observation.Workload) : null;
     }
 
     /// <summary>Returns an error with the reason, or unchanged if it is not about the token.</summary>
-    public static ConsulPetsException Explain(ConsulPetsException error, ObservedWorkload set)
+    public static ConsulPetsException AddExplanation(ConsulPetsException error, ObservedWorkload set)
     {
-        if (!Explains(error.ErrorId))
+        if (!CanCause(error.ErrorId))
         {
             return error;
         }

@@ -74,7 +74,7 @@ internal sealed record AffectedApplications(
     /// <summary>Returns the sentences for the result.</summary>
     /// <param name="after">The sessions after the operation. Null if they are unknown.</param>
     public string Result(IReadOnlyList<ObservedSession>? after) =>
-        string.Join(' ', LostServices.Prepend(ObservedSession.Ended(Sessions, after)).OfType<string>());
+        string.Join(' ', LostServices.Prepend(ObservedSession.DescribeEnded(Sessions, after)).OfType<string>());
 
     private IEnumerable<string> LostServices =>
         from server in Services

@@ -1,9 +1,9 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Changes settings for a while, and restores them. A step first records the previous value in <see cref="Borrowed"/>.
-/// The client Service has its own record, the <see cref="TemporarySelector"/>, because its selector must also be
-/// restored if the operation's annotation is gone.
+/// Changes settings for a while, and restores them. A step first records the previous value in
+/// <see cref="OriginalSettings"/>. The client Service has its own record, the <see cref="TemporarySelector"/>, because
+/// its selector must also be restored if the operation's annotation is gone.
 /// </summary>
 internal static class Borrowing
 {
@@ -36,7 +36,7 @@ internal static class Borrowing
     {
         const string Reason = "all servers are updated";
         OperationState state = view.State;
-        if (state.Borrowed.OnDelete && !state.Written.OnDelete)
+        if (state.OriginalSettings.OnDelete && !state.WrittenShape.OnDelete)
         {
             return view.Write(
                 OperationStepKind.SetOnDelete,
@@ -49,8 +49,11 @@ internal static class Borrowing
         // Partition 0 is written although it is the default. Without it, Kubernetes 1.20 creates a lost Pod from the
         // old template while its count of current Pods is above the ordinal. Until the rollout is complete, a Pod below
         // a higher partition would return with the previous template.
-        int partition = view.Workload.IsRolledOut ? state.Borrowed.Partition : 0;
-        if (!state.Borrowed.OnDelete && (state.Written.OnDelete || state.Written.Partition != partition))
+        int partition = view.Workload.IsRolledOut ? state.OriginalSettings.Partition : 0;
+        if (
+            !state.OriginalSettings.OnDelete
+            && (state.WrittenShape.OnDelete || state.WrittenShape.Partition != partition)
+        )
         {
             string action = partition == 0 ? "complete the rollout of" : "restore the partition of";
             return view.Write(
@@ -62,7 +65,7 @@ internal static class Borrowing
             );
         }
 
-        if (partition == state.Borrowed.Partition)
+        if (partition == state.OriginalSettings.Partition)
         {
             return null;
         }
@@ -86,12 +89,15 @@ internal static class Borrowing
             ? new OperationStep(OperationStepKind.PauseCleanup, view.Workload.Name, "turn CleanupDeadServers off for")
             {
                 Reason = "so that Autopilot does not remove a server while it restarts",
-                State = view.State with { Borrowed = view.State.Borrowed with { CleanupDeadServers = true } },
+                State = view.State with
+                {
+                    OriginalSettings = view.State.OriginalSettings with { CleanupDeadServers = true },
+                },
             }
             : null;
 
     public static OperationStep? ResumeCleanup(OperationView view) =>
-        view.Observation is { State.Borrowed.CleanupDeadServers: true, Autopilot.CleanupDeadServers: false }
+        view.Observation is { State.OriginalSettings.CleanupDeadServers: true, Autopilot.CleanupDeadServers: false }
             ? new OperationStep(OperationStepKind.ResumeCleanup, view.Workload.Name, "turn CleanupDeadServers on for")
             {
                 Reason = RestoreReason,
@@ -104,12 +110,18 @@ internal static class Borrowing
     /// </summary>
     public static OperationDecision? RecordReturnedCleanup(OperationView view)
     {
-        if (view.Observation is not { State.Borrowed.CleanupDeadServers: true, Autopilot.CleanupDeadServers: true })
+        if (
+            view.Observation
+            is not { State.OriginalSettings.CleanupDeadServers: true, Autopilot.CleanupDeadServers: true }
+        )
         {
             return null;
         }
 
-        OperationState state = view.State with { Borrowed = view.State.Borrowed with { CleanupDeadServers = false } };
+        OperationState state = view.State with
+        {
+            OriginalSettings = view.State.OriginalSettings with { CleanupDeadServers = false },
+        };
         return view.Write(OperationStepKind.AnnotateOperation, "record that CleanupDeadServers is on in", state);
     }
 
@@ -126,7 +138,7 @@ internal static class Borrowing
         }
 
         bool hasWorkLeft =
-            view.Operation.TemplateHash != view.State.Written.TemplateHash || view.Pets.Any(view.IsPending);
+            view.Operation.TemplateHash != view.State.WrittenShape.TemplateHash || view.Pets.Any(view.IsPending);
         if (!hasWorkLeft || view.Pets.All(pod => pod.Image == image))
         {
             return null;
@@ -139,7 +151,10 @@ internal static class Borrowing
             return null;
         }
 
-        OperationState state = view.State with { Borrowed = view.State.Borrowed with { UpgradeMigration = true } };
+        OperationState state = view.State with
+        {
+            OriginalSettings = view.State.OriginalSettings with { UpgradeMigration = true },
+        };
         return CreateMigrationStep(view, isOn: false, "so that each updated server votes again") with { State = state };
     }
 
@@ -154,8 +169,8 @@ internal static class Borrowing
     )
     {
         // A setting must be restored before a step deletes the record of its original value.
-        Borrowed recordedSettings = view.Observation.State?.Borrowed ?? new Borrowed();
-        Borrowed nextSettings = FindNextState(decision, view)?.Borrowed ?? new Borrowed();
+        OriginalSettings recordedSettings = view.Observation.State?.OriginalSettings ?? new OriginalSettings();
+        OriginalSettings nextSettings = FindNextState(decision, view)?.OriginalSettings ?? new OriginalSettings();
         bool mustRestoreCleanup =
             recordedSettings.CleanupDeadServers && (EndsOperation(decision) || !nextSettings.CleanupDeadServers);
         bool mustRestoreMigration = recordedSettings.UpgradeMigration && !nextSettings.UpgradeMigration;
@@ -173,7 +188,7 @@ internal static class Borrowing
         // While a turn waits for the set, Autopilot can have to remove a dead server.
         bool isWaiting = IsWaitingForSet(decision);
         bool needsCleanupOff =
-            (isRestarting && !isWaiting) || view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken));
+            (isRestarting && !isWaiting) || view.Pets.Any(pod => pod.WasSignaledRecently(view.Set.ObservedAt));
         bool shouldResumeCleanup = mustRestoreCleanup || !needsCleanupOff;
         if (shouldResumeCleanup && ResumeCleanup(view) is { } step)
         {
@@ -218,7 +233,7 @@ internal static class Borrowing
         decision is { Kind: OperationDecisionKind.Hold, Gate: not OperationGate.Service };
 
     private static bool IsUnreadyForLong(OperationView view, ObservedPod pod) =>
-        !pod.Ready && view.Set.Taken - (pod.ReadyChanged ?? pod.Created) >= TurnGates.UnhealthyForLong;
+        !pod.Ready && view.Set.ObservedAt - (pod.ReadyChanged ?? pod.Created) >= TurnGates.UnhealthyForLong;
 
     private static OperationStep CreateMigrationStep(OperationView view, bool isOn, string reason)
     {
@@ -232,5 +247,5 @@ internal static class Borrowing
 
     private static bool IsAnotherServerDown(OperationView view) =>
         view.Pets.Count != view.Workload.Replicas
-        || view.Pets.Any(pod => !pod.Ready && !pod.IsOutsideService && !pod.WasSignaledLately(view.Set.Taken));
+        || view.Pets.Any(pod => !pod.Ready && !pod.IsOutsideService && !pod.WasSignaledRecently(view.Set.ObservedAt));
 }

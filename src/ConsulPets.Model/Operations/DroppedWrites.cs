@@ -37,7 +37,7 @@ internal static class DroppedWrites
             return decision;
         }
 
-        bool canHaveMeshData = data.HasMeshData || data.Obstacle is not null;
+        bool canHaveMeshData = data.HasMeshData || data.SkipReason is not null;
         if (!canHaveMeshData)
         {
             return decision;
@@ -100,7 +100,8 @@ internal static class DroppedWrites
         }
 
         // If a gap cannot be ruled out, the next start is the greater risk, unless the server has differed before.
-        return data.Compared.Contains(pod.Name) || (data.Obstacle is not null && !HasDifferedBefore(view, pod));
+        return data.ComparedServers.Contains(pod.Name)
+            || (data.SkipReason is not null && !HasDifferedBefore(view, pod));
     }
 
     private static bool HasDifferedBefore(OperationView view, ObservedPod pod) =>
@@ -113,7 +114,7 @@ internal static class DroppedWrites
             return false;
         }
 
-        bool isOverdue = pod.ReadyChanged is { } unreadySince && view.Set.Taken - unreadySince >= ShutdownTimeout;
+        bool isOverdue = pod.ReadyChanged is { } unreadySince && view.Set.ObservedAt - unreadySince >= ShutdownTimeout;
         return pod is { Running: true, Ready: false, Deleting: false } && isOverdue;
     }
 
@@ -126,7 +127,7 @@ internal static class DroppedWrites
 
         if (view.IdOf(pod) is { } nodeId)
         {
-            return view.Matcher.Peer(nodeId) is null;
+            return view.Matcher.FindPeer(nodeId) is null;
         }
 
         // Without an ID, the server has left if each peer belongs to another Pod.

@@ -55,7 +55,7 @@ internal static class GossipRejoin
     public static IReadOnlyList<ObservedServer> Alone(PetSetObservation set)
     {
         ObservedPeer? leader = set.Consul?.Leader;
-        if (leader is null || set.Servers.Count == 0 || LeaderDiagnosis.Of(set) is not null)
+        if (leader is null || set.Servers.Count == 0 || LeaderDiagnosis.Diagnose(set) is not null)
         {
             return [];
         }
@@ -63,6 +63,6 @@ internal static class GossipRejoin
         return [.. set.Servers.Where(server => IsIsolated(server) && !ServerMatcher.HasCopiedId(set, server.Pod))];
 
         bool IsIsolated(ObservedServer server) =>
-            server.Leader is null && server.Alive is not null && !server.Alive.Contains(leader.Id);
+            server.Leader is null && server.AliveMemberIds is not null && !server.AliveMemberIds.Contains(leader.Id);
     }
 }

@@ -65,7 +65,7 @@ internal static class GuardRules
             && change.Next.Values.Any(static setting => ServerStart.RunsScripts($"{setting.Key.Name}={setting.Value}"))
         )
         {
-            yield return ServerStart.NotWithScripts;
+            yield return ServerStart.ScriptsNotice;
         }
 
         bool changesLimit = change.Differences.Any(static difference => difference.Key == SetupKey.MemoryLimit);
@@ -95,14 +95,14 @@ internal static class GuardRules
 
         if (view.NewPodsHaveGuard)
         {
-            return Failure(view.Set, data.Compared.Except(data.Guarded))
+            return Failure(view.Set, data.ComparedServers.Except(data.GuardedServers))
                 ?? "The start guard keeps Consul from dropping writes while it starts.";
         }
 
         const string Risk =
             "The servers have no start guard, so Consul can drop writes of the service mesh while it starts. "
             + "To add the guard";
-        return data is { HasMeshData: false, Obstacle: null }
+        return data is { HasMeshData: false, SkipReason: null }
             ? null
             : Advice.Run(Risk, $"Update-ConsulPetSet {view.Workload.Name} -StartGuard").Format(view.Workload.Scope);
     }

@@ -9,7 +9,7 @@ internal static class InitialState
             Kind = view.Operation.Kind,
             Run = view.Operation.Run,
             Purpose = view.Operation.Purpose,
-            Written = shape,
+            WrittenShape = shape,
             TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo
                 ? view.Operation.TemplateHash
                 : null,
@@ -19,8 +19,8 @@ internal static class InitialState
             TargetReplicas = view.Workload.Replicas,
             Volumes = view.Operation.Volumes,
             // An unfinished operation knows the strategy that the user chose.
-            Borrowed = view.Observation.State?.Borrowed ?? ChosenStrategy(view),
-            Harmed = HarmfulChange.Inherited(view),
+            OriginalSettings = view.Observation.State?.OriginalSettings ?? ChosenStrategy(view),
+            HarmedServers = HarmfulChange.Inherited(view),
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers =
             [
@@ -29,19 +29,19 @@ internal static class InitialState
             Rejoins = FindStateWithLostEntries(view)?.Rejoins,
             EntriesIndex = FindStateWithLostEntries(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
             ExistingPods = TurnProgress.ExistingPods(view),
-            Kept = EmptyReturn.Record(view),
+            DataBaselines = EmptyReturn.Record(view),
             Canary = FindPreviousCanary(view),
             MustServe = ServingBaseline.Expected(view),
-            Blocked = BlockedEndpoints.Record(view, view.Pets),
-            Writable = WriteGate.Record(view, view.Pets),
+            BlockedEndpoints = BlockedEndpoints.Record(view, view.Pets),
+            WritableEndpoints = WriteGate.Record(view, view.Pets),
         };
 
-    public static Borrowed ChosenStrategy(OperationView view)
+    public static OriginalSettings ChosenStrategy(OperationView view)
     {
         int? partitionBeforePause = view.Observation.PartitionBeforePause;
         bool isOnDelete = view.Observation.OnDelete && partitionBeforePause is null;
         int partition = partitionBeforePause ?? view.Observation.Shape.Partition;
-        return new Borrowed(isOnDelete, view.Workload.Tool is null ? 0 : partition);
+        return new OriginalSettings(isOnDelete, view.Workload.Tool is null ? 0 : partition);
     }
 
     // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.

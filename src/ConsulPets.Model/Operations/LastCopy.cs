@@ -126,7 +126,7 @@ internal static class LastCopy
             return null;
         }
 
-        var ephemeralData = PodBoundData.Of(view.Set);
+        var ephemeralData = PodBoundData.FromObservation(view.Set);
 
         // Servers that leave stop one at a time, so only the first one has the last writes. Otherwise, a majority must
         // return with its data.
@@ -143,7 +143,7 @@ internal static class LastCopy
             return null;
         }
 
-        return ephemeralData.Refusal(view.Workload, $"Suspending '{view.Workload.Name}'");
+        return ephemeralData.ToRefusal(view.Workload, $"Suspending '{view.Workload.Name}'");
     }
 
     private static bool OtherSetsKeepQuorum(OperationView view, OperationState state)
@@ -166,8 +166,8 @@ internal static class LastCopy
         {
             OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.SetOnDelete =>
                 view.Pets.Where(pod => pod.Name == step.Target),
-            OperationStepKind.AnnotateOperation when step.State is { Pets: not null } state => view.Pets.Where(pod =>
-                state.InitialPods.Contains(pod.Uid)
+            OperationStepKind.AnnotateOperation when step.State is { NamedServers: not null } state => view.Pets.Where(
+                pod => state.InitialPods.Contains(pod.Uid)
             ),
             _ => [],
         };
@@ -180,7 +180,7 @@ internal static class LastCopy
             return null;
         }
 
-        var ephemeralData = PodBoundData.Of(view.Set);
+        var ephemeralData = PodBoundData.FromObservation(view.Set);
         if (!ephemeralData.Pods.Contains(pod) || BootstrapRules.HasNothingToLose(view.Set))
         {
             return null;
@@ -188,7 +188,7 @@ internal static class LastCopy
 
         return MajorityKeepsData(view, ephemeralData)
             ? null
-            : ephemeralData.Refusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
+            : ephemeralData.ToRefusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
     }
 
     // Each committed entry is on at least one server of any majority.
@@ -196,7 +196,7 @@ internal static class LastCopy
     {
         int durableCopies = view
             .Pets.Except(ephemeralData.Pods)
-            .Count(pod => pod.OrdinalIn(view.Workload) is { } ordinal && HasData(view.Set, ordinal));
+            .Count(pod => pod.FindOrdinal(view.Workload) is { } ordinal && HasData(view.Set, ordinal));
         return durableCopies >= RaftQuorum.Majority(view.Workload.Replicas);
     }
 }

@@ -54,10 +54,10 @@ internal static class OperationContinuation
     public static Suggestion Continuation(ObservedWorkload workload, OperationState state) =>
         state.Kind switch
         {
-            OperationKind.Restart => new Suggestion.Restart(state.Pets, Waits: false),
-            OperationKind.Reset => new Suggestion.Reset(state.Pets!),
+            OperationKind.Restart => new Suggestion.Restart(state.NamedServers, Waits: false),
+            OperationKind.Reset => new Suggestion.Reset(state.NamedServers!),
             OperationKind.Update => state.Purpose == RunPurpose.Protection
-                ? new Suggestion.Protect(ProtectionGoal.Of(workload))
+                ? new Suggestion.Protect(ProtectionGoal.Create(workload))
                 : new Suggestion.Update(),
             OperationKind.Undo => new Suggestion.Undo(),
             OperationKind.Resize => new Suggestion.Resize(state.TargetReplicas, state.Volumes),
@@ -68,6 +68,6 @@ internal static class OperationContinuation
     private static bool NamesSameServers(OperationRequest operation, OperationState state)
     {
         var requestedServers = new HashSet<string>(operation.Pets ?? [], StringComparer.OrdinalIgnoreCase);
-        return requestedServers.SetEquals(state.Pets ?? []);
+        return requestedServers.SetEquals(state.NamedServers ?? []);
     }
 }

@@ -15,7 +15,7 @@ internal static class OperationCount
 
         HashSet<string> plannedServers = [.. plan.Steps.Select(static step => step.Server).OfType<string>()];
         int startingCount = set.Pods.Count(pod =>
-            (pod is { Ready: false } or { Deleting: true } || pod.Restarted?.Container == pod.ContainerId)
+            (pod is { Ready: false } or { Deleting: true } || pod.LastInPlaceRestart?.Container == pod.ContainerId)
             && !plannedServers.Contains(pod.Name)
         );
         int missingCount =

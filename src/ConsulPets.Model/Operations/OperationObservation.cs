@@ -49,7 +49,7 @@ internal sealed record OperationObservation
     public IReadOnlyDictionary<string, ObservedReads>? Reads { get; init; }
 
     /// <summary>How the servers respond to writes, by the UID of each Pod. Null if no write is tried.</summary>
-    public IReadOnlyDictionary<string, WriteTrial>? WriteTrials { get; init; }
+    public IReadOnlyDictionary<string, WriteProbeResult>? WriteTrials { get; init; }
 
     /// <summary>Null if they are unknown, or if no server restarts in place.</summary>
     public ObservedServices? Services { get; init; }

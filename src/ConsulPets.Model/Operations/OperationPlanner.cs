@@ -60,7 +60,9 @@ internal static class OperationPlanner
         }
 
         bool canLowerPartition =
-            !view.State.StopsNoServer && observation.Shape == view.State.Written && view.Workload.ControllerIsCurrent;
+            !view.State.StopsNoServer
+            && observation.Shape == view.State.WrittenShape
+            && view.Workload.ControllerIsCurrent;
         if (canLowerPartition && RolloutPlanner.LowerPartition(view)?.Step is { } partitionStep)
         {
             return partitionStep;
@@ -82,7 +84,7 @@ internal static class OperationPlanner
             );
         }
 
-        if (view.Workload.Repaired is { } repairedServer && operation.Includes(repairedServer))
+        if (view.Workload.RepairSurvivor is { } repairedServer && operation.Includes(repairedServer))
         {
             return OperationDecision.Refuse(
                 PlanRefusal.Suggest(
@@ -119,7 +121,7 @@ internal static class OperationPlanner
     // resize. An operation that waits for a server with a damaged volume would never end, so a reset replaces it too.
     private static bool ReplacesOperation(OperationView view, OperationState state) =>
         !OperationContinuation.IsSame(view.Operation, state)
-        && (UnfinishedOperation.IsVoid(view.Workload, state) || CanReplaceKind(view, state));
+        && (UnfinishedOperation.IsObsolete(view.Workload, state) || CanReplaceKind(view, state));
 
     private static bool CanReplaceKind(OperationView view, OperationState state) =>
         view.Operation.Kind switch
@@ -149,7 +151,9 @@ internal static class OperationPlanner
             return true;
         }
 
-        return view.IsOnlyServer && state.Kind != OperationKind.Suspend && PodBoundData.Of(view.Set).Pods.Count > 0;
+        return view.IsOnlyServer
+            && state.Kind != OperationKind.Suspend
+            && PodBoundData.FromObservation(view.Set).Pods.Count > 0;
     }
 
     private static bool IsRollout(OperationState state) =>
@@ -162,7 +166,7 @@ internal static class OperationPlanner
 
     private static OperationDecision Continue(OperationView view, OperationState state)
     {
-        bool isEdited = view.Guards(OperationGate.Edits) && view.Observation.Shape != state.Written;
+        bool isEdited = view.Guards(OperationGate.Edits) && view.Observation.Shape != state.WrittenShape;
         if (!OperationContinuation.IsSame(view.Operation, state))
         {
             OperationDecision? repair = ServerRestart.Repair(view);
@@ -188,7 +192,7 @@ internal static class OperationPlanner
 
     private static OperationDecision RefuseEdit(OperationView view)
     {
-        (WorkloadShape writtenShape, WorkloadShape currentShape) = (view.State.Written, view.Observation.Shape);
+        (WorkloadShape writtenShape, WorkloadShape currentShape) = (view.State.WrittenShape, view.Observation.Shape);
         var changes = new List<string>();
         Compare("replicas", writtenShape.Replicas, currentShape.Replicas);
         Compare("partition", writtenShape.Partition, currentShape.Partition);

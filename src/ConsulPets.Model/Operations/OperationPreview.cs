@@ -162,8 +162,8 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     private bool IsVisible(OperationStep step) =>
         step.Kind switch
         {
-            OperationStepKind.SetOnDelete => step.State?.Window is null,
-            OperationStepKind.SetPartition => set.Now.State?.Window is null,
+            OperationStepKind.SetOnDelete => step.State?.OnDeleteServer is null,
+            OperationStepKind.SetPartition => set.Now.State?.OnDeleteServer is null,
             OperationStepKind.ReturnToService => set.Now.State is null,
             OperationStepKind.PrepareRestart
             or OperationStepKind.LeaveService

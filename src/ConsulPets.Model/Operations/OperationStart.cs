@@ -74,14 +74,15 @@ internal static class OperationStart
         }
 
         // The strategy stays, unless an interrupted operation has set it for a moment.
-        bool isTemporarilyOnDelete = view.Observation.State is { Borrowed.OnDelete: false, Written.OnDelete: true };
+        bool isTemporarilyOnDelete =
+            view.Observation.State is { OriginalSettings.OnDelete: false, WrittenShape.OnDelete: true };
         if (isTemplateWritten && InitialState.ChosenStrategy(view).OnDelete && !isTemporarilyOnDelete)
         {
             OperationState state = InitialState.Create(view, shape);
             state = state with
             {
                 InitialPods = view.IsStatefulSet ? [] : view.PodUids,
-                Borrowed = state.Borrowed with { OnDelete = true, Partition = 0 },
+                OriginalSettings = state.OriginalSettings with { OnDelete = true, Partition = 0 },
             };
             return view.Write(OperationStepKind.AnnotateOperation, "record the update in", state);
         }
@@ -126,7 +127,7 @@ internal static class OperationStart
             kind,
             "pause the rollout of",
             state,
-            state.Written.Partition,
+            state.WrittenShape.Partition,
             reason: "so that Kubernetes does not replace servers yet"
         );
     }
@@ -186,7 +187,7 @@ internal static class OperationStart
     {
         if (
             ResizeGoal.SizeWithVoters(view, targetSize) is null
-            || new Survivors(view.Set).Newest is not { } newestServer
+            || new Survivors(view.Set).NewestServer is not { } newestServer
         )
         {
             yield break;
@@ -263,7 +264,8 @@ internal static class OperationStart
         }
 
         bool exists = view.IsStatefulSet
-            ? PodNaming.ParseOrdinal(canary, view.Workload.Name) is { } ordinal && view.Workload.Wants(ordinal)
+            ? PodNaming.ParseOrdinal(canary, view.Workload.Name) is { } ordinal
+                && view.Workload.IncludesOrdinal(ordinal)
             : view.Pets.Any(pod => pod.Name == canary);
         return exists ? null : OperationDecision.Refuse(ConsulPreconditions.RefuseUnknownServer(canary, view.Set));
     }

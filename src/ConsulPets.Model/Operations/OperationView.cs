@@ -69,7 +69,9 @@ internal sealed class OperationView
 
     /// <summary>The earlier observation, if it is old enough to confirm what this one shows.</summary>
     public PetSetObservation? Earlier =>
-        Observation.Earlier is { } earlier && Set.Taken - earlier.Taken >= ConfirmationInterval ? earlier : null;
+        Observation.Earlier is { } earlier && Set.ObservedAt - earlier.ObservedAt >= ConfirmationInterval
+            ? earlier
+            : null;
 
     /// <summary>
     /// Whether leadership can be transferred by the API: by the servers' versions, unless Consul has refused it.
@@ -88,7 +90,7 @@ internal sealed class OperationView
 
     /// <summary>Whether the operation replaces Pods itself, in any order, and does not use the partition.</summary>
     public bool DeletesPods =>
-        !IsStatefulSet || State is { TemplateHash: null } or { Written.OnDelete: true, Window: null };
+        !IsStatefulSet || State is { TemplateHash: null } or { WrittenShape.OnDelete: true, OnDeleteServer: null };
 
     /// <summary>Returns true, except in a test that disables the gate.</summary>
     public bool Guards(OperationGate gate) => disabledGate != gate;
@@ -125,7 +127,7 @@ internal sealed class OperationView
     /// </summary>
     public int Place(ObservedPod pod)
     {
-        int ordinal = pod.OrdinalIn(Workload) ?? 0;
+        int ordinal = pod.FindOrdinal(Workload) ?? 0;
         return IsStatefulSet ? ordinal - Workload.FirstOrdinal : ordinal;
     }
 
@@ -133,18 +135,18 @@ internal sealed class OperationView
     public IEnumerable<ObservedPod> NeighborPods => Set.Neighbors.SelectMany(static neighbor => neighbor.Pods);
 
     /// <summary>Returns the Raft ID of a server of another set.</summary>
-    public string? NeighborId(ObservedPod pod) => ServerMatcher.MemberFor(pod, Consul?.Members ?? [])?.NodeId;
+    public string? NeighborId(ObservedPod pod) => ServerMatcher.MatchMember(pod, Consul?.Members ?? [])?.NodeId;
 
-    public string? IdOf(ObservedPod pod) => Matcher.IdOf(pod);
+    public string? IdOf(ObservedPod pod) => Matcher.FindRaftId(pod);
 
-    public bool IsLeader(ObservedPod pod) => Matcher.Role(IdOf(pod)) == RaftRole.Leader;
+    public bool IsLeader(ObservedPod pod) => Matcher.GetRole(IdOf(pod)) == RaftRole.Leader;
 
     public bool IsHealthyVoter(ObservedPod pod) =>
-        IdOf(pod) is { } id && Matcher.Peer(id) is { IsVoter: true } && Consul!.IsHealthy(id);
+        IdOf(pod) is { } id && Matcher.FindPeer(id) is { IsVoter: true } && Consul!.IsHealthy(id);
 
     /// <summary>Returns whether a server is a healthy voter, read replica, or standby server.</summary>
     public bool IsHealthyInRole(ObservedPod pod) =>
-        IdOf(pod) is { } id && Consul!.HasItsRole(id) && Consul.IsHealthy(id);
+        IdOf(pod) is { } id && Consul!.HasExpectedRole(id) && Consul.IsHealthy(id);
 
     // Gossip and the readiness probe show an outage only some seconds after the leader is lost.
     public bool IsHealthy(ObservedPod pod) =>
@@ -153,10 +155,10 @@ internal sealed class OperationView
     public bool NewPodsHaveGuard => Operation.HasGuard ?? Workload.HasGuard;
 
     /// <summary>Returns whether the start guard has protected the last start of a server.</summary>
-    public bool IsGuarded(ObservedPod pod) => Observation.Data is { } data && data.Guarded.Contains(pod.Name);
+    public bool IsGuarded(ObservedPod pod) => Observation.Data is { } data && data.GuardedServers.Contains(pod.Name);
 
     /// <summary>Returns whether a server is known to lack data that another server has.</summary>
-    public bool LacksData(ObservedPod pod) => Observation.Data is { } data && data.Incomplete.Contains(pod.Name);
+    public bool LacksData(ObservedPod pod) => Observation.Data is { } data && data.IncompleteServers.Contains(pod.Name);
 
     /// <summary>
     /// Returns whether a Pod cannot start for a lasting reason: a missing image, a crash loop, no node.
@@ -230,7 +232,7 @@ internal sealed class OperationView
         }
 
         bool isShrinking = state.TargetReplicas < state.FromReplicas;
-        bool awaitsTemplate = state.TemplateHash is not null && state.TemplateHash != state.Written.TemplateHash;
+        bool awaitsTemplate = state.TemplateHash is not null && state.TemplateHash != state.WrittenShape.TemplateHash;
         if (isShrinking || awaitsTemplate)
         {
             return false;
@@ -335,17 +337,17 @@ internal sealed class OperationView
             new OperationStep(OperationStepKind.ReleaseOperation, Workload.Name, "finish")
             {
                 Description = result,
-                State = Observation.State?.Replaced,
+                State = Observation.State?.ReplacedOperation,
             }
         );
 
     private bool IsWithinReplicas(ObservedPod pod) =>
-        !IsStatefulSet || (pod.OrdinalIn(Workload) is { } ordinal && Workload.Wants(ordinal));
+        !IsStatefulSet || (pod.FindOrdinal(Workload) is { } ordinal && Workload.IncludesOrdinal(ordinal));
 
     private OperationState ConfirmTurns(OperationState state)
     {
         List<ServerTurn> confirmedTurns = [];
-        foreach (ServerTurn turn in EarlierState.Turns(state, Pets))
+        foreach (ServerTurn turn in LegacyState.GetTurns(state, Pets))
         {
             ObservedPod? currentPod = Pets.FirstOrDefault(pod => pod.Uid == turn.Pod)
                 ?? Pets.FirstOrDefault(pod => NameOf(pod) == turn.Server);

@@ -18,11 +18,11 @@ internal sealed class PredictedSet
         Now = observation with
         {
             Earlier = null,
-            State = observation.State is { } state ? state with { Kept = null } : null,
+            State = observation.State is { } state ? state with { DataBaselines = null } : null,
             Reads = null,
             Outcomes = [.. observation.Outcomes.Select(static outcome => outcome with { Time = default })],
             CountedAsUpdated = null,
-            Data = observation.Data is { } data ? data with { Waiting = null } : null,
+            Data = observation.Data is { } data ? data with { WaitReason = null } : null,
             Following = [.. observation.Set.Pods.Select(static pod => pod.Name)],
             Set = observation.Set with { Neighbors = [] },
             CanTransferLeadership = new OperationView(operation, observation).CanTransfer,
@@ -59,8 +59,8 @@ internal sealed class PredictedSet
                     {
                         Image = Now.Set.Workload.Image,
                         Revision = Now.Set.Workload.UpdateRevision,
-                        Restarted = new(Now.State!.Run, Now.Set.Taken, string.Empty, null, 0),
-                        Changed = step.Change! with { IsComplete = true },
+                        LastInPlaceRestart = new(Now.State!.Run, Now.Set.ObservedAt, string.Empty, null, 0),
+                        LastInPlaceChange = step.Change! with { IsComplete = true },
                     }
                 );
                 return;
@@ -74,7 +74,7 @@ internal sealed class PredictedSet
                     pod with
                     {
                         Revision = Now.Set.Workload.UpdateRevision,
-                        Changed = step.Change! with { IsComplete = true },
+                        LastInPlaceChange = step.Change! with { IsComplete = true },
                     }
                 );
                 break;
@@ -129,12 +129,12 @@ internal sealed class PredictedSet
     private void WriteWorkload(OperationState state)
     {
         ObservedWorkload workload = Now.Set.Workload;
-        bool isUpdated = state.Written.TemplateHash != Now.TemplateHash;
+        bool isUpdated = state.WrittenShape.TemplateHash != Now.TemplateHash;
         bool isStatefulSet = workload.Kind == PetSetKind.StatefulSet;
         workload = workload with
         {
-            Replicas = isStatefulSet ? state.Written.Replicas : workload.Replicas,
-            Partition = state.Written.Partition,
+            Replicas = isStatefulSet ? state.WrittenShape.Replicas : workload.Replicas,
+            Partition = state.WrittenShape.Partition,
             IsRolledOut = workload.IsRolledOut && !isUpdated,
             Image = isUpdated ? operation.Image ?? "updated" : workload.Image,
             UpdateRevision = isUpdated && isStatefulSet ? updatedRevision : workload.UpdateRevision,
@@ -146,10 +146,10 @@ internal sealed class PredictedSet
             // A predicted server has a new ID, but it returns with its data.
             State = state with
             {
-                Kept = null,
+                DataBaselines = null,
             },
-            OnDelete = state.Written.OnDelete,
-            TemplateHash = state.Written.TemplateHash,
+            OnDelete = state.WrittenShape.OnDelete,
+            TemplateHash = state.WrittenShape.TemplateHash,
             Set = Now.Set with { Workload = workload },
         };
         RemoveSurplusPods();
@@ -160,7 +160,7 @@ internal sealed class PredictedSet
     {
         ObservedWorkload workload = Now.Set.Workload;
         IEnumerable<ObservedPod> surplusPods = Now.Set.Pods.Where(pod =>
-            pod.OrdinalIn(workload) is { } ordinal && !workload.Wants(ordinal)
+            pod.FindOrdinal(workload) is { } ordinal && !workload.IncludesOrdinal(ordinal)
         );
         foreach (ObservedPod pod in surplusPods)
         {
@@ -260,16 +260,16 @@ internal sealed class PredictedSet
             return false;
         }
 
-        bool usesPartition = state.TemplateHash is not null && !state.Written.OnDelete;
-        return usesPartition && View.IsPending(pod) && View.Place(pod) >= state.Written.Partition;
+        bool usesPartition = state.TemplateHash is not null && !state.WrittenShape.OnDelete;
+        return usesPartition && View.IsPending(pod) && View.Place(pod) >= state.WrittenShape.Partition;
     }
 
     private void CreateMissingPods()
     {
         ObservedWorkload workload = Now.Set.Workload;
-        foreach (int ordinal in workload.WantedOrdinals)
+        foreach (int ordinal in workload.DesiredOrdinals)
         {
-            if (Now.Set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal))
+            if (Now.Set.Pods.Any(pod => pod.FindOrdinal(workload) == ordinal))
             {
                 continue;
             }
@@ -285,7 +285,7 @@ internal sealed class PredictedSet
                     Image = workload.Image,
                     Revision = workload.UpdateRevision,
                     ConsulPort = new ConsulPort("http", 8500),
-                    Created = Now.Set.Taken,
+                    Created = Now.Set.ObservedAt,
                 }
             );
         }
@@ -299,7 +299,7 @@ internal sealed class PredictedSet
         ClearDataGaps(pod);
         if (Now.Data is { } data && View.NewPodsHaveGuard && !pod.HasGuard)
         {
-            Now = Now with { Data = data with { Guarded = [.. data.Guarded, pod.Name] } };
+            Now = Now with { Data = data with { GuardedServers = [.. data.GuardedServers, pod.Name] } };
         }
 
         SetClaims(Now.Set.Claims.Where(claim => !claim.Deleting || claim.Name != pod.DataClaim));
@@ -316,8 +316,8 @@ internal sealed class PredictedSet
                 Image = workload.Image,
                 Revision = workload.UpdateRevision ?? updatedRevision,
                 PodIP = null,
-                Restarted = null,
-                Changed = null,
+                LastInPlaceRestart = null,
+                LastInPlaceChange = null,
             }
         );
         if (isLeader)
@@ -346,7 +346,7 @@ internal sealed class PredictedSet
     private void StartServer(ObservedPod pod)
     {
         // Until gossip notices a restart, the member has the address of the previous Pod.
-        ObservedMember? member = View.Matcher.Member(pod)
+        ObservedMember? member = View.Matcher.FindMember(pod)
             ?? Now.Set.Consul?.Members.FirstOrDefault(member => member.Name == pod.Name);
         string id = member?.NodeId ?? $"server {pod.Uid}";
         member ??= new ObservedMember(

@@ -33,8 +33,8 @@ internal static class StoppedVolumes
         }
 
         // Consul also exits with code 1 on SIGINT.
-        bool wasSignaled = pod.Restarted is { } restart && pod.Restarts <= restart.Restarts + 1;
-        bool exitedAfterOneMinute = exit.After >= MinTimeToExit && exit.After <= MaxTimeToExit;
+        bool wasSignaled = pod.LastInPlaceRestart is { } restart && pod.Restarts <= restart.Restarts + 1;
+        bool exitedAfterOneMinute = exit.RunTime >= MinTimeToExit && exit.RunTime <= MaxTimeToExit;
         if (wasSignaled || !exitedAfterOneMinute)
         {
             return false;
@@ -61,7 +61,9 @@ internal static class StoppedVolumes
         [
             .. GetClaimsOfCrashingServers(decision, view)
                 .Concat(GetClaimsOfStartingServers(decision.Step, view, state))
-                .Where(claim => claim is { Phase: "Bound", Deleting: false } && !state.Accepted.Contains(claim.Uid)),
+                .Where(claim =>
+                    claim is { Phase: "Bound", Deleting: false } && !state.AcceptedClaims.Contains(claim.Uid)
+                ),
         ];
         if (claims.Length == 0)
         {
@@ -75,7 +77,7 @@ internal static class StoppedVolumes
             {
                 // If one volume is older than recorded, the others can be too.
                 StoppedAt = null,
-                Accepted = [.. state.Accepted, .. claims.Select(static claim => claim.Uid)],
+                AcceptedClaims = [.. state.AcceptedClaims, .. claims.Select(static claim => claim.Uid)],
             },
             target: string.Join(", ", claims.Select(static claim => claim.Name)),
             reason: "it refuses data that is older than 7 days"
@@ -96,7 +98,7 @@ internal static class StoppedVolumes
             return [];
         }
 
-        bool wasSuspendedRecently = state.StoppedAt is { } stopTime && view.Set.Taken - stopTime < MaxSafeDowntime;
+        bool wasSuspendedRecently = state.StoppedAt is { } stopTime && view.Set.ObservedAt - stopTime < MaxSafeDowntime;
         bool hasJustStopped = nextState.StartedAgain != state.StartedAgain || wasSuspendedRecently;
         if (hasJustStopped)
         {
@@ -120,7 +122,7 @@ internal static class StoppedVolumes
         if (decision.Kind == OperationDecisionKind.Hold)
         {
             bool isInCrashLoop = pod is { Running: false, Phase: "CrashLoopBackOff" };
-            return AreRefused(pod) || (isInCrashLoop && !pod.WasSignaledLately(view.Set.Taken));
+            return AreRefused(pod) || (isInCrashLoop && !pod.WasSignaledRecently(view.Set.ObservedAt));
         }
 
         bool isDeletedNext = decision.Step is { Kind: OperationStepKind.DeletePod } step && step.Target == pod.Name;
@@ -136,7 +138,7 @@ internal static class StoppedVolumes
         {
             OperationKind.Suspend
                 when view.Observation.State is not { Kind: OperationKind.Suspend or OperationKind.Resume } =>
-                view.Set.Taken,
+                view.Set.ObservedAt,
             OperationKind.Suspend or OperationKind.Resume => view.Observation.State?.StoppedAt,
             _ => null,
         };

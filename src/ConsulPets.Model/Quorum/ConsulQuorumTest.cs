@@ -83,7 +83,7 @@ public sealed record ConsulQuorumTest : ClusterObject
                 );
             }
 
-            if (matcher.Peer(id) is not { IsVoter: true })
+            if (matcher.FindPeer(id) is not { IsVoter: true })
             {
                 reasons.Add($"{server} is not a voter.");
             }
@@ -157,7 +157,7 @@ public sealed record ConsulQuorumTest : ClusterObject
         ObservedConsul consul = observation.Consul!;
         IEnumerable<string?> stoppingIds = observation
             .Pods.Where(static pod => pod.Deleting || !pod.Running)
-            .Select(pod => matcher.Member(pod)?.NodeId);
+            .Select(pod => matcher.FindMember(pod)?.NodeId);
         return
         [
             .. consul
@@ -180,7 +180,7 @@ public sealed record ConsulQuorumTest : ClusterObject
         );
         if (pod is not null)
         {
-            string? id = matcher.Member(pod)?.NodeId;
+            string? id = matcher.FindMember(pod)?.NodeId;
             return (id, id is not null || !pod.Running);
         }
 

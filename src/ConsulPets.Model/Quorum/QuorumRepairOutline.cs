@@ -7,12 +7,13 @@ namespace ConsulPets.Quorum;
 internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
 {
     private readonly Survivors survivors = new(observation.Set);
-    private readonly bool isMajorityLost = LeaderDiagnosis.Of(observation.Set)?.Loss == LeaderLoss.MajorityLost;
+    private readonly bool isMajorityLost = LeaderDiagnosis.Diagnose(observation.Set)?.Loss == LeaderLoss.MajorityLost;
 
     /// <summary>The end of the data that the set continues with. Null if no data is lost.</summary>
-    public RaftLog? End => isMajorityLost ? survivors.Newest!.Log : null;
+    public RaftLog? End => isMajorityLost ? survivors.NewestServer!.Log : null;
 
-    private string RecoveryServer => survivors.Newest?.Pod ?? observation.Repaired ?? observation.Set.Workload.Name;
+    private string RecoveryServer =>
+        survivors.NewestServer?.Pod ?? observation.Repaired ?? observation.Set.Workload.Name;
 
     /// <summary>What is lost, as a sentence for the prompt.</summary>
     public string Loss =>
@@ -50,7 +51,7 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
             var steps = new List<ConsulPetStep>();
             if (isMajorityLost)
             {
-                steps.Add(new("save the data of", FormatNames(survivors.WithData), "to this computer"));
+                steps.Add(new("save the data of", FormatNames(survivors.ServersWithData), "to this computer"));
                 steps.Add(new("restart", RecoveryServer, "as the only voter, with all its data"));
             }
 

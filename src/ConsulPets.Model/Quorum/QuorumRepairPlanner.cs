@@ -24,7 +24,7 @@ internal static class QuorumRepairPlanner
     public static Decision<QuorumRepairStep> Decide(QuorumRepairObservation observation)
     {
         PetSetObservation set = observation.Set;
-        LeaderDiagnosis? diagnosis = LeaderDiagnosis.Of(set);
+        LeaderDiagnosis? diagnosis = LeaderDiagnosis.Diagnose(set);
         if (diagnosis?.Loss == LeaderLoss.TwoClusters)
         {
             return RefuseTwoClusters(set, diagnosis);
@@ -150,10 +150,10 @@ internal static class QuorumRepairPlanner
     public static bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
         refusal.ErrorId switch
         {
-            ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown => !LeaderDiagnosis.HasLasted(set),
+            ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown => !LeaderDiagnosis.IsElectionOverdue(set),
             ErrorId.ConsulUnreachable => set.Servers.Count > 0,
             ErrorId.ServersCanReturn => set.Pods.Any(pod =>
-                set.Taken - pod.Created < MaxStartupTime
+                set.ObservedAt - pod.Created < MaxStartupTime
                 && !OperationView.IsStuck(pod)
                 && set.Servers.All(server => server.Pod != pod.Name)
             ),
@@ -171,12 +171,12 @@ internal static class QuorumRepairPlanner
         string? guardedSurvivor = null
     )
     {
-        if (data.Waiting is { } reason)
+        if (data.WaitReason is { } reason)
         {
             return new(WaitReason: $"comparing the data of the servers: {reason}");
         }
 
-        if (ServerStart.UnguardedIn(set).Contains(guardedSurvivor))
+        if (ServerStart.FindUnguardedServers(set).Contains(guardedSurvivor))
         {
             return new PlanRefusal(
                 ErrorId.ServerDataDiffers,
@@ -187,13 +187,13 @@ internal static class QuorumRepairPlanner
             );
         }
 
-        if (data.Incomplete is [var server, ..])
+        if (data.IncompleteServers is [var server, ..])
         {
             return PlanRefusal.Suggest(
                 set.Workload,
                 ErrorId.ServerDataDiffers,
                 $"'{set.Workload.Name}' has a leader again, but {data.Describe(server)}.",
-                ("let it apply its Raft log again", new Suggestion.Restart(data.Incomplete))
+                ("let it apply its Raft log again", new Suggestion.Restart(data.IncompleteServers))
             );
         }
 
@@ -207,10 +207,10 @@ internal static class QuorumRepairPlanner
     private static string DescribePendingRestart(PetSetObservation set, string server)
     {
         ObservedPod? stoppedPod = set.Pods.FirstOrDefault(pod => pod.Name == server && !pod.Running);
-        ContainerEnd? termination = stoppedPod
+        ContainerTermination? termination = stoppedPod
             ?.Containers.FirstOrDefault(container => container.Name == stoppedPod.Container)
             ?.End;
-        if (termination is null || set.Taken - termination.Finished < MaxStartupTime)
+        if (termination is null || set.ObservedAt - termination.Finished < MaxStartupTime)
         {
             return $"{server} is restarting";
         }
@@ -218,7 +218,7 @@ internal static class QuorumRepairPlanner
         string reason = $"Kubernetes delays the restart of {server} by up to 5 minutes";
         bool losesDataWithPod = set
             .Pods.Where(static pod => !pod.KeepsData)
-            .Concat(PodBoundData.Of(set).Pods)
+            .Concat(PodBoundData.FromObservation(set).Pods)
             .Any(pod => pod.Name == server);
         return losesDataWithPod
             ? reason
@@ -249,7 +249,7 @@ internal static class QuorumRepairPlanner
             return rejoin;
         }
 
-        WaitVerdict stability = WaitRules.Judge(WaitCondition.Stable, set);
+        WaitVerdict stability = WaitRules.Evaluate(WaitCondition.Stable, set);
         if (!stability.IsMet)
         {
             return new(WaitReason: stability.Missing);
@@ -287,10 +287,10 @@ internal static class QuorumRepairPlanner
             return new(WaitReason: "a server still reports the previous leader");
         }
 
-        ObservedServer newestSurvivor = survivors.WithData.FirstOrDefault(server =>
-            server.Pod == observation.Repaired && server.Log == survivors.Newest!.Log
-        ) ?? survivors.Newest!;
-        ObservedServer? unreadableServer = survivors.WithData.FirstOrDefault(static server =>
+        ObservedServer newestSurvivor = survivors.ServersWithData.FirstOrDefault(server =>
+            server.Pod == observation.Repaired && server.Log == survivors.NewestServer!.Log
+        ) ?? survivors.NewestServer!;
+        ObservedServer? unreadableServer = survivors.ServersWithData.FirstOrDefault(static server =>
             server.Log is null || server.Member?.RaftAddress is null
         );
         if (unreadableServer is not null)
@@ -348,7 +348,7 @@ internal static class QuorumRepairPlanner
     {
         PetSetObservation set = observation.Set;
         int size = set.Workload.Replicas;
-        int emptyCount = Math.Max(size - survivors.WithData.Count, 0);
+        int emptyCount = Math.Max(size - survivors.ServersWithData.Count, 0);
         if (observation.Bootstrap.Fixed is { } fixedExpect && fixedExpect < size && fixedExpect <= emptyCount)
         {
             return RefuseFixedBootstrapExpect(set, fixedExpect, emptyCount);
@@ -365,7 +365,8 @@ internal static class QuorumRepairPlanner
         bool CouldBootstrap(ObservedServer server)
         {
             bool hasEnoughPeers = GetBootstrapExpect(server) is { } bootstrapExpect && bootstrapExpect <= emptyCount;
-            bool hasNotMetSurvivor = server.Alive is not null && !server.Alive.Contains(newestSurvivor.NodeId);
+            bool hasNotMetSurvivor =
+                server.AliveMemberIds is not null && !server.AliveMemberIds.Contains(newestSurvivor.NodeId);
             return !server.HasData && hasEnoughPeers && hasNotMetSurvivor;
         }
     }
@@ -375,7 +376,7 @@ internal static class QuorumRepairPlanner
 
     private static Decision<QuorumRepairStep> JoinSurvivors(PetSetObservation set)
     {
-        IReadOnlyList<ObservedServer> survivors = new Survivors(set).WithData;
+        IReadOnlyList<ObservedServer> survivors = new Survivors(set).ServersWithData;
         return new(
             QuorumRepairStep.JoinServers,
             survivors[0].Pod,

@@ -22,7 +22,7 @@ internal static class SurvivorEnd
             return null;
         }
 
-        ContainerEnd? termination = currentPod
+        ContainerTermination? termination = currentPod
             .Containers.FirstOrDefault(container => container.Name == currentPod.Container)
             ?.End;
         return termination switch

@@ -28,6 +28,6 @@ internal readonly record struct SurvivorRoom(MemoryLimit? Limit, long? Used)
             return true;
         }
 
-        return Used is { } usedBytes && Limit.Peak(usedBytes) + bytes < Limit.Bytes;
+        return Used is { } usedBytes && Limit.EstimatePeak(usedBytes) + bytes < Limit.Bytes;
     }
 }

@@ -21,7 +21,7 @@ internal static class CatalogRules
     {
         var matcher = new ServerMatcher(set);
         return set.Pods.Where(pod =>
-            matcher.Member(pod) is { NodeId: { } id } member
+            matcher.FindMember(pod) is { NodeId: { } id } member
             && member.Tags.GetValueOrDefault("acls") != "0"
             && nodes.Any(node => node.Id == id && !node.IsComplete)
         );
@@ -51,7 +51,7 @@ internal static class CatalogRules
 
     public static string TokenCure(ObservedWorkload workload)
     {
-        if (workload is { IsOfChart: true, Release: not null })
+        if (workload is { IsFromChart: true, Release: not null })
         {
             return "The chart sets these tokens only without a pause: when no rollout is pending, run 'helm upgrade' "
                 + "with the installed version of the chart, --reuse-values, and --set server.updatePartition=0.";
@@ -72,7 +72,7 @@ internal static class CatalogRules
             .OfType<ObservedMember>()
             .Concat(set.Consul?.Members ?? []);
         bool hasAcls = members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"));
-        return set.Workload.IsOfChart && hasAcls
+        return set.Workload.IsFromChart && hasAcls
             ? $"{result} Servers that started with an empty volume need their agent token again. "
                 + $"{TokenCure(set.Workload)}"
             : result;

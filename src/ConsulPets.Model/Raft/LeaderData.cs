@@ -18,7 +18,7 @@ internal sealed class LeaderData(PetSetObservation set, DataComparison data)
     /// <param name="isNamed">Whether the user has chosen the successor.</param>
     public PlanRefusal? Refusal(ObservedPeer successor, bool isNamed)
     {
-        if (!LacksLeaderData(successor) || (isNamed && !data.HasWholeMajority))
+        if (!LacksLeaderData(successor) || (isNamed && !data.HasCompleteMajority))
         {
             return null;
         }
@@ -45,5 +45,5 @@ internal sealed class LeaderData(PetSetObservation set, DataComparison data)
         data.IsBehind(GetPodName(successor), GetPodName(set.Consul!.Leader!));
 
     private string GetPodName(ObservedPeer peer) =>
-        set.Pods.FirstOrDefault(pod => matcher.IdOf(pod) == peer.Id)?.Name ?? string.Empty;
+        set.Pods.FirstOrDefault(pod => matcher.FindRaftId(pod) == peer.Id)?.Name ?? string.Empty;
 }

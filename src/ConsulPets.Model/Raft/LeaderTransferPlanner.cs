@@ -44,7 +44,7 @@ internal static class LeaderTransferPlanner
             return Refuse(ConsulPreconditions.RefuseUnknownServer(requestedLeader, observation));
         }
 
-        if (pod is not null && matcher.Member(pod)?.NodeId == leader.Id)
+        if (pod is not null && matcher.FindMember(pod)?.NodeId == leader.Id)
         {
             return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, VersionWarning(consul, leader));
         }
@@ -70,7 +70,7 @@ internal static class LeaderTransferPlanner
         var dataCheck = new LeaderData(observation, data ?? new());
         ObservedPeer? successor = pod is null
             ? ChooseSuccessor(observation, matcher, dataCheck)
-            : matcher.Peer(matcher.Member(pod)?.NodeId);
+            : matcher.FindPeer(matcher.FindMember(pod)?.NodeId);
         if (pod is not null && CheckCanLead(pod, successor, observation) is { } problem)
         {
             return Refuse(
@@ -107,7 +107,7 @@ internal static class LeaderTransferPlanner
             string voters = data is { Gaps.Count: > 0 } ? "healthy voters with the right data" : "healthy voters";
             string warning =
                 $"'{leader.Name}' remains the leader, because all other {voters} run a newer version than its "
-                + $"Consul {consul.VersionOf(leader.Id)}. "
+                + $"Consul {consul.FindVersion(leader.Id)}. "
                 + Advice
                     .Run($"{NewerLeaderRisk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}")
                     .Format(observation.Workload.Scope);
@@ -137,7 +137,7 @@ internal static class LeaderTransferPlanner
     /// </summary>
     public static string? VersionWarning(ObservedConsul consul, ObservedPeer leader) =>
         GetOlderServers(consul, leader) is { Length: > 0 } olderServers
-            ? $"'{leader.Name}' runs Consul {consul.VersionOf(leader.Id)}, "
+            ? $"'{leader.Name}' runs Consul {consul.FindVersion(leader.Id)}, "
                 + $"which is newer than the version of {Phrases.List(olderServers)}. "
                 + $"{NewerLeaderRisk} Let an older server lead until the upgrade is complete."
             : null;
@@ -183,7 +183,7 @@ internal static class LeaderTransferPlanner
         [.. consul.Peers!.Where(peer => consul.IsNewer(server.Id, peer.Id)).Select(static peer => peer.Name)];
 
     private static ObservedPod? FindPod(ObservedPeer peer, PetSetObservation observation, ServerMatcher matcher) =>
-        observation.Pods.FirstOrDefault(pod => matcher.Member(pod)?.NodeId == peer.Id);
+        observation.Pods.FirstOrDefault(pod => matcher.FindMember(pod)?.NodeId == peer.Id);
 
     // A server outside of the set has no Pod, but can become the leader.
     private static string? CheckCanLead(ObservedPod? pod, ObservedPeer? peer, PetSetObservation observation)

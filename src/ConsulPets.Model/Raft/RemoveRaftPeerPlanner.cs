@@ -113,7 +113,7 @@ internal static class RemoveRaftPeerPlanner
                 .DefaultIfEmpty(peer.Name),
         ];
         ObservedPod? owningPod = observation.Pods.FirstOrDefault(pod =>
-            pod.AgentNodeId == peer.Id || matcher.Member(pod)?.NodeId == peer.Id || names.Contains(pod.Name)
+            pod.AgentNodeId == peer.Id || matcher.FindMember(pod)?.NodeId == peer.Id || names.Contains(pod.Name)
         );
         if (owningPod is not null)
         {
@@ -126,14 +126,14 @@ internal static class RemoveRaftPeerPlanner
             .. observation.Neighbors.Select(static neighbor => neighbor.Workload),
         ];
         string? expectedPodName = names.FirstOrDefault(name =>
-            sets.Any(set => PodNaming.ParseOrdinal(name, set.Name) is { } ordinal && set.Wants(ordinal))
+            sets.Any(set => PodNaming.ParseOrdinal(name, set.Name) is { } ordinal && set.IncludesOrdinal(ordinal))
         );
         if (expectedPodName is not null)
         {
             return $"belongs to '{expectedPodName}', which the set will start again";
         }
 
-        ObservedPod? unmatchedPod = observation.Pods.FirstOrDefault(pod => matcher.Member(pod) is null);
+        ObservedPod? unmatchedPod = observation.Pods.FirstOrDefault(pod => matcher.FindMember(pod) is null);
         return unmatchedPod is null ? null : $"can belong to '{unmatchedPod.Name}', which is not in gossip yet";
     }
 

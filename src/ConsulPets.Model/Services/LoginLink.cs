@@ -34,7 +34,7 @@ internal static class LoginLink
 
     /// <summary>Returns the part of the mesh that consists of the Pods of this service.</summary>
     public static MeshView MeshOf(ServiceView view) =>
-        new(view.Set.Taken, view.Set.Consul!.Datacenter)
+        new(view.Set.ObservedAt, view.Set.Consul!.Datacenter)
         {
             Pods = [.. view.Pods.Where(static pod => !pod.IsEnding).Select(static pod => pod.Mesh).OfType<MeshPod>()],
         };
@@ -79,7 +79,7 @@ internal static class LoginLink
             !denial.IsRegistration
             && !denial.IsLogin
             && IsFrom(denial, podAddresses)
-            && view.Set.Taken - denial.Time < MaxDenialAge;
+            && view.Set.ObservedAt - denial.Time < MaxDenialAge;
 
         static bool IsFrom(Denial denial, HashSet<string> addresses) =>
             denial.Sender is not null && addresses.Contains(denial.Sender);
@@ -116,7 +116,7 @@ internal static class LoginLink
 
     private static CheckVerdict? CheckMeshPod(ServiceView view, ServicePod pod, MeshPod mesh)
     {
-        var podView = new MeshView(view.Set.Taken, view.Set.Consul!.Datacenter)
+        var podView = new MeshView(view.Set.ObservedAt, view.Set.Consul!.Datacenter)
         {
             Pods = [mesh],
             Tokens = view.Logins.Tokens,

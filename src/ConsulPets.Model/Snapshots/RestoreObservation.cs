@@ -106,7 +106,7 @@ internal sealed record RestoreProgress
             Known = observation.State,
             Written = decision.Step is RestoreStep.Restore ? Written.Add(RestoreStep.Restore) : Written,
             Last = decision.Step ?? Last,
-            Waiting = StartOrContinueWait(decision.WaitReason, observation.Set.Taken),
+            Waiting = StartOrContinueWait(decision.WaitReason, observation.Set.ObservedAt),
         };
     }
 

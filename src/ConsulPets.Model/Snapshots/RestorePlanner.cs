@@ -65,7 +65,9 @@ internal static class RestorePlanner
         {
             // A set of this module gets its token back from its configuration when the leader has loaded the data.
             TimeSpan timeout =
-                progress.IsConfirmed && !set.Workload.IsOurs ? request.SettlingTime / 10 : request.SettlingTime;
+                progress.IsConfirmed && !set.Workload.IsCreatedByModule
+                    ? request.SettlingTime / 10
+                    : request.SettlingTime;
             return IsDenied(set)
                 ? WaitFor(
                     timeout,
@@ -85,7 +87,9 @@ internal static class RestorePlanner
         Decision<RestoreStep> WaitFor(TimeSpan duration, string reason, Decision<RestoreStep> onTimeout)
         {
             bool hasTimedOut =
-                progress.Waiting is { } waiting && waiting.Reason == reason && set.Taken - waiting.Since >= duration;
+                progress.Waiting is { } waiting
+                && waiting.Reason == reason
+                && set.ObservedAt - waiting.Since >= duration;
             return hasTimedOut ? onTimeout : new(WaitReason: reason);
         }
     }

@@ -146,7 +146,7 @@ internal static class RestoreRules
 
     private static PlanRefusal? CheckStable(PetSetObservation set)
     {
-        WaitVerdict stability = WaitRules.Judge(WaitCondition.Stable, set);
+        WaitVerdict stability = WaitRules.Evaluate(WaitCondition.Stable, set);
         if (stability.IsMet)
         {
             return null;

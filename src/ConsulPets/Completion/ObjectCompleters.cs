@@ -87,7 +87,7 @@ public sealed class PetCompleter : ObjectCompleter
     private protected override async Task<IEnumerable<string>> RequestAsync(
         Place place,
         CancellationToken cancellationToken
-    ) => await place.Cluster.Observer.PetNamesAsync(place.Namespace, place.PetSet, cancellationToken);
+    ) => await place.Cluster.Observer.ReadPodNamesAsync(place.Namespace, place.PetSet, cancellationToken);
 }
 
 /// <summary>Completes the Raft IDs of peers that are not alive in gossip. Others cannot be removed.</summary>

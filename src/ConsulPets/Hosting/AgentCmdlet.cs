@@ -65,7 +65,7 @@ public abstract class AgentCmdlet : PetSetCmdlet
         ReadEachPetSetAsync(cluster, PetSet, set => ProcessAsync(cluster, set));
 
     /// <summary>Returns what to ask Consul for.</summary>
-    private protected virtual ConsulQuestions Questions() => default;
+    private protected virtual ConsulReadOptions Questions() => default;
 
     /// <summary>Processes the answer of one agent. The observation is null for an address.</summary>
     private protected abstract Task ProcessAsync(

@@ -196,7 +196,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         {
             if (cluster.Route.WithholdsToken(set))
             {
-                error = WithheldToken.Explain(error, set);
+                error = WithheldToken.AddExplanation(error, set);
             }
             return checker.ExplainAsync(
                 error,

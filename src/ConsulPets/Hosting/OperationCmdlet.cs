@@ -261,8 +261,8 @@ public abstract class OperationCmdlet : ChangeCmdlet
             notes.Add($"If you have not tried the version with a copy of the data yet, run: {testCommand}");
         }
 
-        int partition = rollout.Observation.State?.Borrowed.Partition ?? rollout.Workload.Partition;
-        bool isHelmRelease = rollout.Workload is { IsOfChart: true, Release: not null };
+        int partition = rollout.Observation.State?.OriginalSettings.Partition ?? rollout.Workload.Partition;
+        bool isHelmRelease = rollout.Workload is { IsFromChart: true, Release: not null };
         if (isUpdate && isHelmRelease && partition > 0)
         {
             notes.Add(

@@ -119,13 +119,17 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             bool isExpected =
                 set.Kind == PetSetKind.StatefulSet
                 && PodNaming.ParseOrdinal(name, set.Name) is { } ordinal
-                && set.Wants(ordinal);
+                && set.IncludesOrdinal(ordinal);
             if (isExpected)
             {
                 return set.Name;
             }
 
-            IEnumerable<string> serverNames = await cluster.Observer.PetNamesAsync(namespaceName, set.Name, StopToken);
+            IEnumerable<string> serverNames = await cluster.Observer.ReadPodNamesAsync(
+                namespaceName,
+                set.Name,
+                StopToken
+            );
             if (serverNames.Contains(name, StringComparer.OrdinalIgnoreCase))
             {
                 return set.Name;
@@ -133,7 +137,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         }
 
         IEnumerable<string> setNames = sets.Select(static set => set.Name);
-        IEnumerable<string> allServers = await cluster.Observer.PetNamesAsync(namespaceName, null, StopToken);
+        IEnumerable<string> allServers = await cluster.Observer.ReadPodNamesAsync(namespaceName, null, StopToken);
         throw MissingPet.Error(name, namespaceName, setNames, allServers);
     }
 

@@ -211,7 +211,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
 
     /// <summary>Returns a sentence for a prompt if the leader is among the servers.</summary>
     private protected static string DescribeLeader(OperationObservation observation, IEnumerable<string> servers) =>
-        observation.Set.LeaderName() is { } leader && servers.Contains(leader, StringComparer.Ordinal)
+        observation.Set.FindLeaderName() is { } leader && servers.Contains(leader, StringComparer.Ordinal)
             ? $" The leader is {leader}."
             : string.Empty;
 

@@ -17,7 +17,7 @@ public sealed class OrdinaryReadsTests
 
         Assert.Equal(
             (ReadResult.Answered, blocked, false),
-            (reads.Result, string.Concat(reads.Blocked), reads.BlocksAll)
+            (reads.Result, string.Concat(reads.BlockedEndpoints), reads.BlocksAll)
         );
     }
 }

@@ -29,7 +29,7 @@ public sealed class PodRouteTests : FakeClusterTest
         Lab.Server.Delay("*", Proxy, new TaskCompletionSource().Task);
         Assert.True((await Lab.ObserveAsync()).Consul!.HasLeader);
         int tried = ProxyRequests().Count();
-        Assert.Equal(3, (await Lab.ObserveAsync(new ConsulQuestions(EveryServer: true))).Servers.Count);
+        Assert.Equal(3, (await Lab.ObserveAsync(new ConsulReadOptions(EveryServer: true))).Servers.Count);
         Assert.All(ProxyRequests().Skip(tried), static probe =>
             Assert.EndsWith("status/leader", probe.Path, StringComparison.Ordinal)
         );
@@ -48,7 +48,7 @@ public sealed class PodRouteTests : FakeClusterTest
         Lab.Server.Delay("*", Proxy, new TaskCompletionSource().Task);
         agent.On("PUT", "/v1/agent/reload", 200, string.Empty);
         ObservedWorkload set = await Lab.WorkloadAsync();
-        await Lab.Cluster.Agent(set, (await Lab.Observer.PodsAsync(set, Token))[0]).ReloadAsync(Token);
+        await Lab.Cluster.Agent(set, (await Lab.Observer.ReadPodsAsync(set, Token))[0]).ReloadAsync(Token);
         Assert.Single(agent.Writes);
         Assert.Empty(Lab.Server.Writes);
     }
@@ -126,7 +126,7 @@ public sealed class PodRouteTests : FakeClusterTest
         var connection = AgentConnection.ThroughApiServer(
             Lab.Cluster.Api,
             set.Namespace,
-            (await Lab.Observer.PodsAsync(set, Token))[0],
+            (await Lab.Observer.ReadPodsAsync(set, Token))[0],
             null
         );
         return await connection.SendAsync(new HttpMethod(method), "v1/kv/a", null, Token);

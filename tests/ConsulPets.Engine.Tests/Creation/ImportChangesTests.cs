@@ -17,7 +17,7 @@ public class ImportChangesTests
     [InlineData("""{"labels":{"app.kubernetes.io/managed-by":"consulpets"}}""", null)]
     [InlineData("""{"labels":{"release":"x"}}""", null)]
     public void The_managing_tool_is_recognized_by_metadata(string metadata, string? keeper) =>
-        Assert.Equal(keeper, ManagingTool.Of(Json($$"""{"metadata":{{metadata}}}"""))?.Name);
+        Assert.Equal(keeper, ManagingTool.Identify(Json($$"""{"metadata":{{metadata}}}"""))?.Name);
 
     [Fact]
     public void A_hand_written_set_is_taken_over_except_shared_objects()

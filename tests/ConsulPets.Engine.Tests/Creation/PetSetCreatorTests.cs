@@ -61,7 +61,7 @@ public class PetSetCreatorTests : FakeClusterTest
         ObservedWorkload created = await creator.CreateAsync(plan, NoChoices, Token);
         Assert.Equal(
             ("fresh", PetSetKind.StatefulSet, 3, true),
-            (created.Name, created.Kind, created.Replicas, created.IsOurs)
+            (created.Name, created.Kind, created.Replicas, created.IsCreatedByModule)
         );
         Assert.Equal(
             plan.Steps.Select(static step => step.Target),

@@ -265,7 +265,7 @@ public class SurroundingsTests : FakeClusterTest
 
     private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckWithRetryAsync()
     {
-        PetSetObservation observation = await Lab.ObserveAsync(new ConsulQuestions(ToleratesRefusal: true));
+        PetSetObservation observation = await Lab.ObserveAsync(new ConsulReadOptions(ToleratesRefusal: true));
         return PetSetChecks.Run(
             observation,
             await new DiagnosisReader(Lab.Cluster, observation).ReadSurroundingsAsync(Token)

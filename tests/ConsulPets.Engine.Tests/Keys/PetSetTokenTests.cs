@@ -97,15 +97,15 @@ public class PetSetTokenTests : FakeClusterTest
             CACertificate = new("Secret", "ca", "tls.crt"),
         };
         var credentials = new PetSetCredentials(Lab.Api, await Lab.WorkloadAsync() with { Credentials = references });
-        Assert.Null(await credentials.TokenAsync(Token));
+        Assert.Null(await credentials.GetTokenAsync(Token));
         Lab.Set.PutSecret("boot", "uuid", Kept);
-        credentials.Retry();
+        credentials.AllowTokenReread();
         Assert.StartsWith(
             "The Secret 'boot' with the ACL token does not exist",
             credentials.SecretProblem,
             StringComparison.Ordinal
         );
-        Assert.Equal(Kept, await credentials.TokenAsync(Token));
+        Assert.Equal(Kept, await credentials.GetTokenAsync(Token));
         Assert.Null(credentials.SecretProblem);
         credentials.RejectToken();
         Assert.StartsWith(
@@ -115,7 +115,7 @@ public class PetSetTokenTests : FakeClusterTest
         );
 
         Lab.Set.PutSecret("ca", "tls.crt", "PEM");
-        Assert.Equal("PEM", await credentials.CACertificateAsync(Token));
+        Assert.Equal("PEM", await credentials.GetCACertificateAsync(Token));
     }
 
     /// <summary>Otherwise, waiting for a new set would fail.</summary>
@@ -182,7 +182,7 @@ public class PetSetTokenTests : FakeClusterTest
         PetSetObservation observation = await ObserveAsync();
         Assert.Equal(3, observation.Consul?.Members.Count);
         Assert.Null(observation.Consul!.Peers);
-        Assert.All(observation.Servers, static server => Assert.Equal(3, server.Alive?.Count));
+        Assert.All(observation.Servers, static server => Assert.Equal(3, server.AliveMemberIds?.Count));
     }
 
     [Fact]

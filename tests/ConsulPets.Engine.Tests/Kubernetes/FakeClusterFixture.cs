@@ -54,7 +54,7 @@ internal sealed class FakeClusterFixture : IAsyncDisposable
 
     public Task<ObservedWorkload> WorkloadAsync() => Observer.GetWorkloadAsync("default", "consul", Token);
 
-    public async Task<PetSetObservation> ObserveAsync(ConsulQuestions questions = default) =>
+    public async Task<PetSetObservation> ObserveAsync(ConsulReadOptions questions = default) =>
         await Observer.ObserveAsync(await WorkloadAsync(), questions, Token);
 
     /// <summary>

@@ -277,7 +277,7 @@ public class KubernetesApiTests : FakeClusterTest
         var told = new List<string>();
         var api = new KubernetesApi(Lab.Connection) { OnRequest = told.Add };
         await api.FindAsync(KubernetesResource.Namespaces, null, "default", Token);
-        ObservedPod pod = (await Lab.Observer.PodsAsync(await Lab.WorkloadAsync(), Token))[0];
+        ObservedPod pod = (await Lab.Observer.ReadPodsAsync(await Lab.WorkloadAsync(), Token))[0];
         await AgentConnection
             .ThroughApiServer(api, "default", pod, null)
             .SendAsync(HttpMethod.Get, "v1/status/leader", null, Token);

@@ -36,7 +36,7 @@ public class ObjectNormalizerTests
         OperationState update = GivenOperation.State(OperationKind.Update, "new", partition: 3) with
         {
             TemplateHash = "new",
-            Borrowed = new(OnDelete: usesOnDelete),
+            OriginalSettings = new(OnDelete: usesOnDelete),
         };
         var live = new JsonObject
         {

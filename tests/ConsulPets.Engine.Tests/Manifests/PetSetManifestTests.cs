@@ -344,7 +344,7 @@ public class PetSetManifestTests
         ];
         Assert.Equal(
             "dee05893ee725950",
-            OperationAnnotation.HashOf(System.Text.Json.JsonSerializer.SerializeToElement(templates))
+            OperationAnnotation.ComputeHash(System.Text.Json.JsonSerializer.SerializeToElement(templates))
         );
     }
 }

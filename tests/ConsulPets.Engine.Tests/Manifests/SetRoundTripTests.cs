@@ -64,7 +64,7 @@ public class SetRoundTripTests
         Check(live);
 
         // A new set equals the objects that New-ConsulPetSet would create.
-        ObservedWorkload workload = WorkloadReader.Workload(live.Workload.Json, specification.Kind);
+        ObservedWorkload workload = WorkloadReader.ParseWorkload(live.Workload.Json, specification.Kind);
         Assert.Empty(
             ExpectedObjects
                 .Build(workload, live)

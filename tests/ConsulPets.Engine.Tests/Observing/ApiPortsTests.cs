@@ -26,7 +26,7 @@ public sealed class ApiPortsTests
         string expected
     )
     {
-        ConsulPort port = ApiPorts.Of(JsonSerializer.Deserialize<JsonElement>(container), file).Port;
+        ConsulPort port = ApiPorts.FromContainer(JsonSerializer.Deserialize<JsonElement>(container), file).Port;
         Assert.Equal(expected, $"{port.Scheme}:{port.Number}");
     }
 }

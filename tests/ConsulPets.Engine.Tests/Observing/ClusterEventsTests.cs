@@ -9,7 +9,7 @@ public sealed class ClusterEventsTests : FakeClusterTest
         var clock = new LateClock();
         await using var events = new ClusterEvents(Lab.Cluster with { Clock = clock }, "default");
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            events.NextAsync(TimeSpan.FromSeconds(1), new CancellationToken(canceled: true))
+            events.WaitForNextAsync(TimeSpan.FromSeconds(1), new CancellationToken(canceled: true))
         );
         var timerThread = new Thread(clock.Fire!);
         timerThread.Start();

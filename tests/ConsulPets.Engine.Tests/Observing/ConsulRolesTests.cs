@@ -294,7 +294,7 @@ public class ConsulRolesTests
         JsonElement workload = Workload(labels, containers, script);
         Assert.Equal(
             (what, expected),
-            (what, $"{ConsulRoles.Of(workload, PetSetKind.StatefulSet, [ConfigMap(ServerConfig)])}")
+            (what, $"{ConsulRoles.Detect(workload, PetSetKind.StatefulSet, [ConfigMap(ServerConfig)])}")
         );
     }
 
@@ -315,7 +315,7 @@ public class ConsulRolesTests
         );
         Assert.Equal(
             isServer ? ConsulRole.Server : ConsulRole.Agent,
-            ConsulRoles.Of(workload, PetSetKind.StatefulSet, [ConfigMap(file)])
+            ConsulRoles.Detect(workload, PetSetKind.StatefulSet, [ConfigMap(file)])
         );
     }
 
@@ -327,7 +327,7 @@ public class ConsulRolesTests
             "{name: consul, image: consul, args: [agent], ports: [{containerPort: 8300}]}",
             ""
         );
-        Assert.Equal(ConsulRole.Agent, ConsulRoles.Of(workload, PetSetKind.DaemonSet, []));
+        Assert.Equal(ConsulRole.Agent, ConsulRoles.Detect(workload, PetSetKind.DaemonSet, []));
     }
 
     [Theory]
@@ -338,7 +338,11 @@ public class ConsulRolesTests
     public void Workload_can_be_marked_without_a_restart(string metadata, string image) =>
         Assert.Equal(
             ConsulRole.Server,
-            ConsulRoles.Of(Workload("app: sd", $"{{name: sd, image: {image}}}", "", metadata), PetSetKind.DaemonSet, [])
+            ConsulRoles.Detect(
+                Workload("app: sd", $"{{name: sd, image: {image}}}", "", metadata),
+                PetSetKind.DaemonSet,
+                []
+            )
         );
 
     private static JsonElement Workload(string labels, string containers, string script, string metadata = "labels: {}")

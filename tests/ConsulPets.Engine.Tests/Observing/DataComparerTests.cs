@@ -30,7 +30,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     {
         DataComparison data = await CompareAsync();
 
-        Assert.Equal((3, 0, true), (data.Compared.Count, data.Gaps.Count, data.HasMeshData));
+        Assert.Equal((3, 0, true), (data.ComparedServers.Count, data.Gaps.Count, data.HasMeshData));
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
 
         DataComparison data = await CompareAsync();
 
-        Assert.Equal(["consul-2"], data.Incomplete);
+        Assert.Equal(["consul-2"], data.IncompleteServers);
         Assert.Equal(
             [
                 "service 'virtual/app-proxy'",
@@ -110,7 +110,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
 
         DataComparison data = await CompareAsync();
 
-        Assert.Equal(("consul-2 has not applied all writes yet", 0), (data.Waiting, data.Gaps.Count));
+        Assert.Equal(("consul-2 has not applied all writes yet", 0), (data.WaitReason, data.Gaps.Count));
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
             await comparer.CompareAsync(set, Token);
         }
 
-        Assert.Equal("consul-2 has not applied all writes yet", comparer.For(set).Obstacle);
+        Assert.Equal("consul-2 has not applied all writes yet", comparer.GetResult(set).SkipReason);
     }
 
     [Fact]
@@ -143,7 +143,10 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
 
         DataComparison data = await CompareAsync();
 
-        Assert.Equal(("The token cannot read all nodes and services", 0), (data.Obstacle, data.Compared.Count));
+        Assert.Equal(
+            ("The token cannot read all nodes and services", 0),
+            (data.SkipReason, data.ComparedServers.Count)
+        );
     }
 
     [Fact]
@@ -156,10 +159,10 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
 
         servers["consul-2"] = Recorded("after-slow-start");
         set = set with { Pods = [.. set.Pods.SkipLast(1), set.Pods[^1] with { ContainerId = "restarted" }] };
-        Assert.Equal("consul-2 has just started", comparer.For(set).Waiting);
+        Assert.Equal("consul-2 has just started", comparer.GetResult(set).WaitReason);
 
         await comparer.CompareAsync(set, Token);
-        Assert.Equal(["consul-2"], comparer.For(set).Incomplete);
+        Assert.Equal(["consul-2"], comparer.GetResult(set).IncompleteServers);
     }
 
     [Fact]
@@ -177,8 +180,8 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
         await Task.Delay(TimeSpan.FromSeconds(20), Lab.Cluster.Clock);
         await comparer.CompareAsync(set, Token);
 
-        Assert.NotNull(comparer.For(set).Obstacle);
-        Assert.Equal(["consul-2"], comparer.For(set).Incomplete);
+        Assert.NotNull(comparer.GetResult(set).SkipReason);
+        Assert.Equal(["consul-2"], comparer.GetResult(set).IncompleteServers);
     }
 
     [Fact]
@@ -199,7 +202,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
         set = set with { Pods = [set.Pods[0] with { ContainerId = "restarted" }] };
         await comparer.CompareAsync(set, Token);
 
-        Assert.Equal(["consul-0"], comparer.For(set).Incomplete);
+        Assert.Equal(["consul-0"], comparer.GetResult(set).IncompleteServers);
     }
 
     [Theory]
@@ -223,7 +226,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
 
         DataComparison data = await CompareGuardedAsync(report);
 
-        Assert.Equal((3, readsCatalog), (data.Compared.Count, wasRead));
+        Assert.Equal((3, readsCatalog), (data.ComparedServers.Count, wasRead));
     }
 
     [Theory]
@@ -232,7 +235,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     public async Task Sample_is_waived_only_if_it_cannot_succeed(int status, string text, int compared)
     {
         Lab.Server.On("GET", ".*/config/service-intentions", call => call.AnswerAsync(status, text));
-        Assert.Equal(compared, (await CompareGuardedAsync("guard=127.0.0.1 memory=")).Compared.Count);
+        Assert.Equal(compared, (await CompareGuardedAsync("guard=127.0.0.1 memory=")).ComparedServers.Count);
     }
 
     [Theory]
@@ -279,7 +282,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
         PetSetObservation set = await Lab.ObserveAsync();
         set = set with { Pods = [.. set.Pods.Select(static pod => pod with { HasGuard = true })] };
         await comparer.CompareAsync(set, Token);
-        return comparer.For(set);
+        return comparer.GetResult(set);
     }
 
     private static JsonNode Recorded(string name) =>
@@ -297,6 +300,6 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
         var comparer = new DataComparer(Lab.Cluster);
         PetSetObservation set = await Lab.ObserveAsync();
         await comparer.CompareAsync(set, Token);
-        return comparer.For(set);
+        return comparer.GetResult(set);
     }
 }

@@ -21,7 +21,10 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
 
         DataSurvey survey = await SurveyAsync();
 
-        Assert.Equal((3, 0, null), (survey.Comparison.Compared.Count, survey.Comparison.Gaps.Count, survey.Failure));
+        Assert.Equal(
+            (3, 0, null),
+            (survey.Comparison.ComparedServers.Count, survey.Comparison.Gaps.Count, survey.Failure)
+        );
         Assert.DoesNotContain(Lab.Server.Requests, static request =>
             request.IsWrite || request.Path.EndsWith("/snapshot", StringComparison.Ordinal)
         );
@@ -38,7 +41,7 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
 
         DataComparison data = (await SurveyAsync()).Comparison;
 
-        Assert.Equal(["consul-2"], data.Incomplete);
+        Assert.Equal(["consul-2"], data.IncompleteServers);
         string text = string.Join('\n', data.Gaps.Select(static gap => gap.Item));
         string[] items =
         [
@@ -93,7 +96,7 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
         item["ModifyIndex"] = (int)item["ModifyIndex"]! - older;
         item[field ?? "Empty"] = field is null ? new JsonArray() : "other";
 
-        Assert.Equal(isGap ? ["consul-2"] : [], (await SurveyAsync()).Comparison.Incomplete);
+        Assert.Equal(isGap ? ["consul-2"] : [], (await SurveyAsync()).Comparison.IncompleteServers);
     }
 
     [Fact]
@@ -146,7 +149,7 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
         DataSurvey survey = await SurveyAsync();
 
         Assert.Equal("key 'a%200'", $"{Assert.Single(survey.Comparison.Gaps).Item}");
-        Assert.StartsWith("For 11 keys, only the name", Assert.Single(survey.Omitted), StringComparison.Ordinal);
+        Assert.StartsWith("For 11 keys, only the name", Assert.Single(survey.OmissionNotes), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -188,7 +191,7 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
 
         DataSurvey survey = await SurveyAsync();
 
-        Assert.Equal((null, 1), (survey.Failure, survey.Omitted.Count));
+        Assert.Equal((null, 1), (survey.Failure, survey.OmissionNotes.Count));
     }
 
     [Theory]

@@ -22,6 +22,6 @@ public class EmptyingCommandTests
                                "volumeMounts": [{ "name": "data", "mountPath": "/consul/data" }] }] }
             """;
 
-        Assert.Equal(expected, EmptyingCommand.ContainerIn(JsonSerializer.Deserialize<JsonElement>(spec)));
+        Assert.Equal(expected, DataWipeDetector.FindWipingContainer(JsonSerializer.Deserialize<JsonElement>(spec)));
     }
 }

@@ -46,7 +46,7 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
     [Fact]
     public async Task Each_piece_goes_to_one_server_after_another_with_the_leader_last()
     {
-        Assert.Equal(3, (await CompareAsync()).Compared.Count);
+        Assert.Equal(3, (await CompareAsync()).ComparedServers.Count);
 
         Assert.InRange(reads.Count, 3 * 5, 3 * 20);
         Assert.All(reads.Chunk(3), static piece =>
@@ -65,7 +65,7 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
                     : "[]"
             );
 
-        Assert.Equal(["consul-2"], (await CompareAsync()).Incomplete);
+        Assert.Equal(["consul-2"], (await CompareAsync()).IncompleteServers);
         Assert.All(reads.CountBy(static read => read.Filter!), static piece =>
             Assert.Equal(HasNode(piece.Key) ? 6 : 3, piece.Value)
         );
@@ -80,7 +80,7 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
 
         Assert.StartsWith(
             "consul-0 has too little free memory",
-            (await CompareAsync()).Obstacle,
+            (await CompareAsync()).SkipReason,
             StringComparison.Ordinal
         );
         Assert.Empty(reads);
@@ -96,7 +96,7 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
             await call.AnswerAsync(200, "[]");
         };
 
-        Assert.NotNull((await CompareAsync()).Obstacle);
+        Assert.NotNull((await CompareAsync()).SkipReason);
         Assert.Equal(3, reads.Count);
     }
 
@@ -154,8 +154,8 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
             );
         }
 
-        Assert.Equal(isReported, (await CompareAsync()).Obstacle is not null);
-        Assert.Null(await Lab.Cluster.SessionsAsync(await Lab.ObserveAsync(), Token));
+        Assert.Equal(isReported, (await CompareAsync()).SkipReason is not null);
+        Assert.Null(await Lab.Cluster.ReadSessionsAsync(await Lab.ObserveAsync(), Token));
         Assert.Single(reads);
     }
 
@@ -172,9 +172,9 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         set = set with { Pods = [.. set.Pods.SkipLast(1), set.Pods[^1] with { ContainerId = "restarted" }] };
         await comparer.CompareAsync(set, Token);
 
-        Assert.NotNull(comparer.For(set).Obstacle);
-        Assert.Equal(["consul-0", "consul-1"], comparer.For(set).Compared);
-        Assert.Equal(["consul-1"], comparer.For(set).Incomplete);
+        Assert.NotNull(comparer.GetResult(set).SkipReason);
+        Assert.Equal(["consul-0", "consul-1"], comparer.GetResult(set).ComparedServers);
+        Assert.Equal(["consul-1"], comparer.GetResult(set).IncompleteServers);
     }
 
     [Fact]
@@ -202,7 +202,7 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
 
         await FailsAsync(ErrorId.ServerLacksMemory, () =>
             new LargeReader(Lab.Cluster, set).ReadEachAsync(
-                ReadOrder.Healthy(set),
+                ReadOrder.GetHealthyPods(set),
                 new(1000),
                 static agent => agent.ReadSessionsAsync(Token),
                 Token
@@ -217,7 +217,12 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
     {
         heap = static _ => 269;
         PetSetObservation set = await Lab.ObserveAsync();
-        var catalog = new CatalogEntries(Lab.Cluster, set, new(Lab.Cluster, set) { Waits = true }, stale: false);
+        var catalog = new CatalogEntries(
+            Lab.Cluster,
+            set,
+            new(Lab.Cluster, set) { WaitsForMemory = true },
+            stale: false
+        );
         await FailsAsync(ErrorId.ServerLacksMemory, () => catalog.NodeAsync("n1-virtual", Token));
         int before = reports;
 
@@ -251,7 +256,7 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         set = set with { Pods = [.. set.Pods.SkipLast(1), set.Pods[^1] with { ContainerId = "restarted" }] };
         await comparer.CompareAsync(set, Token);
 
-        Assert.Equal("consul-2 has not applied all writes yet", comparer.For(set).Waiting);
+        Assert.Equal("consul-2 has not applied all writes yet", comparer.GetResult(set).WaitReason);
     }
 
     private void Change(string pod, Action<JsonObject> change) =>
@@ -291,6 +296,6 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         var comparer = new DataComparer(Lab.Cluster);
         PetSetObservation set = await Lab.ObserveAsync();
         await comparer.CompareAsync(set, Token);
-        return comparer.For(set);
+        return comparer.GetResult(set);
     }
 }

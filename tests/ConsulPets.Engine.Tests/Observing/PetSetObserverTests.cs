@@ -65,7 +65,7 @@ public class PetSetObserverTests : FakeClusterTest
     [Fact]
     public async Task Each_server_is_asked_if_one_left_gossip_and_runs()
     {
-        var operation = new ConsulQuestions(EveryAgent: true, Leader: true);
+        var operation = new ConsulReadOptions(EveryAgent: true, Leader: true);
         Assert.Empty((await Lab.ObserveAsync(operation)).Servers);
         Lab.Set.Consul.Views["consul-1"] = [Lab.Set.Consul.Members[1]];
         Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Status = 3 };
@@ -73,7 +73,7 @@ public class PetSetObserverTests : FakeClusterTest
         Assert.Equal(3, observation.Servers.Count);
         Assert.Equal(
             [FakePetSet.IdOf("consul-1")],
-            observation.Servers.Single(static server => server.Pod == "consul-1").Alive
+            observation.Servers.Single(static server => server.Pod == "consul-1").AliveMemberIds
         );
     }
 
@@ -172,7 +172,9 @@ public class PetSetObserverTests : FakeClusterTest
             call.Context.Response.Headers["X-Consul-Results-Filtered-By-ACLs"] = "true";
             return call.AnswerAsync(200, "[]");
         });
-        Assert.True((await Lab.ObserveAsync(new ConsulQuestions(Wan: true, EveryAgent: true))).Consul!.FilteredByAcls);
+        Assert.True(
+            (await Lab.ObserveAsync(new ConsulReadOptions(Wan: true, EveryAgent: true))).Consul!.FilteredByAcls
+        );
     }
 
     [Fact]
@@ -205,7 +207,7 @@ public class PetSetObserverTests : FakeClusterTest
         Assert.Equal(
             [null, "blue", null],
             observation.Pods.Select(pod =>
-                new ServerMatcher(observation).Member(pod)!.Name is var name && name == pod.Name ? null : name
+                new ServerMatcher(observation).FindMember(pod)!.Name is var name && name == pod.Name ? null : name
             )
         );
         Assert.Equal(
@@ -239,7 +241,7 @@ public class PetSetObserverTests : FakeClusterTest
         }
 
         PetSetObservation observation = await Lab.ObserveAsync();
-        Assert.Equal(isJoined, new ServerMatcher(observation).Member(observation.Pods[1]) is not null);
+        Assert.Equal(isJoined, new ServerMatcher(observation).FindMember(observation.Pods[1]) is not null);
         Assert.Equal(
             ["consul-1"],
             Lab.Server.Requests.Where(static request =>
@@ -258,7 +260,7 @@ public class PetSetObserverTests : FakeClusterTest
             new FakeMember("consul-7", "10.1.1.7", "seven", 3),
         ];
         Assert.DoesNotContain((await Lab.ObserveAsync()).Consul!.Members, static member => member.Name == "consul-7");
-        PetSetObservation all = await Lab.ObserveAsync(new ConsulQuestions(Wan: true, EveryAgent: true));
+        PetSetObservation all = await Lab.ObserveAsync(new ConsulReadOptions(Wan: true, EveryAgent: true));
         Assert.Contains(all.Consul!.Members, static member => member.Name == "consul-7");
         Assert.Equal(3, all.Consul.WanMembers!.Count);
     }
@@ -378,7 +380,7 @@ public class PetSetObserverTests : FakeClusterTest
         Assert.Equal(
             ["old", "young", "unready", "ending"],
             PetSetObserver
-                .AskingOrder([
+                .OrderForQueries([
                     pod("ending", false, true, 9),
                     pod("waiting", false, false, 9, running: false),
                     pod("unready", false, false, 8),

@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Tests.Observing;
 public class PetSetWaiterTests
 {
     private static WaitVerdict JudgeStable(PetSetObservation observation) =>
-        WaitRules.Judge(WaitCondition.Stable, observation);
+        WaitRules.Evaluate(WaitCondition.Stable, observation);
 
     private static Task<PetSetObservation> WaitAsync(
         ClusterConnection cluster,
@@ -125,7 +125,7 @@ public class PetSetWaiterTests
         }
 
         lab.Set.SetReady("consul-1", true);
-        await events.NextAsync(Timeout.InfiniteTimeSpan, Token).WaitAsync(TimeSpan.FromSeconds(30));
+        await events.WaitForNextAsync(Timeout.InfiniteTimeSpan, Token).WaitAsync(TimeSpan.FromSeconds(30));
         Assert.True(
             how != "it is gone"
                 || lab.Details.Any(static detail => detail.Contains("too old", StringComparison.Ordinal))

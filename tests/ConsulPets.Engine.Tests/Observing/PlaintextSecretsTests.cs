@@ -72,7 +72,7 @@ public class PlaintextSecretsTests
 
         Assert.Empty(ServerConfiguration.Check(settings, image: null));
         Assert.Null(Refused(map));
-        Assert.Equal("s3cret", Assert.Single(PlaintextSecrets.In(map)).Value.Split(' ')[^1]);
+        Assert.Equal("s3cret", Assert.Single(PlaintextSecrets.Find(map)).Value.Split(' ')[^1]);
         Assert.NotNull(SettingsOverlay.Compute([], JsonNode.Parse(settings)!.AsObject()).UnsupportedSetting);
         Assert.DoesNotContain(
             "s3cret",
@@ -84,7 +84,7 @@ public class PlaintextSecretsTests
     [Fact]
     public void Certificate_is_not_reported_as_a_secret() =>
         Assert.Empty(
-            PlaintextSecrets.In(
+            PlaintextSecrets.Find(
                 new JsonObject
                 {
                     ["data"] = $"-----BEGIN CERTIFICATE-----\nMII{new string('c', 61)}\n-----END CERTIFICATE-----",
@@ -101,10 +101,10 @@ public class PlaintextSecretsTests
     )]
     public void Name_that_only_resembles_a_secret_is_not_reported(string container) =>
         Assert.Empty(
-            PlaintextSecrets.In(
+            PlaintextSecrets.Find(
                 JsonNode.Parse($$"""{"spec":{"template":{"spec":{"containers":[{{container}}] } } } }""")!.AsObject()
             )
         );
 
-    private static string? Refused(JsonObject item) => PlaintextSecrets.Refused(PlaintextSecrets.In(item));
+    private static string? Refused(JsonObject item) => PlaintextSecrets.FindRefusedName(PlaintextSecrets.Find(item));
 }

@@ -16,6 +16,6 @@ public sealed class PodProblemReaderTests
             """.Replace("REASON", reason, StringComparison.Ordinal)
         );
 
-        Assert.Equal(limit, Assert.Single(PodProblemReader.Containers(pod.RootElement)).MemoryLimit);
+        Assert.Equal(limit, Assert.Single(PodProblemReader.ParseContainers(pod.RootElement)).MemoryLimit);
     }
 }

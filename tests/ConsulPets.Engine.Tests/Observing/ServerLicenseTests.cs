@@ -36,7 +36,7 @@ public sealed class ServerLicenseTests : FakeClusterTest
             spec,
             template,
             server,
-            await ServerLicense.ConfiguredPathAsync(Lab.Cluster, await Lab.WorkloadAsync(), template, Token)
+            await ServerLicense.FindConfiguredPathAsync(Lab.Cluster, await Lab.WorkloadAsync(), template, Token)
         );
         Assert.Equal(
             isCopied ? "/license/key" : null,

@@ -29,7 +29,7 @@ public class WorkloadReaderTests
                     ),
             ]),
         };
-        Assert.Equal(new ConsulPort(scheme, number), ApiPorts.Of(Json(container)).Port);
+        Assert.Equal(new ConsulPort(scheme, number), ApiPorts.FromContainer(Json(container)).Port);
     }
 
     [Theory]
@@ -114,7 +114,7 @@ public class WorkloadReaderTests
              "status":{"observedGeneration":2,"updateRevision":"r"}}
             """
         )!;
-        ObservedWorkload read = WorkloadReader.Workload(Json(workload), PetSetKind.StatefulSet);
+        ObservedWorkload read = WorkloadReader.ParseWorkload(Json(workload), PetSetKind.StatefulSet);
         Assert.Equal("a=b,k in (x,y),l notin (z),m,!o", read.Selector);
         Assert.Equal(
             (1, 2, 4, true, false, "r"),

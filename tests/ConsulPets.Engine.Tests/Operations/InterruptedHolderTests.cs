@@ -15,7 +15,7 @@ public sealed class InterruptedHolderTests : FakeClusterTest
     {
         ObservedWorkload workload = await Lab.WorkloadAsync();
         ClusterConnection cluster = Lab.Cluster with { Clock = clock };
-        ConsulClient agent = cluster.Agent(workload, (await cluster.Observer.PodsAsync(workload, Token))[0]);
+        ConsulClient agent = cluster.Agent(workload, (await cluster.Observer.ReadPodsAsync(workload, Token))[0]);
 
         await FailsAsync(ErrorId.LeaseLost, () =>
             new StepRunner(cluster, workload, "The test of").RunAsync(WriteAsync, Token)

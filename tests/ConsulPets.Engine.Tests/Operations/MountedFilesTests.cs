@@ -10,7 +10,7 @@ public class MountedFilesTests
 {
     private const string Info = """{"log_level":"info","leave_on_terminate":false}""";
 
-    private static readonly ObservedWorkload Workload = WorkloadReader.Workload(
+    private static readonly ObservedWorkload Workload = WorkloadReader.ParseWorkload(
         JsonElement.Parse(
             $$$"""{"metadata":{"name":"chart"},"spec":{"template":{{{Pod("new", "/consul/config")}}}}}"""
         ),

@@ -9,20 +9,27 @@ public class OperationAnnotationTests
     {
         Kind = OperationKind.Update,
         Run = "run",
-        Written = new WorkloadShape(3, 2, true, "abc"),
+        WrittenShape = new WorkloadShape(3, 2, true, "abc"),
         TemplateHash = "abc",
         FromReplicas = 3,
         TargetReplicas = 5,
         Volumes = VolumePolicy.Delete,
-        Borrowed = new(OnDelete: true),
+        OriginalSettings = new(OnDelete: true),
         LeavesOnTerminate = true,
         InitialPods = ["one", "two"],
         InitialClaims = ["data"],
         InitialServers = ["id"],
         Purpose = RunPurpose.Protection,
-        Turns = [new("consul-2", "one", ChangeWay.Resources, TurnPhase.Applying) { From = "old", WasHealthy = true }],
-        Harmed = [new("one", "abc")],
-        Window = "consul-1",
+        Turns =
+        [
+            new("consul-2", "one", UpdateMethod.Resources, TurnPhase.Applying)
+            {
+                PreviousRevision = "old",
+                WasHealthy = true,
+            },
+        ],
+        HarmedServers = [new("one", "abc")],
+        OnDeleteServer = "consul-1",
         StoppedAfter = "consul-2",
         StoppedBy = "other",
     };
@@ -38,7 +45,7 @@ public class OperationAnnotationTests
         )!;
         Assert.Equal(text, OperationAnnotation.Write(read));
         Assert.Equal(State.Turns, read.Turns);
-        Assert.Equal(State.Harmed, read.Harmed);
+        Assert.Equal(State.HarmedServers, read.HarmedServers);
         Assert.Equal(State.InitialPods, read.InitialPods);
         Assert.Equal(State.InitialServers, read.InitialServers);
         Assert.Equal(State.InitialClaims, read.InitialClaims);
@@ -50,17 +57,19 @@ public class OperationAnnotationTests
                 InitialPods = [],
                 InitialClaims = [],
                 InitialServers = [],
-                Accepted = [],
+                AcceptedClaims = [],
                 Turns = [],
-                Harmed = [],
+                HarmedServers = [],
             };
     }
 
     [Fact]
     public void Version_0_6_keeps_the_purpose_and_what_is_borrowed_although_it_drops_unknown_fields()
     {
-        OperationState state = State with { Borrowed = new(true, 99, true, true) };
-        JsonObject stored = JsonNode.Parse(OperationAnnotation.Write(state with { Replaced = state }))!.AsObject();
+        OperationState state = State with { OriginalSettings = new(true, 99, true, true) };
+        JsonObject stored = JsonNode
+            .Parse(OperationAnnotation.Write(state with { ReplacedOperation = state }))!
+            .AsObject();
         foreach (string unknown in (string[])["borrowed", "purpose", "turns", "harmed"])
         {
             Assert.True(stored.Remove(unknown) && stored["replaced"]!.AsObject().Remove(unknown));
@@ -69,8 +78,11 @@ public class OperationAnnotationTests
         OperationState read = OperationAnnotation.TryRead<OperationState>(stored.ToJsonString())!;
 
         Assert.Equal("protect-run 99 true", $"{stored["run"]} {stored["restorePartition"]} {stored["restoreCleanup"]}");
-        Assert.All([read, read.Replaced!], copy =>
-            Assert.Equal((state.Run, state.Purpose, state.Borrowed), (copy.Run, copy.Purpose, copy.Borrowed))
+        Assert.All([read, read.ReplacedOperation!], copy =>
+            Assert.Equal(
+                (state.Run, state.Purpose, state.OriginalSettings),
+                (copy.Run, copy.Purpose, copy.OriginalSettings)
+            )
         );
     }
 
@@ -81,7 +93,7 @@ public class OperationAnnotationTests
             """{"run":"r","by":"r","ways":["Reload","Resize"]}"""
         )!;
 
-        Assert.Equal(ChangeWay.Resources, change.Way);
+        Assert.Equal(UpdateMethod.Resources, change.Method);
         Assert.Contains("""["Reload","Resize"]""", OperationAnnotation.Write(change), StringComparison.Ordinal);
     }
 
@@ -126,7 +138,7 @@ public class OperationAnnotationTests
     public void Hash_does_not_depend_on_the_order_of_fields(string json, string other, bool isSame) =>
         Assert.Equal(isSame, Hash(json) == Hash(other));
 
-    private static string Hash(string json) => OperationAnnotation.HashOf(JsonDocument.Parse(json).RootElement);
+    private static string Hash(string json) => OperationAnnotation.ComputeHash(JsonDocument.Parse(json).RootElement);
 
     // The recordings in tests/released contain no Pods, and no paths of a computer.
     [Fact]

@@ -63,12 +63,12 @@ public class OperationWriterTests : FakeClusterTest
             await Lab.WorkloadAsync(),
             Token
         );
-        var turn = new ServerTurn("consul-2", observation.Set.Pods[2].Uid, ChangeWay.Restart, TurnPhase.Applying);
+        var turn = new ServerTurn("consul-2", observation.Set.Pods[2].Uid, UpdateMethod.Restart, TurnPhase.Applying);
         var state = new OperationState
         {
             Kind = OperationKind.Restart,
             Run = "run",
-            Written = observation.Shape,
+            WrittenShape = observation.Shape,
             Turns = [turn],
         };
         var step = new OperationStep(OperationStepKind.RestartInPlace, turn.Server, "restart")
@@ -107,7 +107,7 @@ public class OperationWriterTests : FakeClusterTest
             Lab.Cluster,
             OperationKind.Restart
         ).ObserveAsync(await Lab.WorkloadAsync(), Token);
-        Assert.Equal(["consul-2"], observation.Set.Consul!.LeavingToLeader);
+        Assert.Equal(["consul-2"], observation.Set.Consul!.ReportedAsLeavingByLeader);
         string witness = observation
             .Set.Consul!.Members.Single(member => member.Name == observation.Set.Consul.AnsweredBy)
             .Address;

@@ -51,7 +51,7 @@ public class PodComparisonTests
             Changed("consul:1", "mirror/consul:2")
         );
 
-        Assert.Equal((ChangeWay.Restart, "mirror/consul:2"), (change.Update.Way, change.Image));
+        Assert.Equal((UpdateMethod.Restart, "mirror/consul:2"), (change.Update.Way, change.Image));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public class ProtectionTests
             string.Concat(
                 ProtectionSettings.FindConflicts(
                     JsonNode.Parse(configuration)!.AsObject(),
-                    ProtectionStages.Of(default),
+                    ProtectionStages.Create(default),
                     ProtectionStages.Features
                 )
             )

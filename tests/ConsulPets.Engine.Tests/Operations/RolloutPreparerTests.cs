@@ -90,7 +90,7 @@ public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping(
                 $$$"""{"revision":1,"metadata":{"name":"old","namespace":"default","ownerReferences":[{"controller":true,"uid":"{{{workload.Uid}}}"}]}}"""
             )!
             .AsObject();
-        revision["metadata"]!["labels"] = PetSetLabels.Json(workload.TemplateLabels);
+        revision["metadata"]!["labels"] = PetSetLabels.ToJson(workload.TemplateLabels);
         revision["data"] = new JsonObject
         {
             ["spec"] = new JsonObject

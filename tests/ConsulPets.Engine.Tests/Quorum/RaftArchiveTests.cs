@@ -110,7 +110,7 @@ public sealed class RaftArchiveTests : FakeClusterTest
     {
         PetSetObservation set = await Lab.Cluster.Observer.ObserveAsync(
             await Lab.WorkloadAsync(),
-            new ConsulQuestions(),
+            new ConsulReadOptions(),
             Token
         );
         var data = new RaftFolder(Lab.Api, set.Workload, set.Pods[0]);

@@ -38,10 +38,10 @@ public class ActivityTests
             [
                 new("consul-0", 1, 1, new(1, 10240, 100, 0, 0))
                 {
-                    Writes = new() { Commit = commit, Disk = leader },
+                    Writes = new() { CommitMilliseconds = commit, DiskMilliseconds = leader },
                 },
-                new("consul-1", 1, 1) { Writes = new() { Disk = second } },
-                new("consul-2", 1, 1) { Writes = new() { Disk = third } },
+                new("consul-1", 1, 1) { Writes = new() { DiskMilliseconds = second } },
+                new("consul-2", 1, 1) { Writes = new() { DiskMilliseconds = third } },
             ];
     }
 

@@ -77,7 +77,7 @@ public class AgentTokensCheckTests
                 set.Workload(workload =>
                     workload with
                     {
-                        IsOurs = true,
+                        IsCreatedByModule = true,
                         ServiceName = "consul",
                         Credentials = credentials,
                     }

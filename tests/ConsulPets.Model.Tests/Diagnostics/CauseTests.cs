@@ -106,7 +106,7 @@ public sealed class CauseTests
                     pod with
                     {
                         PhaseDetail = null,
-                        Restarted = new("run", Given.Now, "old", null, 2),
+                        LastInPlaceRestart = new("run", Given.Now, "old", null, 2),
                     }
                 )
                 .CauseOf()
@@ -191,7 +191,7 @@ public sealed class CauseTests
         set = set.Unhealthy("consul-1");
         var timeout = new ConsulPetsException(
             ErrorId.WaitTimedOut,
-            $"{PetSetHealth.PodProblem(set).TrimEnd('.')}.",
+            $"{PetSetHealth.DescribePodProblem(set).TrimEnd('.')}.",
             "Retry.",
             "consul"
         );
@@ -271,10 +271,10 @@ public sealed class CauseTests
     {
         Cause first = Crashed.CauseOf()!;
 
-        Assert.False(Crashed.CauseOf()!.Repeats(first));
-        Assert.False(Given.Healthy().Crashing("consul-1", Container(secondsAgo: 9)).CauseOf()!.Repeats(first));
-        Assert.False(first.Repeats(first with { Occurrence = null }));
-        Assert.True(Given.Healthy().Crashing("consul-1", Container(secondsAgo: 1)).CauseOf()!.Repeats(first));
+        Assert.False(Crashed.CauseOf()!.HasRecurredSince(first));
+        Assert.False(Given.Healthy().Crashing("consul-1", Container(secondsAgo: 9)).CauseOf()!.HasRecurredSince(first));
+        Assert.False(first.HasRecurredSince(first with { Occurrence = null }));
+        Assert.True(Given.Healthy().Crashing("consul-1", Container(secondsAgo: 1)).CauseOf()!.HasRecurredSince(first));
     }
 
     [Theory]
@@ -376,7 +376,7 @@ public sealed class CauseTests
 
         Assert.Equal(
             isMerged,
-            MergedClusters.Of(Given.StatefulSet(), [Copy("default/consul", own), Copy("two/staging", other)])
+            MergedClusters.FindCause(Given.StatefulSet(), [Copy("default/consul", own), Copy("two/staging", other)])
                 is not null
         );
     }

@@ -145,9 +145,9 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
                 surroundings with
                 {
                     Certificates = new([
-                        .. Look.Pods.Select(pod => new ObservedCertificate(pod.Name, Look.Taken.AddDays(days))),
+                        .. Look.Pods.Select(pod => new ObservedCertificate(pod.Name, Look.ObservedAt.AddDays(days))),
                     ]),
-                    CACertificates = new([new ObservedCertificate("CN=Consul CA", Look.Taken.AddDays(daysOfCA))]),
+                    CACertificates = new([new ObservedCertificate("CN=Consul CA", Look.ObservedAt.AddDays(daysOfCA))]),
                 }
             );
 

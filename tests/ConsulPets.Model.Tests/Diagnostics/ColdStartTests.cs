@@ -176,7 +176,7 @@ public sealed class ColdStartTests
     {
         CheckInput input = CheckInput
             .Cattle()
-            .See(static set => set.Workload(static workload => workload with { IsOurs = true }))
+            .See(static set => set.Workload(static workload => workload with { IsCreatedByModule = true }))
             .Where(around => around with { Deep = deep ? new() : null });
 
         Assert.Matches(pattern, $"{Check(Sound with { TemporaryData = "/consul/data", JoinAddresses = [] }, input)}");
@@ -215,8 +215,8 @@ public sealed class ColdStartTests
             GivenServers.Empty(name) with
             {
                 Member = Given.Member(name).Tagged("expect", "3"),
-                Alive = [Given.Id(name)],
-                Joins = [address],
+                AliveMemberIds = [Given.Id(name)],
+                JoinAddresses = [address],
             };
         PetSetObservation set = GivenServers
             .Leaderless(3, Alone("consul-0"), Alone("consul-1"), Alone("consul-2"))
@@ -237,7 +237,7 @@ public sealed class ColdStartTests
         PetSetObservation set = Given.Healthy().Reporting(static _ => new() { ["Datacenter"] = "dc1" });
         ObservedServer[] others =
         [
-            .. set.Servers.Take(2).Select(static server => server with { Joins = Sound.JoinAddresses! }),
+            .. set.Servers.Take(2).Select(static server => server with { JoinAddresses = Sound.JoinAddresses! }),
         ];
         set = set.NotReadyFor(90, "consul-2").Is("consul-2", ConsulMemberStatus.Failed).Unhealthy("consul-2") with
         {

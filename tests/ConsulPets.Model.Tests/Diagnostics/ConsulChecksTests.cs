@@ -50,8 +50,8 @@ public class ConsulChecksTests
                             ? report with
                             {
                                 Leader = null,
-                                Alive = [Given.Id(server)],
-                                Joins = [$"{server}.consul"],
+                                AliveMemberIds = [Given.Id(server)],
+                                JoinAddresses = [$"{server}.consul"],
                             }
                             : report
                     ),
@@ -394,7 +394,7 @@ public class ConsulChecksTests
         ["running server reported as leaving by the leader"] = (
             static a =>
                 a.See(static observation =>
-                    observation.Consul(static consul => consul with { LeavingToLeader = ["consul-2"] })
+                    observation.Consul(static consul => consul with { ReportedAsLeavingByLeader = ["consul-2"] })
                 ),
             "Members",
             CheckResult.Failed,

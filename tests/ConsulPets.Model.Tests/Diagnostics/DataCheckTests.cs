@@ -61,7 +61,7 @@ public class DataCheckTests
         ConsulPetSetCheck check = Run(
             new()
             {
-                Comparison = data with { Gaps = [.. data.Gaps.Select(static gap => gap with { Own = new(10, 2) })] },
+                Comparison = data with { Gaps = [.. data.Gaps.Select(static gap => gap with { Actual = new(10, 2) })] },
             }
         );
         Assert.Equal(["consul-0", "consul-1"], check.Target);
@@ -140,7 +140,7 @@ public class DataCheckTests
         {
             Comparison = new()
             {
-                Compared = names,
+                ComparedServers = names,
                 Gaps = [.. lacking.Select(static server => new DataGap(server, Intention, null, new(20, 1)))],
             },
             SnapshotIndexes = names.ToDictionary(static name => name, _ => (long)snapshot),

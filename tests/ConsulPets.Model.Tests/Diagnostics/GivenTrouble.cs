@@ -67,7 +67,7 @@ internal static class GivenTrouble
                     Peers = set.Pods.Count,
                     Member = member,
                     Leader = set.Consul.Leader?.Address,
-                    SinceLeader = TimeSpan.Zero,
+                    TimeSinceLeaderContact = TimeSpan.Zero,
                     Settings = settings(member.Name),
                 }),
             ],

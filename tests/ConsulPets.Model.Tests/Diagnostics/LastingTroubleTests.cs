@@ -36,7 +36,7 @@ public sealed class LastingTroubleTests
                             .. All.Select(name =>
                                 GivenServers.Survivor(name, voters: All) with
                                 {
-                                    SinceLeader = Given.Now - since,
+                                    TimeSinceLeaderContact = Given.Now - since,
                                 }
                             ),
                         ]
@@ -73,7 +73,7 @@ public sealed class LastingTroubleTests
                     .Healthy()
                     .WithoutPod("consul-2")
                     .Is("consul-2", ConsulMemberStatus.Left)
-                    .Workload(workload => workload with { Changed = since }),
+                    .Workload(workload => workload with { ChangedAt = since }),
             "only 2 of 3 Pods"
         ),
     };
@@ -150,7 +150,7 @@ public sealed class LastingTroubleTests
     public void Denial_ends_a_wait_unless_a_token_can_still_arrive(int seconds, string? tokenProblem, bool ends) =>
         Assert.Equal(
             ends,
-            WaitRules.FinalAnswer(
+            WaitRules.FindPermanentAccessError(
                 Started(Given.Healthy().Denied() with { TokenProblem = tokenProblem }, Given.Now.AddSeconds(-seconds))
             )
                 is not null

@@ -31,7 +31,7 @@ public class ServingCheckTests
         string result
     )
     {
-        var blocked = new ObservedReads(ReadResult.Answered) { Blocked = ["/v1/kv"], BlocksAll = blocksAll };
+        var blocked = new ObservedReads(ReadResult.Answered) { BlockedEndpoints = ["/v1/kv"], BlocksAll = blocksAll };
         var reads = new Dictionary<string, ObservedReads>
         {
             ["consul-0"] = blocked,
@@ -218,7 +218,7 @@ public class ServingCheckTests
     {
         var reads = new Dictionary<string, ObservedReads>
         {
-            ["consul-0"] = new(ReadResult.Answered) { Blocked = ["/v1/kv"], BlocksAll = true },
+            ["consul-0"] = new(ReadResult.Answered) { BlockedEndpoints = ["/v1/kv"], BlocksAll = true },
         };
         CheckInput input = Input(Fine with { Reads = reads })
             .See(static set => set.Plus(Given.Member("worker-7", ConsulMemberStatus.Alive).Tagged("role", "node")));

@@ -34,10 +34,10 @@ public class VotingProbeTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(set => set.Workload(workload => workload with { IsOurs = isOurs }))
+            .See(set => set.Workload(workload => workload with { IsCreatedByModule = isOurs }))
             .Apart(
-                new(SpreadingForm.Preferred, PlacementRules.Hostname),
-                new(SpreadingForm.Preferred, PlacementRules.Zone)
+                new(SpreadingForm.Preferred, PlacementRules.HostnameLabel),
+                new(SpreadingForm.Preferred, PlacementRules.ZoneLabel)
             );
 
         Assert.Equal(result, input["Nodes"].Result);

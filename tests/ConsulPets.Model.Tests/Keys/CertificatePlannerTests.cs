@@ -9,7 +9,7 @@ public class CertificatePlannerTests
         new($"consul-{ordinal}", serial, secondsAgo is { } seconds ? Given.Now.AddSeconds(-seconds) : null);
 
     private static CertificateObservation Observe(bool isUnderWay, params ServedCertificate[] shown) =>
-        new(Given.Healthy() with { Taken = Given.Now }, "new", isUnderWay, shown);
+        new(Given.Healthy() with { ObservedAt = Given.Now }, "new", isUnderWay, shown);
 
     [Fact]
     public void A_rotation_starts_with_a_new_certificate_and_ends_when_all_servers_use_it()

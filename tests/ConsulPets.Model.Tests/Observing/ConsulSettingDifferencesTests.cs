@@ -2,7 +2,7 @@ namespace ConsulPets.Model.Tests.Observing;
 
 public class ConsulSettingDifferencesTests
 {
-    private static readonly WrittenAutopilot Silent = new(null, null, null, null, null);
+    private static readonly ConfiguredAutopilot Silent = new(null, null, null, null, null);
 
     [Theory]
     [InlineData("hashicorp/consul:1.21.4", 0)]
@@ -16,13 +16,13 @@ public class ConsulSettingDifferencesTests
         Assert.Equal(
             others,
             ConsulSettingDifferences
-                .Versions(Given.Healthy().Workload(workload => workload with { Image = image }))
+                .CompareVersions(Given.Healthy().Workload(workload => workload with { Image = image }))
                 .Count()
         );
 
     [Fact]
     public void Default_settings_are_not_a_difference() =>
-        Assert.Empty(ConsulSettingDifferences.Autopilot(Given.Healthy(), Given.Autopilot, Silent));
+        Assert.Empty(ConsulSettingDifferences.CompareAutopilot(Given.Healthy(), Given.Autopilot, Silent));
 
     [Theory]
     [InlineData(3, 2, null)]
@@ -52,8 +52,8 @@ public class ConsulSettingDifferencesTests
             )
         );
 
-    private static IEnumerable<string> Told(int replicas, AutopilotConfiguration live, WrittenAutopilot written) =>
+    private static IEnumerable<string> Told(int replicas, AutopilotConfiguration live, ConfiguredAutopilot written) =>
         ConsulSettingDifferences
-            .Autopilot(Given.Healthy(replicas), live, written)
+            .CompareAutopilot(Given.Healthy(replicas), live, written)
             .Select(static found => $"{found.Path["autopilot.".Length..]}: {found.Live} -> {found.Desired}");
 }

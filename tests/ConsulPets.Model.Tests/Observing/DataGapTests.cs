@@ -3,7 +3,7 @@ namespace ConsulPets.Model.Tests.Observing;
 public class DataGapTests
 {
     private static readonly DataItem Item = new("service-intentions", "db");
-    private static readonly DataVersion Current = new(20, Content: 1, Computed: 1);
+    private static readonly DataVersion Current = new(20, ContentHash: 1, ComputedHash: 1);
 
     [Fact]
     public void Server_without_an_item_has_a_gap() => Assert.Equal(["consul-2"], Behind(Current, Current, null));
@@ -18,18 +18,18 @@ public class DataGapTests
 
     [Fact]
     public void Majority_decides_if_a_later_write_hides_the_dropped_one() =>
-        Assert.Equal(["consul-0"], Behind(Current with { Computed = 2 }, Current, Current));
+        Assert.Equal(["consul-0"], Behind(Current with { ComputedHash = 2 }, Current, Current));
 
     [Fact]
     public void Leader_decides_between_two_servers_with_the_same_index() =>
-        Assert.Equal(["consul-1"], Behind(Current, Current with { Computed = 2 }));
+        Assert.Equal(["consul-1"], Behind(Current, Current with { ComputedHash = 2 }));
 
     [Fact]
     public void Indexes_alone_may_differ() => Assert.Empty(Behind(Current, Current with { Index = 30 }, Current));
 
     [Fact]
     public void Another_version_of_Consul_may_return_other_fields() =>
-        Assert.Empty(Behind(Current, Current with { Content = 2 }, Current));
+        Assert.Empty(Behind(Current, Current with { ContentHash = 2 }, Current));
 
     [Fact]
     public void One_reading_does_not_prove_a_gap() => Assert.Empty(DataGap.Confirm(null, Gaps(Current, null)).Certain);
@@ -62,14 +62,14 @@ public class DataGapTests
     )
     {
         var earlier = new ServerData("consul-0", Items(Current)) { ConfigIndex = 20 };
-        Assert.Equal(gaps, DataGap.Since(earlier, new("consul-0", Items(null)) { ConfigIndex = index }).Count);
+        Assert.Equal(gaps, DataGap.FindLostSince(earlier, new("consul-0", Items(null)) { ConfigIndex = index }).Count);
     }
 
     private static IEnumerable<string> Behind(params DataVersion?[] versions) =>
         Gaps(versions).Select(static gap => gap.Server);
 
     private static IReadOnlyList<DataGap> Gaps(params DataVersion?[] versions) =>
-        DataGap.In(
+        DataGap.FindAll(
             [.. versions.Select(static (version, index) => new ServerData($"consul-{index}", Items(version)))],
             leader: "consul-0"
         );

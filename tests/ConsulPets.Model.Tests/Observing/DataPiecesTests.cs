@@ -7,7 +7,10 @@ public class DataPiecesTests
 
     [Fact]
     public void Few_keys_need_one_request() =>
-        Assert.Equal([new(string.Empty, IsPrefix: true, 2)], new KeyPieces(["a", "b/c"], LargestValue).Next(100 * Mi));
+        Assert.Equal(
+            [new(string.Empty, IsPrefix: true, 2)],
+            new KeyBatches(["a", "b/c"], LargestValue).GetNextBatch(100 * Mi)
+        );
 
     [Theory]
     [InlineData("app/.lock")]
@@ -18,7 +21,7 @@ public class DataPiecesTests
     {
         string[] names = [.. Enumerable.Range(0, 1000).Select(static key => $"app/{key:000}"), name];
         List<string[]> pieces = Pieces(names, long.MaxValue, static _ => 100_000);
-        Assert.All(pieces, static piece => Assert.InRange(piece.Length * 100_000L, 0, ReadSize.Piece));
+        Assert.All(pieces, static piece => Assert.InRange(piece.Length * 100_000L, 0, ReadSize.BatchBytes));
         Assert.Empty(names[..^1].Except(pieces.SelectMany(static piece => piece)));
         Assert.InRange(pieces.Count, 1, 50);
     }
@@ -59,37 +62,40 @@ public class DataPiecesTests
     [Fact]
     public void Pieces_of_the_catalog_shrink_if_the_nodes_are_larger_than_expected()
     {
-        var pieces = new NodePieces([.. Enumerable.Range(0, 100).Select(static node => $"n{node}")], Expected: 10 * Mi);
-        int first = pieces.Next().Count;
+        var pieces = new NodeBatches(
+            [.. Enumerable.Range(0, 100).Select(static node => $"n{node}")],
+            ExpectedBytes: 10 * Mi
+        );
+        int first = pieces.GetNextBatch().Count;
         Assert.InRange(first, 1, 5);
-        Assert.InRange(pieces.After(first, first * Mi).Next().Count, 3, 4);
+        Assert.InRange(pieces.Advance(first, first * Mi).GetNextBatch().Count, 3, 4);
     }
 
     [Fact]
     public void Any_node_can_have_the_rest_of_the_catalog() =>
-        Assert.Equal(29 * Mi, new NodePieces(["a", "b", "k8s-sync"], 30 * Mi).After(1, Mi).SizeOf(1).Bytes);
+        Assert.Equal(29 * Mi, new NodeBatches(["a", "b", "k8s-sync"], 30 * Mi).Advance(1, Mi).EstimateSize(1).Bytes);
 
     [Fact]
     public void Filter_for_many_nodes_fits_into_a_URL()
     {
-        var pieces = new NodePieces(
+        var pieces = new NodeBatches(
             [.. Enumerable.Range(0, 5000).Select(static node => $"ip-{node}.eu.compute.internal")],
             Mi
         );
-        Assert.InRange(Uri.EscapeDataString(NodePieces.Filter(pieces.Next())).Length, 1000, 7000);
+        Assert.InRange(Uri.EscapeDataString(NodeBatches.CreateFilter(pieces.GetNextBatch())).Length, 1000, 7000);
     }
 
     // Returns the keys that Consul would return for each piece.
     private static List<string[]> Pieces(string[] names, long spare, Func<string, long> size)
     {
         var all = new List<string[]>();
-        var pieces = new KeyPieces([.. names.Order(StringComparer.Ordinal)], LargestValue);
-        while (pieces.Done < names.Length)
+        var pieces = new KeyBatches([.. names.Order(StringComparer.Ordinal)], LargestValue);
+        while (pieces.ReadCount < names.Length)
         {
-            IReadOnlyList<KeyRange> ranges = pieces.Next(spare);
+            IReadOnlyList<KeyRange> ranges = pieces.GetNextBatch(spare);
             Assert.All(ranges, static range => Assert.DoesNotMatch(@"^/|//|(^|/)\.\.?(/|$)|[ ?\n]", range.Path));
             all.Add([.. ranges.SelectMany(range => names.Where(range.Contains))]);
-            pieces = pieces.After(Math.Max(1, ranges.Sum(static range => range.Count)), all[^1].Sum(size));
+            pieces = pieces.Advance(Math.Max(1, ranges.Sum(static range => range.Count)), all[^1].Sum(size));
         }
 
         return all;

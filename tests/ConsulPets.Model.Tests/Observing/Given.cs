@@ -95,7 +95,7 @@ internal static class Given
         {
             Kind = kind,
             Run = run,
-            Written = written,
+            WrittenShape = written,
             FromReplicas = from,
             TargetReplicas = to,
         };
@@ -138,7 +138,7 @@ internal static class Given
     private static PetSetObservation Healthy(ObservedWorkload workload, string[] names) =>
         new()
         {
-            Taken = Now,
+            ObservedAt = Now,
             Context = "kind",
             Workload = workload,
             Pods = [.. names.Select(static name => Pod(name))],

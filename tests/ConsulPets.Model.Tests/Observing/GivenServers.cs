@@ -13,7 +13,7 @@ internal static class GivenServers
             Log = new RaftLog(term, index),
             Voters = [.. voters.Select(Given.Id)],
             Members = [.. voters.Select(static voter => Given.Member(voter))],
-            Alive = [.. voters.Select(Given.Id)],
+            AliveMemberIds = [.. voters.Select(Given.Id)],
         };
 
     /// <summary>A server that has lost its volume, and started again without data.</summary>
@@ -24,7 +24,7 @@ internal static class GivenServers
             Peers = 0,
             Member = Member(name, $"new-id-of-{name}"),
             Log = new RaftLog(0, 0),
-            Alive = [$"new-id-of-{name}"],
+            AliveMemberIds = [$"new-id-of-{name}"],
         };
 
     public static PetSetObservation Leaderless(int replicas, params ObservedServer[] servers) =>

@@ -77,7 +77,14 @@ public class LeaderDiagnosisTests
         ["servers do not find each other"] = (
             Leaderless(
                 3,
-                [.. Three.Select(static name => Survivor(name, voters: Three) with { Alive = [Given.Id(name)] })]
+                [
+                    .. Three.Select(static name =>
+                        Survivor(name, voters: Three) with
+                        {
+                            AliveMemberIds = [Given.Id(name)],
+                        }
+                    ),
+                ]
             ),
             LeaderLoss.NotJoined,
             "are not connected: consul-0, consul-1, consul-2",
@@ -172,7 +179,7 @@ public class LeaderDiagnosisTests
     public void Each_reason_for_a_missing_leader_names_the_command_that_helps(string name)
     {
         (PetSetObservation set, LeaderLoss? loss, string detail, string fix) = Cases[name];
-        LeaderDiagnosis? diagnosis = LeaderDiagnosis.Of(set);
+        LeaderDiagnosis? diagnosis = LeaderDiagnosis.Diagnose(set);
         Assert.Equal(loss, diagnosis?.Loss);
         Assert.Contains(detail, diagnosis?.Detail ?? string.Empty, StringComparison.Ordinal);
         Assert.Equal(fix, diagnosis?.Fix.ToCommandText(set.Workload) ?? string.Empty);
@@ -198,7 +205,7 @@ public class LeaderDiagnosisTests
             new() { Pod = "consul-1", Peers = 0 },
             new() { Pod = "consul-2", Peers = 0 },
         ];
-        Assert.Equal(LeaderLoss.MajorityLost, LeaderDiagnosis.Of(Leaderless(3, servers).NoConsul())?.Loss);
+        Assert.Equal(LeaderLoss.MajorityLost, LeaderDiagnosis.Diagnose(Leaderless(3, servers).NoConsul())?.Loss);
     }
 
     /// <summary>
@@ -217,6 +224,6 @@ public class LeaderDiagnosisTests
             )
             .Plus(Given.Claim("data-consul-4", 4))
             .Workload(workload => workload with { Operation = resume });
-        Assert.Equal(new Suggestion.Resize(5), LeaderDiagnosis.Of(set)?.Fix);
+        Assert.Equal(new Suggestion.Resize(5), LeaderDiagnosis.Diagnose(set)?.Fix);
     }
 }

@@ -82,7 +82,7 @@ internal static class RandomObservation
         ];
         return new PetSetObservation
         {
-            Taken = Given.Now,
+            ObservedAt = Given.Now,
             Workload = workload,
             Pods = pods,
             Claims = isDaemonSet ? [] : DrawClaims(random),

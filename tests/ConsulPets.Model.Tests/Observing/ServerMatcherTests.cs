@@ -9,11 +9,11 @@ public class ServerMatcherTests
             .Healthy()
             .Member("consul-1", static member => member with { Address = "192.168.1.7" });
         var matcher = new ServerMatcher(observation);
-        ObservedMember? member = matcher.Member(observation.Pods[1]);
+        ObservedMember? member = matcher.FindMember(observation.Pods[1]);
         Assert.Equal("consul-1", member?.Name);
-        Assert.Equal("consul-1", matcher.Pod(member!)?.Name);
-        Assert.Equal(RaftRole.Voter, matcher.Role(member!.NodeId));
-        Assert.True(matcher.Health(member.NodeId)!.Healthy);
+        Assert.Equal("consul-1", matcher.FindPod(member!)?.Name);
+        Assert.Equal(RaftRole.Voter, matcher.GetRole(member!.NodeId));
+        Assert.True(matcher.FindHealth(member.NodeId)!.Healthy);
     }
 
     [Fact]
@@ -25,8 +25,8 @@ public class ServerMatcherTests
             .Pod("consul-0", static pod => pod with { PodIP = "10.244.9.9" })
             .Plus(Given.Member("consul-7", address: "10.244.9.9"));
         var matcher = new ServerMatcher(observation);
-        Assert.Null(matcher.Member(observation.Pods[0]));
-        Assert.Null(matcher.Pod(observation.Consul!.Members.Single(static member => member.Name == "consul-7")));
+        Assert.Null(matcher.FindMember(observation.Pods[0]));
+        Assert.Null(matcher.FindPod(observation.Consul!.Members.Single(static member => member.Name == "consul-7")));
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public class ServerMatcherTests
             .Healthy()
             .Plus(Given.Member("blue", id: "blue-id", address: "10.9.9.9"))
             .Pod("consul-1", static pod => pod with { AgentNodeId = "blue-id" });
-        Assert.Equal("blue", new ServerMatcher(observation).Member(observation.Pods[1])?.Name);
+        Assert.Equal("blue", new ServerMatcher(observation).FindMember(observation.Pods[1])?.Name);
     }
 
     // Seen without a readiness probe: the Pod was replaced within a second, and gossip still reported the old agent as
@@ -67,7 +67,10 @@ public class ServerMatcherTests
                 AgentAddress = agentAddress,
             }
         );
-        Assert.Equal(isJoined ? "consul-1" : null, new ServerMatcher(observation).Member(observation.Pods[1])?.Name);
+        Assert.Equal(
+            isJoined ? "consul-1" : null,
+            new ServerMatcher(observation).FindMember(observation.Pods[1])?.Name
+        );
     }
 
     [Fact]
@@ -77,7 +80,7 @@ public class ServerMatcherTests
             .Healthy()
             .Member("consul-1", static _ => Given.Member("consul-1", id: "its-id", address: "192.168.1.7"))
             .Pod("consul-1", static pod => pod with { AgentNodeId = "its-id", AgentAddress = "192.168.1.7" });
-        Assert.Equal("consul-1", new ServerMatcher(observation).Member(observation.Pods[1])?.Name);
+        Assert.Equal("consul-1", new ServerMatcher(observation).FindMember(observation.Pods[1])?.Name);
     }
 
     [Theory]
@@ -93,7 +96,7 @@ public class ServerMatcherTests
             .Workload(static workload => workload with { HostNetwork = true })
             .Member("cattle-bcdfg", member => Given.Member("worker-1", status, address: "172.18.0.3"))
             .Pod("cattle-bcdfg", static pod => pod with { PodIP = "172.18.0.3" });
-        Assert.Equal(isFound ? "worker-1" : null, new ServerMatcher(observation).Member(observation.Pods[0])?.Name);
+        Assert.Equal(isFound ? "worker-1" : null, new ServerMatcher(observation).FindMember(observation.Pods[0])?.Name);
     }
 
     [Fact]
@@ -103,7 +106,7 @@ public class ServerMatcherTests
             .Healthy(1)
             .Member("consul-0", static _ => Given.Member("blue", address: string.Empty))
             .Pod("consul-0", static pod => pod with { PodIP = null });
-        Assert.Null(new ServerMatcher(observation).Member(observation.Pods[0]));
+        Assert.Null(new ServerMatcher(observation).FindMember(observation.Pods[0]));
     }
 
     [Fact]
@@ -116,9 +119,9 @@ public class ServerMatcherTests
         var matcher = new ServerMatcher(observation);
         Assert.Equal(
             [RaftRole.Leader, RaftRole.Voter, RaftRole.NonVoter, RaftRole.None],
-            observation.Pods.Select(pod => matcher.Role(matcher.Member(pod)!.NodeId))
+            observation.Pods.Select(pod => matcher.GetRole(matcher.FindMember(pod)!.NodeId))
         );
-        Assert.Equal(RaftRole.None, matcher.Role(null));
+        Assert.Equal(RaftRole.None, matcher.GetRole(null));
     }
 
     [Fact]

@@ -29,19 +29,20 @@ public class ServerRoomTests
     ) =>
         Assert.Equal(
             fits,
-            Room(heap, reserved).Spare(MemoryLimit.Of(limit * Mi, name => name == "GOGC" ? percent : soft))
+            Room(heap, reserved)
+                .GetFreeMemory(MemoryLimit.FromEnvironment(limit * Mi, name => name == "GOGC" ? percent : soft))
                 >= Catalog.Memory
         );
 
     [Fact]
     public void Small_reads_add_up_before_the_metrics_show_them()
     {
-        ServerRoom room = Room(300, 340);
+        MemoryBudget room = Room(300, 340);
         var piece = new ReadSize(Mi);
         int reads = 0;
-        for (; reads < 1000 && room.Spare(new(560 * Mi)) >= piece.Memory; reads++)
+        for (; reads < 1000 && room.GetFreeMemory(new(560 * Mi)) >= piece.Memory; reads++)
         {
-            room = room.After(piece);
+            room = room.AfterRead(piece);
         }
 
         Assert.InRange(reads, 50, 70);
@@ -50,24 +51,26 @@ public class ServerRoomTests
     [Fact]
     public void Garbage_no_longer_counts_after_two_collections()
     {
-        ServerRoom room = Room(400, 490).After(new(100 * Mi));
-        room = room.With(room.First with { Collections = 1 });
-        Assert.False(room.Spare(new(800 * Mi)) >= Catalog.Memory);
-        Assert.True(room.With(room.First with { Collections = 2 }).Spare(new(800 * Mi)) >= Catalog.Memory);
+        MemoryBudget room = Room(400, 490).AfterRead(new(100 * Mi));
+        room = room.WithLoad(room.InitialLoad with { Collections = 1 });
+        Assert.False(room.GetFreeMemory(new(800 * Mi)) >= Catalog.Memory);
+        Assert.True(
+            room.WithLoad(room.InitialLoad with { Collections = 2 }).GetFreeMemory(new(800 * Mi)) >= Catalog.Memory
+        );
     }
 
     [Fact]
     public void Full_server_still_returns_a_short_list() =>
-        Assert.True(Room(450, 550).Spare(new(560 * Mi)) >= new ReadSize(100_000).Memory);
+        Assert.True(Room(450, 550).GetFreeMemory(new(560 * Mi)) >= new ReadSize(100_000).Memory);
 
     [Fact]
     public void Suggested_limit_has_room_for_any_number_of_reads()
     {
-        ServerRoom room = Room(269, 488);
-        string advice = $"{room.Refusal("consul-0", new(560 * Mi), Catalog).Advice}";
+        MemoryBudget room = Room(269, 488);
+        string advice = $"{room.CreateRefusal("consul-0", new(560 * Mi), Catalog).Advice}";
         long limit = long.Parse(Regex.Match(advice, @"\d+(?=Mi)").Value, CultureInfo.InvariantCulture) * Mi;
-        Assert.True(room.After(new(10_000 * Mi)).Spare(new(limit)) >= Catalog.Memory);
+        Assert.True(room.AfterRead(new(10_000 * Mi)).GetFreeMemory(new(limit)) >= Catalog.Memory);
     }
 
-    private static ServerRoom Room(long heap, long reserved) => new(new("consul-0", heap * Mi, reserved * Mi));
+    private static MemoryBudget Room(long heap, long reserved) => new(new("consul-0", heap * Mi, reserved * Mi));
 }

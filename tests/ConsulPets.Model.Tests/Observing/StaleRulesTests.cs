@@ -75,7 +75,7 @@ public class StaleRulesTests
             .Plus(Given.Member("consul-3"))
             .Plus(Given.Member("consul-4", ConsulMemberStatus.Failed));
         Assert.Empty(StaleRules.Find(observation));
-        Assert.NotEmpty(StaleRules.Find(observation, own: [Given.Id("consul-4")]));
+        Assert.NotEmpty(StaleRules.Find(observation, knownNodeIds: [Given.Id("consul-4")]));
         Assert.NotEmpty(StaleRules.Find(observation.Is("consul-3", ConsulMemberStatus.Failed)));
     }
 
@@ -271,7 +271,7 @@ public class StaleRulesTests
     public void Confirmed_findings_are_in_both_observations() => RandomObservation.ForEach(3000, static second =>
         {
             PetSetObservation first = RandomObservation.Make(new Random(second.Pods.Count + second.Claims.Count));
-            first = first with { Taken = Given.Now.AddSeconds(-7), Workload = second.Workload };
+            first = first with { ObservedAt = Given.Now.AddSeconds(-7), Workload = second.Workload };
             string[] both =
             [
                 .. Keys(StaleRules.Find(first)).Intersect(Keys(StaleRules.Find(second))).Order(StringComparer.Ordinal),

@@ -15,7 +15,16 @@ public class UnknownTokenTests
         Assert.Equal(
             isRejected,
             UnknownToken
-                .Explain(set.Consul! with { IsTokenUnknown = isRejected }, servers, set.Pods, "no Secret", Given.Now)!
+                .MarkDeniedIfOverdue(
+                    set.Consul! with
+                    {
+                        IsTokenUnknown = isRejected,
+                    },
+                    servers,
+                    set.Pods,
+                    "no Secret",
+                    Given.Now
+                )!
                 .IsDenied
         );
     }
@@ -45,7 +54,16 @@ public class UnknownTokenTests
         ObservedServer[] servers = [GivenServers.Survivor("consul-0") with { Leader = "elected" }];
         Assert.False(
             UnknownToken
-                .Explain(set.Consul! with { IsTokenUnknown = true }, servers, set.Pods, "unknown", Given.Now)!
+                .MarkDeniedIfOverdue(
+                    set.Consul! with
+                    {
+                        IsTokenUnknown = true,
+                    },
+                    servers,
+                    set.Pods,
+                    "unknown",
+                    Given.Now
+                )!
                 .IsDenied
         );
     }

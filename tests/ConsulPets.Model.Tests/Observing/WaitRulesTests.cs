@@ -95,7 +95,7 @@ public class WaitRulesTests
     [InlineData(WaitCondition.Updated, "old revision", "2 of 3 servers are updated")]
     public void A_wait_reports_what_is_missing(WaitCondition condition, string state, string missing)
     {
-        WaitVerdict verdict = WaitRules.Judge(condition, Make(state));
+        WaitVerdict verdict = WaitRules.Evaluate(condition, Make(state));
         Assert.Equal((missing.Length == 0, missing), (verdict.IsMet, verdict.Missing));
     }
 
@@ -106,7 +106,7 @@ public class WaitRulesTests
         observation = observation with { Workload = observation.Workload with { Scope = new("demo") } };
         Assert.EndsWith(
             "Resume-ConsulPetSet consul -Namespace demo)",
-            WaitRules.Judge(WaitCondition.Leader, observation).Missing,
+            WaitRules.Evaluate(WaitCondition.Leader, observation).Missing,
             StringComparison.Ordinal
         );
     }
@@ -118,7 +118,7 @@ public class WaitRulesTests
             [
                 .. Enum.GetValues<WaitCondition>()
                     .Where(static condition => condition != WaitCondition.Quorum)
-                    .Select(condition => WaitRules.Judge(condition, observation)),
+                    .Select(condition => WaitRules.Evaluate(condition, observation)),
             ];
             Assert.All(verdicts, static verdict => Assert.Equal(verdict.IsMet, verdict.Missing.Length == 0));
             Assert.Equal(
@@ -175,7 +175,7 @@ public class WaitRulesTests
                     ],
                 }
             );
-        Assert.False(WaitRules.Judge(WaitCondition.Stable, set).IsMet);
+        Assert.False(WaitRules.Evaluate(WaitCondition.Stable, set).IsMet);
         Assert.True(WaitRules.CanRecoverSoon(set));
     }
 
@@ -198,17 +198,17 @@ public class WaitRulesTests
             "unhealthy" => back.Unhealthy("consul-1"),
             _ => back,
         };
-        Assert.Equal(missing, WaitRules.JudgeRestart("consul-1", "first", observation).Missing);
+        Assert.Equal(missing, WaitRules.EvaluateRestart("consul-1", "first", observation).Missing);
     }
 
     [Fact]
     public void A_DaemonSet_restart_waits_for_the_whole_set()
     {
         PetSetObservation herd = Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm");
-        Assert.True(WaitRules.JudgeRestart("cattle-wkhkr", "gone", herd).IsMet);
+        Assert.True(WaitRules.EvaluateRestart("cattle-wkhkr", "gone", herd).IsMet);
         Assert.Equal(
             "1 of 2 Pods exist",
-            WaitRules.JudgeRestart("cattle-wkhkr", "gone", herd.WithoutPod("cattle-hjklm")).Missing
+            WaitRules.EvaluateRestart("cattle-wkhkr", "gone", herd.WithoutPod("cattle-hjklm")).Missing
         );
     }
 }

@@ -39,7 +39,7 @@ public class CheapestWayTests
 
     [Fact]
     public void Removed_limit_needs_a_new_Pod() =>
-        Assert.Equal(ChangeWay.NewPod, CheapestWay.For(new(new("resources", "limits.cpu"), "1", null), null).Way);
+        Assert.Equal(UpdateMethod.NewPod, CheapestWay.For(new(new("resources", "limits.cpu"), "1", null), null).Way);
 
     [Theory]
     [InlineData("autopilot.max_trailing_logs", "Set-ConsulAutopilot consul")]
@@ -66,7 +66,7 @@ public class CheapestWayTests
             Pods = [.. set.Pods.Select(static pod => pod with { Ready = false })],
         };
 
-        ConsulPetPlan plan = OperationPreview.Of(Update, Seen(set, ServerUpdate.Of(ChangeWay.Reload, "it can")));
+        ConsulPetPlan plan = OperationPreview.Of(Update, Seen(set, ServerUpdate.Of(UpdateMethod.Reload, "it can")));
 
         Assert.Null(plan.Refusal);
         Assert.Equal(
@@ -88,7 +88,7 @@ public class CheapestWayTests
     [InlineData(true, ErrorId.QuorumWouldBeLost)]
     public void Only_a_lower_memory_limit_needs_a_spare_voter(bool limitsMemory, ErrorId? refusal)
     {
-        ServerUpdate resize = ServerUpdate.Of(ChangeWay.Resources, "it can") with { LimitsMemory = limitsMemory };
+        ServerUpdate resize = ServerUpdate.Of(UpdateMethod.Resources, "it can") with { LimitsMemory = limitsMemory };
 
         Assert.Equal(
             refusal,
@@ -101,7 +101,7 @@ public class CheapestWayTests
     [InlineData(false, "consul-1")]
     public void Change_does_not_spread_if_it_has_harmed_a_server(bool wasHealthy, string? next)
     {
-        var change = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Reload])
+        var change = new InPlaceChange(Update.Run, Update.Run, [UpdateMethod.Reload])
         {
             IsComplete = true,
             WasHealthy = wasHealthy,
@@ -113,7 +113,7 @@ public class CheapestWayTests
             .Workload(static workload => workload with { Partition = 2 });
         set = set with
         {
-            Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)],
+            Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { LastInPlaceChange = change } : pod)],
         };
 
         Assert.Equal(next, OperationPlanner.Decide(Update, Started(set)).Step?.Target);
@@ -147,17 +147,25 @@ public class CheapestWayTests
             .Outdated("consul-0", "consul-1")
             .Unhealthy("consul-2")
             .Workload(static workload => workload with { Partition = 2 });
-        var change = new InPlaceChange("earlier", "earlier", [ChangeWay.Reload])
+        var change = new InPlaceChange("earlier", "earlier", [UpdateMethod.Reload])
         {
             IsComplete = true,
             WasHealthy = true,
-            From = situation == "other change" ? "another" : set.Pods[0].Revision,
+            PreviousRevision = situation == "other change" ? "another" : set.Pods[0].Revision,
         };
         InPlaceChange? reverted =
-            situation == "the others ran it before" ? change with { From = set.Workload.UpdateRevision } : null;
+            situation == "the others ran it before"
+                ? change with
+                {
+                    PreviousRevision = set.Workload.UpdateRevision,
+                }
+                : null;
         set = set with
         {
-            Pods = [.. set.Pods.Select(pod => pod with { Changed = pod.Name == "consul-2" ? change : reverted })],
+            Pods =
+            [
+                .. set.Pods.Select(pod => pod with { LastInPlaceChange = pod.Name == "consul-2" ? change : reverted }),
+            ],
         };
 
         Assert.Equal(
@@ -188,7 +196,7 @@ public class CheapestWayTests
     [Fact]
     public void Change_does_not_spread_if_the_leader_is_lost_after_it()
     {
-        var change = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Reload])
+        var change = new InPlaceChange(Update.Run, Update.Run, [UpdateMethod.Reload])
         {
             IsComplete = true,
             WasHealthy = true,
@@ -200,7 +208,7 @@ public class CheapestWayTests
             .Workload(static workload => workload with { Partition = 2 });
         set = set with
         {
-            Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)],
+            Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { LastInPlaceChange = change } : pod)],
         };
 
         Assert.Null(OperationPlanner.Decide(Update, Started(set)).Step);
@@ -229,7 +237,7 @@ public class CheapestWayTests
     {
         OperationRequest request = Update with { Kind = kind, TemplateHash = template };
         PetSetObservation set = Hanging(request.Run);
-        OperationObservation observation = Seen(set, ServerUpdate.Of(ChangeWay.Restart, "it must")) with
+        OperationObservation observation = Seen(set, ServerUpdate.Of(UpdateMethod.Restart, "it must")) with
         {
             TemplateHash = "template-2",
         };
@@ -258,13 +266,22 @@ public class CheapestWayTests
         PetSetObservation set = Given.Healthy().Workload(static workload => workload with { IsRolledOut = false });
         set = set with
         {
-            Pods = [.. set.Pods.Select(pod => pod with { Ready = false, ReadyChanged = set.Taken.AddMinutes(-2) })],
+            Pods =
+            [
+                .. set.Pods.Select(pod => pod with { Ready = false, ReadyChanged = set.ObservedAt.AddMinutes(-2) }),
+            ],
         };
         OperationObservation observation = Started(set);
 
         Assert.True(
             OperationPlanner
-                .Decide(Update, observation with { State = observation.State! with { Borrowed = new(Partition: 99) } })
+                .Decide(
+                    Update,
+                    observation with
+                    {
+                        State = observation.State! with { OriginalSettings = new(Partition: 99) },
+                    }
+                )
                 .LeavesWork
         );
     }
@@ -274,7 +291,7 @@ public class CheapestWayTests
     {
         OperationObservation observation = Seen(
             Given.Healthy(2),
-            ServerUpdate.Of(ChangeWay.Resources, "it can") with
+            ServerUpdate.Of(UpdateMethod.Resources, "it can") with
             {
                 LimitsMemory = true,
             }
@@ -289,13 +306,20 @@ public class CheapestWayTests
     private static PetSetObservation Hanging(string run)
     {
         PetSetObservation set = Given.Healthy().Unhealthy("consul-1");
-        var signal = new InPlaceRestart(run, set.Taken.AddMinutes(-2), "first", null, 0);
+        var signal = new InPlaceRestart(run, set.ObservedAt.AddMinutes(-2), "first", null, 0);
         return set with
         {
             Pods =
             [
                 .. set.Pods.Select(pod =>
-                    pod.Name == "consul-1" ? pod with { Ready = false, ContainerId = "first", Restarted = signal } : pod
+                    pod.Name == "consul-1"
+                        ? pod with
+                        {
+                            Ready = false,
+                            ContainerId = "first",
+                            LastInPlaceRestart = signal,
+                        }
+                        : pod
                 ),
             ],
         };
@@ -309,7 +333,7 @@ public class CheapestWayTests
 
     private static OperationObservation Started(PetSetObservation set)
     {
-        OperationObservation observation = Seen(set, ServerUpdate.Of(ChangeWay.Reload, "it can")) with
+        OperationObservation observation = Seen(set, ServerUpdate.Of(UpdateMethod.Reload, "it can")) with
         {
             TemplateHash = "template-2",
         };

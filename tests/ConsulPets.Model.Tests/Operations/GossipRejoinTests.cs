@@ -18,7 +18,7 @@ public class GossipRejoinTests
         PetSetObservation set = Given.Healthy().Unhealthy("consul-2");
         var observation = Given.Observation(change(set)) with
         {
-            Earlier = before(set) with { Taken = set.Taken.AddSeconds(-secondsApart) },
+            Earlier = before(set) with { ObservedAt = set.ObservedAt.AddSeconds(-secondsApart) },
         };
         return observation with
         {
@@ -32,7 +32,7 @@ public class GossipRejoinTests
     private static PetSetObservation Leaving(PetSetObservation set) => set.Is("consul-2", ConsulMemberStatus.Leaving);
 
     private static PetSetObservation LeavingToLeader(PetSetObservation set) =>
-        set.Consul(static consul => consul with { LeavingToLeader = ["consul-2"] });
+        set.Consul(static consul => consul with { ReportedAsLeavingByLeader = ["consul-2"] });
 
     /// <summary>A server that joins only its own name does not find the others again.</summary>
     [Fact]
@@ -68,7 +68,7 @@ public class GossipRejoinTests
             State = observation.State! with
             {
                 Kind = OperationKind.Reset,
-                Pets = ["consul-2"],
+                NamedServers = ["consul-2"],
                 InitialPods = ["gone"],
                 InitialClaims = ["gone"],
             },

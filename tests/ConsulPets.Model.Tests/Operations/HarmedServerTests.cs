@@ -46,7 +46,7 @@ public class HarmedServerTests
     public void Change_does_not_pass_the_server_from_which_version_0_6_was_taking_it_back()
     {
         (OperationObservation observation, string server) = HalfTakenBack(isDaemonSet: false, $"{Update.Run}-back");
-        observation = observation with { State = observation.State! with { Harmed = [], Turns = [] } };
+        observation = observation with { State = observation.State! with { HarmedServers = [], Turns = [] } };
 
         Assert.Equal([server], Run(Update with { Run = "third" }, ref observation, 3));
     }
@@ -88,7 +88,7 @@ public class HarmedServerTests
         {
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
-                static _ => ServerUpdate.Of(ChangeWay.Reload, "it can")
+                static _ => ServerUpdate.Of(UpdateMethod.Reload, "it can")
             ),
         };
         string server = Run(Update, ref observation, 1).Single();
@@ -106,7 +106,7 @@ public class HarmedServerTests
             pod with
             {
                 Revision = InPlaceChange.Revision,
-                Changed = pod.Changed! with { IsComplete = false },
+                LastInPlaceChange = pod.LastInPlaceChange! with { IsComplete = false },
             }
         );
         return (observation with { Set = set }, server);

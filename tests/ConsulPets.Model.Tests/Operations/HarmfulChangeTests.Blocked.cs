@@ -4,7 +4,7 @@ namespace ConsulPets.Model.Tests.Operations;
 
 public partial class HarmfulChangeTests
 {
-    private static readonly ObservedReads BlocksKeys = new(ReadResult.Answered) { Blocked = ["/v1/kv"] };
+    private static readonly ObservedReads BlocksKeys = new(ReadResult.Answered) { BlockedEndpoints = ["/v1/kv"] };
 
     [Fact]
     public void Newly_blocked_endpoint_stops_the_rollout_and_the_one_that_replaces_it_unless_forced()
@@ -31,7 +31,7 @@ public partial class HarmfulChangeTests
         {
             State = observation.State! with
             {
-                Blocked = new Dictionary<string, IReadOnlyList<string>> { ["consul-2"] = [before] },
+                BlockedEndpoints = new Dictionary<string, IReadOnlyList<string>> { ["consul-2"] = [before] },
             },
         };
 
@@ -42,7 +42,7 @@ public partial class HarmfulChangeTests
     public void Operation_of_an_earlier_version_compares_with_the_outdated_servers()
     {
         OperationObservation observation = Reloaded(BlocksKeys);
-        observation = observation with { State = observation.State! with { Blocked = null } };
+        observation = observation with { State = observation.State! with { BlockedEndpoints = null } };
 
         Assert.NotNull(OperationPlanner.Decide(Update, observation).Refusal);
         Assert.NotNull(

@@ -4,8 +4,8 @@ namespace ConsulPets.Model.Tests.Operations;
 
 public partial class HarmfulChangeTests
 {
-    private static readonly WriteTrial Working = Trial(WriteResult.Works);
-    private static readonly WriteTrial LockedOut = Trial(WriteResult.Unknown) with
+    private static readonly WriteProbeResult Working = Trial(WriteResult.Works);
+    private static readonly WriteProbeResult LockedOut = Trial(WriteResult.Unknown) with
     {
         Lockout = "the address is refused",
     };
@@ -20,7 +20,7 @@ public partial class HarmfulChangeTests
     [InlineData("Failed", "Failed", 60, "Step")]
     public void Only_a_write_that_worked_before_is_judged(string before, string after, int seconds, string expected)
     {
-        WriteTrial now = Trial(Enum.Parse<WriteResult>(after)) with { Lasting = TimeSpan.FromSeconds(seconds) };
+        WriteProbeResult now = Trial(Enum.Parse<WriteResult>(after)) with { Duration = TimeSpan.FromSeconds(seconds) };
         OperationObservation observation = WithTrials(Recorded(Trial(Enum.Parse<WriteResult>(before))), now, Working);
 
         Assert.Equal(expected, $"{OperationPlanner.Decide(Update, observation).Kind}");
@@ -30,7 +30,7 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Follower_is_not_blamed_for_the_limit_of_an_outdated_leader()
     {
-        WriteTrial limited = Trial(WriteResult.Refused) with { HasZeroRate = true };
+        WriteProbeResult limited = Trial(WriteResult.Refused) with { HasZeroRate = true };
         OperationObservation observation = WithTrials(Recorded(Working), Trial(WriteResult.Failed), limited);
 
         Assert.Equal(OperationStepKind.UpdateRunning, OperationPlanner.Decide(Update, observation).Step?.Kind);
@@ -61,26 +61,29 @@ public partial class HarmfulChangeTests
         OperationObservation observation = WithTrials(Recorded(LockedOut), isCured ? Working : LockedOut, LockedOut);
         observation = observation with
         {
-            State = observation.State! with { Borrowed = new(CleanupDeadServers: true) },
+            State = observation.State! with { OriginalSettings = new(CleanupDeadServers: true) },
             Autopilot = observation.Autopilot! with { CleanupDeadServers = false },
         };
 
         Assert.Equal(expected, $"{OperationPlanner.Decide(Update, observation).Step?.Kind}");
     }
 
-    private static WriteTrial Trial(WriteResult result) => new([new("/v1/kv", result, "an error")]);
+    private static WriteProbeResult Trial(WriteResult result) => new([new("/v1/kv", result, "an error")]);
 
-    private static OperationObservation Recorded(WriteTrial before)
+    private static OperationObservation Recorded(WriteProbeResult before)
     {
         OperationObservation observation = WithTrials(Reloaded(new(ReadResult.Answered)), before, before);
         var view = new OperationView(Update, observation);
-        return observation with { State = observation.State! with { Writable = WriteGate.Record(view, view.Pets) } };
+        return observation with
+        {
+            State = observation.State! with { WritableEndpoints = WriteGate.Record(view, view.Pets) },
+        };
     }
 
     private static OperationObservation WithTrials(
         OperationObservation observation,
-        WriteTrial changed,
-        WriteTrial others
+        WriteProbeResult changed,
+        WriteProbeResult others
     ) =>
         observation with
         {

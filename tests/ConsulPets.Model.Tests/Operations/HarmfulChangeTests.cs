@@ -17,7 +17,7 @@ public partial class HarmfulChangeTests
 
     private static readonly ObservedReads Throttled = new(ReadResult.Throttled, "status 429")
     {
-        Lasting = TimeSpan.FromSeconds(3),
+        Duration = TimeSpan.FromSeconds(3),
     };
 
     [Theory]
@@ -61,7 +61,7 @@ public partial class HarmfulChangeTests
     {
         OperationDecision decision = OperationPlanner.Decide(
             Update,
-            Reloaded(new(Enum.Parse<ReadResult>(result)) { Lasting = TimeSpan.FromSeconds(seconds) })
+            Reloaded(new(Enum.Parse<ReadResult>(result)) { Duration = TimeSpan.FromSeconds(seconds) })
         );
 
         Assert.Equal(expected, $"{decision.Kind}");
@@ -110,7 +110,7 @@ public partial class HarmfulChangeTests
     [InlineData(true, "upgrade the Helm release with its previous values")]
     public void Change_that_the_command_cannot_take_back_names_its_cure(bool isByHelm, string cure)
     {
-        OperationObservation observation = Reloaded(Throttled, isByHelm ? ChangeWay.Reload : ChangeWay.Restart);
+        OperationObservation observation = Reloaded(Throttled, isByHelm ? UpdateMethod.Reload : UpdateMethod.Restart);
         observation = observation with
         {
             Set = observation.Set.Workload(workload =>
@@ -137,8 +137,8 @@ public partial class HarmfulChangeTests
         bool isSameOperation
     )
     {
-        OperationObservation observation = Reloaded(new(ReadResult.Answered), ChangeWay.Resources);
-        DateTimeOffset now = observation.Set.Taken;
+        OperationObservation observation = Reloaded(new(ReadResult.Answered), UpdateMethod.Resources);
+        DateTimeOffset now = observation.Set.ObservedAt;
         ObservedPod pod = observation.Set.Pods[2];
         observation = isSameOperation
             ? observation
@@ -148,7 +148,11 @@ public partial class HarmfulChangeTests
             };
         pod = pod with
         {
-            Changed = pod.Changed! with { LimitsMemory = true, Run = isSameOperation ? Update.Run : "earlier" },
+            LastInPlaceChange = pod.LastInPlaceChange! with
+            {
+                LimitsMemory = true,
+                Run = isSameOperation ? Update.Run : "earlier",
+            },
             ResourcesChanged = now.AddSeconds(-20),
             Containers =
             [
@@ -183,7 +187,7 @@ public partial class HarmfulChangeTests
     internal void Slow_server_is_asked_a_second_time_before_its_change(int seconds, OperationDecisionKind expected)
     {
         OperationObservation observation = Started(Given.Healthy(1).Outdated("consul-0"));
-        var slow = new ObservedReads(ReadResult.Silent) { Lasting = TimeSpan.FromSeconds(seconds) };
+        var slow = new ObservedReads(ReadResult.Silent) { Duration = TimeSpan.FromSeconds(seconds) };
 
         observation = observation with
         {
@@ -198,24 +202,27 @@ public partial class HarmfulChangeTests
     public void Timeout_does_not_take_more_memory_back() =>
         Assert.Null(
             OperationPlanner
-                .Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), ChangeWay.Resources))
+                .Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), UpdateMethod.Resources))
                 .TakeBack
         );
 
     [Fact]
     public void Repeated_step_waits_for_its_effect_as_the_first_attempt_would_have()
     {
-        var begun = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Resources]) { LimitsMemory = true };
+        var begun = new InPlaceChange(Update.Run, Update.Run, [UpdateMethod.Resources]) { LimitsMemory = true };
         PetSetObservation set = Given.Healthy(1).Outdated("consul-0");
 
         OperationStep? step = OperationPlanner
-            .Decide(Update, Started(set with { Pods = [set.Pods[0] with { Changed = begun }] }, ChangeWay.Resources))
+            .Decide(
+                Update,
+                Started(set with { Pods = [set.Pods[0] with { LastInPlaceChange = begun }] }, UpdateMethod.Resources)
+            )
             .Step;
 
         Assert.Equal((true, TimeSpan.FromSeconds(10)), (step?.Change?.LimitsMemory, step?.Delay));
         Assert.Equal(
             CheapestWay.Later,
-            new ServerUpdate([]).After(begun with { Ways = [ChangeWay.Reload] }).Needs[0].Delay
+            new ServerUpdate([]).After(begun with { Methods = [UpdateMethod.Reload] }).Needs[0].Delay
         );
     }
 
@@ -238,7 +245,7 @@ public partial class HarmfulChangeTests
     public void Rollback_reaches_a_leader_whose_followers_cannot_forward_their_reads()
     {
         OperationRequest undo = Update with { Kind = OperationKind.Undo };
-        OperationObservation observation = Reloaded(new(ReadResult.Failed) { Lasting = TimeSpan.FromMinutes(1) });
+        OperationObservation observation = Reloaded(new(ReadResult.Failed) { Duration = TimeSpan.FromMinutes(1) });
 
         Assert.NotNull(
             OperationPlanner
@@ -254,7 +261,7 @@ public partial class HarmfulChangeTests
         OperationObservation observation = Started(Given.Healthy(), request: restart);
         observation = observation with
         {
-            State = observation.State! with { Pets = restart.Pets },
+            State = observation.State! with { NamedServers = restart.Pets },
             Reads = new Dictionary<string, ObservedReads>(observation.Reads!)
             {
                 [observation.Set.Pods[2].Uid] = Throttled,
@@ -273,7 +280,7 @@ public partial class HarmfulChangeTests
         };
         OperationObservation observation = Started(
             Given.Healthy(2).Outdated("consul-0", "consul-1"),
-            ChangeWay.Resources,
+            UpdateMethod.Resources,
             undo
         );
 
@@ -298,7 +305,7 @@ public partial class HarmfulChangeTests
 
         OperationDecision decision = OperationPlanner.Decide(
             undo,
-            Started(Given.Healthy(1).Outdated("consul-0"), ChangeWay.NewPod, undo)
+            Started(Given.Healthy(1).Outdated("consul-0"), UpdateMethod.NewPod, undo)
         );
 
         Assert.Contains("Undo-ConsulPetSet consul", decision.Refusal!.RecommendedAction, StringComparison.Ordinal);
@@ -311,7 +318,7 @@ public partial class HarmfulChangeTests
             .Healthy()
             .Unhealthy("consul-2")
             .Workload(static workload => workload with { Partition = 2 });
-        var signal = new InPlaceRestart(Update.Run, set.Taken.AddMinutes(-2), "first", null, 0);
+        var signal = new InPlaceRestart(Update.Run, set.ObservedAt.AddMinutes(-2), "first", null, 0);
         set = set with
         {
             Pods =
@@ -322,12 +329,12 @@ public partial class HarmfulChangeTests
                     Running = false,
                     Ready = false,
                     ContainerId = "first",
-                    Restarted = signal,
+                    LastInPlaceRestart = signal,
                 },
             ],
         };
 
-        OperationStep? step = OperationPlanner.Decide(Update, Started(set, ChangeWay.Restart)).Step;
+        OperationStep? step = OperationPlanner.Decide(Update, Started(set, UpdateMethod.Restart)).Step;
 
         Assert.Equal((OperationStepKind.DeletePod, "consul-2"), (step?.Kind, step?.Target));
     }
@@ -419,7 +426,7 @@ public partial class HarmfulChangeTests
         );
 
     // The server consul-2 has the change.
-    private static OperationObservation Reloaded(ObservedReads reads, ChangeWay way = ChangeWay.Reload)
+    private static OperationObservation Reloaded(ObservedReads reads, UpdateMethod way = UpdateMethod.Reload)
     {
         PetSetObservation set = Given
             .Healthy()
@@ -429,12 +436,12 @@ public partial class HarmfulChangeTests
         {
             IsComplete = true,
             WasHealthy = true,
-            From = set.Pods[0].Revision,
+            PreviousRevision = set.Pods[0].Revision,
         };
         OperationObservation observation = Started(
             set with
             {
-                Pods = [.. set.Pods.Take(2), set.Pods[2] with { Changed = change }],
+                Pods = [.. set.Pods.Take(2), set.Pods[2] with { LastInPlaceChange = change }],
             },
             way
         );
@@ -446,7 +453,7 @@ public partial class HarmfulChangeTests
 
     private static OperationObservation Started(
         PetSetObservation set,
-        ChangeWay way = ChangeWay.Reload,
+        UpdateMethod way = UpdateMethod.Reload,
         OperationRequest? request = null
     )
     {

@@ -76,7 +76,7 @@ public class InPlaceTests
                 {
                     ContainerId = container,
                     StartedImage = image,
-                    Restarted = new("run", Given.Now.AddSeconds(-3), "first", "old", 0),
+                    LastInPlaceRestart = new("run", Given.Now.AddSeconds(-3), "first", "old", 0),
                 }
             );
         var view = new OperationView(Update, Observation(set) with { Following = follows ? Names : [] });
@@ -135,11 +135,11 @@ public class InPlaceTests
             OperationStepKind.ResumeCleanup,
             OperationPlanner.Cancellation(Update, observation with { Autopilot = new(2, TimeSpan.Zero) })?.Kind
         );
-        Assert.Equal(2, OperationPlanner.Cancellation(Update, observation)?.State?.Written.Partition);
+        Assert.Equal(2, OperationPlanner.Cancellation(Update, observation)?.State?.WrittenShape.Partition);
 
         observation = observation with { CountedAsUpdated = 0 };
         OperationState returned = OperationPlanner.Cancellation(Update, observation)!.State!;
-        Assert.False(returned.Borrowed.CleanupDeadServers);
+        Assert.False(returned.OriginalSettings.CleanupDeadServers);
         Assert.Null(OperationPlanner.Cancellation(Update, observation with { State = returned }));
     }
 
@@ -171,7 +171,9 @@ public class InPlaceTests
             LastExit = new(1, TimeSpan.FromSeconds(65)),
         };
         Assert.True(StoppedVolumes.AreRefused(pod));
-        Assert.False(StoppedVolumes.AreRefused(pod with { Restarted = new("run", Given.Now, "first", null, 0) }));
+        Assert.False(
+            StoppedVolumes.AreRefused(pod with { LastInPlaceRestart = new("run", Given.Now, "first", null, 0) })
+        );
     }
 
     private static OperationObservation AfterFirstServer()
@@ -184,7 +186,7 @@ public class InPlaceTests
                 {
                     Revision = "newer",
                     Ready = false,
-                    Restarted = new("run", Given.Now, "first", null, 0),
+                    LastInPlaceRestart = new("run", Given.Now, "first", null, 0),
                 }
             );
         OperationObservation observation = Observation(set) with { TemplateHash = "template-2", Following = Names };
@@ -192,7 +194,7 @@ public class InPlaceTests
         {
             State = InitialState.Create(new OperationView(Update, observation), observation.Shape) with
             {
-                Borrowed = new(CleanupDeadServers: true),
+                OriginalSettings = new(CleanupDeadServers: true),
             },
         };
     }

@@ -121,7 +121,7 @@ public class LastCopyTests
         {
             Updates = new Dictionary<string, ServerUpdate>
             {
-                ["pod-consul-0"] = ServerUpdate.Of(ChangeWay.Restart, "the user asked"),
+                ["pod-consul-0"] = ServerUpdate.Of(UpdateMethod.Restart, "the user asked"),
             },
         };
         ConsulPetPlan plan = OperationPreview.Of(

@@ -37,8 +37,8 @@ public class NonVoterTests
     {
         PetSetObservation set = Set(kind);
         Assert.Equal(PetSetStatus.Healthy, set.ToPetSet().Status);
-        Assert.True(WaitRules.Judge(WaitCondition.Stable, set).IsMet);
-        Assert.True(WaitRules.Judge(WaitCondition.Quorum, set.Unhealthy("consul-3")).IsMet);
+        Assert.True(WaitRules.Evaluate(WaitCondition.Stable, set).IsMet);
+        Assert.True(WaitRules.Evaluate(WaitCondition.Quorum, set.Unhealthy("consul-3")).IsMet);
         Assert.Empty(StaleRules.Find(set));
         CheckInput checks = CheckInput.Of(set).MinQuorum(2).Bootstrap([kind == "standby" ? 4 : 3], null);
         Assert.All(["Voters", "Quorum", "Size", "MinQuorum", "BootstrapExpect"], name =>
@@ -98,7 +98,7 @@ public class NonVoterTests
     {
         ObservedServer voter = GivenServers.Survivor("consul-1", 50, 2, "consul-1", "consul-2", "consul-3");
         ObservedServer replica = voter with { Pod = "consul-0", Member = Set("read_replica").Consul!.Members[0] };
-        Assert.Same(voter, new Survivors(GivenServers.Leaderless(4, replica, voter)).Newest);
+        Assert.Same(voter, new Survivors(GivenServers.Leaderless(4, replica, voter)).NewestServer);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public class NonVoterTests
     private static void AssertIncomplete(PetSetObservation set)
     {
         Assert.Equal(PetSetStatus.Degraded, set.ToPetSet().Status);
-        Assert.False(WaitRules.Judge(WaitCondition.Stable, set).IsMet);
+        Assert.False(WaitRules.Evaluate(WaitCondition.Stable, set).IsMet);
         Assert.Equal("Failed", CheckInput.Of(set)["Voters"].Result);
         Assert.Equal(OperationGate.Voters, Next(set, 4).Gate);
     }

@@ -47,15 +47,16 @@ public class OperationPlannerTests
         observation with
         {
             State = state,
-            OnDelete = state.Written.OnDelete,
-            TemplateHash = state.Written.TemplateHash,
+            OnDelete = state.WrittenShape.OnDelete,
+            TemplateHash = state.WrittenShape.TemplateHash,
             Set = observation.Set.Workload(workload =>
                 workload with
                 {
-                    Replicas = workload.Kind == PetSetKind.StatefulSet ? state.Written.Replicas : workload.Replicas,
-                    Partition = state.Written.Partition,
+                    Replicas =
+                        workload.Kind == PetSetKind.StatefulSet ? state.WrittenShape.Replicas : workload.Replicas,
+                    Partition = state.WrittenShape.Partition,
                     UpdateRevision =
-                        state.Written.TemplateHash == observation.TemplateHash ? workload.UpdateRevision : "newer",
+                        state.WrittenShape.TemplateHash == observation.TemplateHash ? workload.UpdateRevision : "newer",
                 }
             ),
         };
@@ -446,7 +447,10 @@ public class OperationPlannerTests
         Assert.Equal(OperationDecisionKind.Hold, OperationPlanner.Decide(Update, started).Kind);
         Assert.Contains("-UnhealthyFirst", OperationPlanner.Decide(Update, started).Message, StringComparison.Ordinal);
         OperationDecision decision = OperationPlanner.Decide(Update with { UnhealthyFirst = true }, started);
-        Assert.Equal((OperationStepKind.SetOnDelete, "consul-1"), (decision.Step?.Kind, decision.Step?.State?.Window));
+        Assert.Equal(
+            (OperationStepKind.SetOnDelete, "consul-1"),
+            (decision.Step?.Kind, decision.Step?.State?.OnDeleteServer)
+        );
     }
 
     /// <summary>-UnhealthyFirst can cost a vote that would return by itself.</summary>
@@ -466,7 +470,7 @@ public class OperationPlannerTests
                             .. consul.Health!.Select(health =>
                                 health with
                                 {
-                                    StableSince = set.Taken.AddSeconds(-seconds),
+                                    StableSince = set.ObservedAt.AddSeconds(-seconds),
                                 }
                             ),
                         ],
@@ -543,20 +547,20 @@ public class OperationPlannerTests
         OperationObservation started = Start(Resize(3), Observe(Given.Healthy(5)));
         OperationObservation observation = Observe(four) with
         {
-            State = started.State! with { Written = started.State!.Written with { Replicas = 4 } },
+            State = started.State! with { WrittenShape = started.State!.WrittenShape with { Replicas = 4 } },
         };
         Assert.Equal(OperationGate.DeadServer, OperationPlanner.Decide(Resize(3), observation).Gate);
         Assert.Equal(
             OperationGate.DeadServer,
             OperationPlanner
-                .Decide(Resize(3), observation with { Earlier = four with { Taken = Given.Now.AddSeconds(-1) } })
+                .Decide(Resize(3), observation with { Earlier = four with { ObservedAt = Given.Now.AddSeconds(-1) } })
                 .Gate
         );
         OperationDecision decision = OperationPlanner.Decide(
             Resize(3),
             observation with
             {
-                Earlier = four with { Taken = Given.Now.AddSeconds(-4) },
+                Earlier = four with { ObservedAt = Given.Now.AddSeconds(-4) },
             }
         );
         Assert.Equal((OperationStepKind.ForceLeave, "consul-4"), (decision.Step?.Kind, decision.Step?.Target));

@@ -96,7 +96,7 @@ public class ResizePlannerTests
         OperationState again = decision.Step?.State ?? observation.State!;
         Assert.Null(
             OperationPlanner
-                .Decide(operation, observation with { State = again with { Written = observation.Shape } })
+                .Decide(operation, observation with { State = again with { WrittenShape = observation.Shape } })
                 .Step
         );
     }

@@ -88,8 +88,8 @@ public sealed class RevisionHistoryTests
         {
             Kind = OperationKind.Update,
             Run = "run",
-            Written = new(3, 3, false, "hash"),
-            Borrowed = new(OnDelete: true),
+            WrittenShape = new(3, 3, false, "hash"),
+            OriginalSettings = new(OnDelete: true),
         };
         PetSetObservation set = Given
             .Healthy()

@@ -19,7 +19,7 @@ public class RollbackRevisionTests
         {
             Kind = kind,
             Run = "run",
-            Written = new WorkloadShape(3, 3, false, Now),
+            WrittenShape = new WorkloadShape(3, 3, false, Now),
             TemplateHash = template,
         };
 
@@ -86,7 +86,7 @@ public class RollbackRevisionTests
     {
         OperationState update = State(OperationKind.Update, "template-update") with
         {
-            Written = new WorkloadShape(3, 3, false, "template-update"),
+            WrittenShape = new WorkloadShape(3, 3, false, "template-update"),
         };
         PetSetObservation observation = Given.Healthy();
         observation = observation with

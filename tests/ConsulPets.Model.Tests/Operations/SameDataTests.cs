@@ -8,7 +8,7 @@ public class SameDataTests
 {
     private static readonly string[] Names = ["consul-0", "consul-1", "consul-2"];
     private static readonly OperationRequest Restart = Given.Request(OperationKind.Restart) with { InPlace = true };
-    private static readonly DataComparison Equal = new() { Compared = Names, HasMeshData = true };
+    private static readonly DataComparison Equal = new() { ComparedServers = Names, HasMeshData = true };
 
     [Theory]
     [InlineData("1.21.5", null, false)]
@@ -41,7 +41,7 @@ public class SameDataTests
         Assert.Equal(
             snapshots,
             Decide(
-                Started(Equal with { Guarded = Names }, Given.Healthy(1), request),
+                Started(Equal with { GuardedServers = Names }, Given.Healthy(1), request),
                 request
             ).Step!.SnapshotsFirst.Count
         );
@@ -55,9 +55,9 @@ public class SameDataTests
                 Started(
                     new()
                     {
-                        Obstacle = "no memory",
+                        SkipReason = "no memory",
                         LacksMemory = true,
-                        Guarded = Names,
+                        GuardedServers = Names,
                     }
                 )
             )
@@ -98,7 +98,7 @@ public class SameDataTests
         PetSetObservation set = Given.Healthy() with { Servers = [GivenServers.Survivor("consul-0")] };
         Assert.Equal(
             ErrorId.ServerDataDiffers,
-            QuorumRepairPlanner.AfterRepair(set, new() { Obstacle = "no memory" }, "consul-0").Refusal?.ErrorId
+            QuorumRepairPlanner.AfterRepair(set, new() { SkipReason = "no memory" }, "consul-0").Refusal?.ErrorId
         );
     }
 
@@ -126,7 +126,7 @@ public class SameDataTests
 
     [Fact]
     public void Next_server_waits_for_the_comparison() =>
-        Assert.Equal(OperationGate.Data, Decide(AfterFirst(Equal with { Waiting = "not yet" })).Gate);
+        Assert.Equal(OperationGate.Data, Decide(AfterFirst(Equal with { WaitReason = "not yet" })).Gate);
 
     [Fact]
     public void Server_that_lacks_data_rejoins_before_the_next_one_stops() =>
@@ -242,13 +242,13 @@ public class SameDataTests
     [Fact]
     public void Servers_get_new_Pods_if_their_data_cannot_be_verified()
     {
-        OperationDecision decision = Decide(Started(new() { Obstacle = "no permission" }));
+        OperationDecision decision = Decide(Started(new() { SkipReason = "no permission" }));
         Assert.Equal((OperationStepKind.DeletePod, "consul-2"), (decision.Step!.Kind, decision.Step.Target));
     }
 
     [Fact]
     public void Server_that_has_restarted_in_place_rejoins_if_its_data_cannot_be_verified() =>
-        Assert.Equal("reload the Raft log of consul-2", Plan(AfterFirst(new() { Obstacle = "no permission" }))[0]);
+        Assert.Equal("reload the Raft log of consul-2", Plan(AfterFirst(new() { SkipReason = "no permission" }))[0]);
 
     [Theory]
     [InlineData(true, 0)]
@@ -258,7 +258,7 @@ public class SameDataTests
         int rejoins
     )
     {
-        OperationObservation observation = Started(new() { Obstacle = "no memory", LacksMemory = true }) with
+        OperationObservation observation = Started(new() { SkipReason = "no memory", LacksMemory = true }) with
         {
             LeavesOnTerminate = leavesOnTerminate,
         };
@@ -272,7 +272,7 @@ public class SameDataTests
     public void Rollback_does_not_suspect_servers_that_kept_running()
     {
         PetSetObservation set = Given.Healthy().Pod("consul-2", pod => pod with { Revision = "canary" });
-        OperationObservation observation = Observe(set, new() { Obstacle = "no memory", LacksMemory = true });
+        OperationObservation observation = Observe(set, new() { SkipReason = "no memory", LacksMemory = true });
         OperationRequest undo = Given.Request(OperationKind.Undo) with
         {
             TemplateHash = observation.Shape.TemplateHash,
@@ -290,7 +290,7 @@ public class SameDataTests
     public void Server_that_was_verified_before_an_obstacle_does_not_restart_again() =>
         Assert.DoesNotContain(
             "reload the Raft log of consul-2",
-            Plan(AfterFirst(Equal with { Obstacle = "no memory" }))
+            Plan(AfterFirst(Equal with { SkipReason = "no memory" }))
         );
 
     [Fact]
@@ -324,7 +324,8 @@ public class SameDataTests
         OperationRequest suspend = Given.Request(OperationKind.Suspend);
         Assert.Equal(
             Names,
-            Decide(Started(new() { Obstacle = "no response" }, request: suspend), suspend).Step!.SnapshotsFirst.Order()
+            Decide(Started(new() { SkipReason = "no response" }, request: suspend), suspend)
+                .Step!.SnapshotsFirst.Order()
         );
     }
 
@@ -332,14 +333,14 @@ public class SameDataTests
     public void Server_that_has_differed_takes_no_snapshot_without_a_comparison()
     {
         OperationRequest suspend = Given.Request(OperationKind.Suspend);
-        OperationObservation started = Started(new() { Obstacle = "no response" }, request: suspend);
+        OperationObservation started = Started(new() { SkipReason = "no response" }, request: suspend);
         OperationState state = started.State! with { Rejoins = Rejoined(Equal, "consul-2").State!.Rejoins };
         Assert.Equal(Names[..2], Decide(started with { State = state }, suspend).Step!.SnapshotsFirst.Order());
     }
 
     [Fact]
     public void Gap_of_a_server_that_is_not_compared_outvotes_nobody() =>
-        Assert.False((Lacking("consul-2") with { Compared = ["consul-0"] }).Differs("consul-0"));
+        Assert.False((Lacking("consul-2") with { ComparedServers = ["consul-0"] }).Differs("consul-0"));
 
     [Fact]
     public void Refused_suspension_suggests_a_resume_before_the_reset()
@@ -370,7 +371,7 @@ public class SameDataTests
         Assert.Single(
             SameData
                 .Finding(
-                    new(Restart, Observe(Given.Healthy(), new() { Waiting = "no response" })),
+                    new(Restart, Observe(Given.Healthy(), new() { WaitReason = "no response" })),
                     savesSnapshot: false
                 )
                 .Notes
@@ -432,7 +433,7 @@ public class SameDataTests
             Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = false },
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
-                static _ => ServerUpdate.Of(ChangeWay.Restart, "the command restarts it")
+                static _ => ServerUpdate.Of(UpdateMethod.Restart, "the command restarts it")
             ),
         };
 
@@ -455,7 +456,7 @@ public class SameDataTests
                 pod with
                 {
                     ContainerId = "second",
-                    Restarted = new("run", Given.Now.AddMinutes(-2), "first", null, 0),
+                    LastInPlaceRestart = new("run", Given.Now.AddMinutes(-2), "first", null, 0),
                 }
             ),
         };

@@ -39,7 +39,7 @@ public class ServerRestartTests
     public void A_restart_stops_only_the_named_servers()
     {
         OperationObservation started = Start(Restart("consul-1"));
-        Assert.Equal(["consul-1"], started.State!.Pets);
+        Assert.Equal(["consul-1"], started.State!.NamedServers);
         Assert.Equal(["pod-consul-1"], started.State.InitialPods);
         OperationStep step = OperationPlanner.Decide(Restart("consul-1"), started).Step!;
         Assert.Equal(
@@ -248,7 +248,7 @@ public class ServerRestartTests
                 started with
                 {
                     CanTransferLeadership = false,
-                    State = started.State! with { Pets = ["consul-0"] },
+                    State = started.State! with { NamedServers = ["consul-0"] },
                     Set = Replaced(Replaced(started.Set, "consul-1"), "consul-2"),
                 }
             ).Target
@@ -341,7 +341,7 @@ public class ServerRestartTests
         Assert.Equal(
             ErrorId.OperationInProgress,
             OperationPlanner
-                .Decide(Restart("consul-1"), Observe() with { State = started.State! with { Pets = null } })
+                .Decide(Restart("consul-1"), Observe() with { State = started.State! with { NamedServers = null } })
                 .Refusal?.ErrorId
         );
     }
@@ -366,7 +366,9 @@ public class ServerRestartTests
         Assert.Equal((OperationStepKind.AnnotateOperation, "another"), (step.Kind, step.State!.InitialPods.Single()));
 
         // A new Pod can still start, for example when its volume exists.
-        OperationObservation young = Change(stuck, set => set.Pod("consul-1", pod => pod with { Created = set.Taken }));
+        OperationObservation young = Change(stuck, set =>
+            set.Pod("consul-1", pod => pod with { Created = set.ObservedAt })
+        );
         Assert.Equal(
             OperationDecisionKind.Hold,
             OperationPlanner.Decide(Restart(Two) with { Run = "later" }, young).Kind
@@ -422,7 +424,13 @@ public class ServerRestartTests
             OperationPlanner.Cancellation(operation, Change(started, static set => set.WithoutPod("consul-1")))
         );
         Assert.Null(
-            OperationPlanner.Cancellation(Restart(), started with { State = started.State! with { Pets = null } })
+            OperationPlanner.Cancellation(
+                Restart(),
+                started with
+                {
+                    State = started.State! with { NamedServers = null },
+                }
+            )
         );
     }
 

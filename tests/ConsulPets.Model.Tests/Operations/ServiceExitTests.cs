@@ -25,7 +25,7 @@ public class ServiceExitTests
         OperationObservation observation = Started();
         var left = new StepOutcome(OperationPlanner.Decide(Restart, observation).Step!)
         {
-            Time = observation.Set.Taken.AddSeconds(-seconds),
+            Time = observation.Set.ObservedAt.AddSeconds(-seconds),
         };
 
         Assert.Equal(
@@ -72,7 +72,7 @@ public class ServiceExitTests
             Set = observation.Set.Pod("consul-0", static pod =>
                 pod with
                 {
-                    Changed = new("earlier", "earlier", [ChangeWay.Reload]),
+                    LastInPlaceChange = new("earlier", "earlier", [UpdateMethod.Reload]),
                 }
             ),
         };
@@ -87,7 +87,13 @@ public class ServiceExitTests
         var signal = new InPlaceRestart(Restart.Run, Given.Now, "first", null, 0);
         observation = observation with
         {
-            Set = observation.Set.Pod("consul-2", pod => pod with { IsOutsideService = true, Restarted = signal }),
+            Set = observation.Set.Pod("consul-2", pod =>
+                pod with
+                {
+                    IsOutsideService = true,
+                    LastInPlaceRestart = signal,
+                }
+            ),
         };
 
         Assert.Equal(OperationGate.InPlace, OperationPlanner.Decide(Restart, observation).Gate);
@@ -200,13 +206,13 @@ public class ServiceExitTests
                     TemplateLabels = new Dictionary<string, string> { [ServiceLabel.Name] = "true" },
                 }
             );
-        set = set with { Pods = [.. set.Pods.Select(pod => pod with { IsLabeledInside = hasLabel ? true : null })] };
+        set = set with { Pods = [.. set.Pods.Select(pod => pod with { HasServingLabel = hasLabel ? true : null })] };
         OperationObservation observation = Given.Observation(set);
         observation = observation with
         {
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
-                static _ => ServerUpdate.Of(ChangeWay.Restart, "it must")
+                static _ => ServerUpdate.Of(UpdateMethod.Restart, "it must")
             ),
             Services = new(["consul-client"], []),
             Autopilot = observation.Autopilot! with { CleanupDeadServers = false },

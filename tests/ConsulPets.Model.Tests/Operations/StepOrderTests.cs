@@ -53,7 +53,7 @@ public class StepOrderTests
                         CultureInfo.InvariantCulture,
                         $"partition-{step.Number}"
                     ),
-                    OperationStepKind.SetOnDelete => $"on-delete-{step.State!.Window}",
+                    OperationStepKind.SetOnDelete => $"on-delete-{step.State!.OnDeleteServer}",
                     OperationStepKind.DeletePod => $"delete-{step.Target}",
                     OperationStepKind.TransferLeadership => $"lead-{step.Target}",
                     OperationStepKind.SetReplicas => string.Create(CultureInfo.InvariantCulture, $"size-{step.Number}"),

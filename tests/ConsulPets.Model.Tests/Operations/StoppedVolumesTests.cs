@@ -40,7 +40,7 @@ public class StoppedVolumesTests
             State = Given.State(kind, observation.Shape, now, target, "earlier") with
             {
                 LeavesOnTerminate = true,
-                StoppedAt = hours is { } age ? set.Taken.AddHours(-age) : null,
+                StoppedAt = hours is { } age ? set.ObservedAt.AddHours(-age) : null,
             },
         };
     }
@@ -66,7 +66,7 @@ public class StoppedVolumesTests
         if (claims is not null)
         {
             Assert.Equal((OperationStepKind.AcceptVolumes, claims), (step.Kind, step.Target));
-            Assert.Equal(observation.Shape, step.State!.Written);
+            Assert.Equal(observation.Shape, step.State!.WrittenShape);
             step = OperationPlanner.Decide(request, observation with { State = step.State }).Step!;
         }
 
@@ -97,11 +97,11 @@ public class StoppedVolumesTests
         {
             State = Given.State(kind, observation.Shape, from: 3, to: 3) with
             {
-                Pets = kind == OperationKind.Restart ? ["consul-1"] : null,
+                NamedServers = kind == OperationKind.Restart ? ["consul-1"] : null,
                 InitialPods = [set.Pods[1].Uid],
             },
         };
-        var request = Given.Request(kind) with { Replicas = 3, Pets = observation.State!.Pets };
+        var request = Given.Request(kind) with { Replicas = 3, Pets = observation.State!.NamedServers };
         OperationStep step = OperationPlanner.Decide(request, observation).Step!;
         Assert.Equal((OperationStepKind.AcceptVolumes, "data-consul-1"), (step.Kind, step.Target));
         Assert.NotEqual(
@@ -179,7 +179,7 @@ public class StoppedVolumesTests
         OperationState suspended = OperationPlanner
             .Decide(Given.Request(OperationKind.Suspend), observation)
             .Step!.State!;
-        Assert.Equal(observation.Set.Taken, suspended.StoppedAt);
+        Assert.Equal(observation.Set.ObservedAt, suspended.StoppedAt);
 
         OperationObservation stopped = Observe(OperationKind.Suspend, 0, 0, 200);
         stopped = stopped with { State = stopped.State! with { FromReplicas = 3 } };

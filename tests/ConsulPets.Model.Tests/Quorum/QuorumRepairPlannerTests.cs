@@ -94,7 +94,7 @@ public class QuorumRepairPlannerTests
         {
             Claims = [.. Given.Healthy().Claims.Select(claim => claim with { Deleting = isMarked })],
         };
-        var end = new ContainerEnd(0, "Completed", Given.Now.AddSeconds(-seconds), TimeSpan.FromHours(1));
+        var end = new ContainerTermination(0, "Completed", Given.Now.AddSeconds(-seconds), TimeSpan.FromHours(1));
         set = set.Pod("consul-1", pod =>
             pod with
             {
@@ -250,7 +250,9 @@ public class QuorumRepairPlannerTests
     [Fact]
     public void Unfinished_repair_is_reported_and_its_server_is_not_restarted()
     {
-        PetSetObservation set = Given.Healthy().Workload(static workload => workload with { Repaired = "consul-1" });
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(static workload => workload with { RepairSurvivor = "consul-1" });
         ConsulPetSetCheck check = CheckInput.Healthy(3).See(_ => set)["Operation"];
         Assert.Equal((CheckResult.Failed, "Repair-ConsulQuorum consul"), (check.Result, check.Fix));
         Assert.Equal(ErrorId.OperationInProgress, Restart(null));

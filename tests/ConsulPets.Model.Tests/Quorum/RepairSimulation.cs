@@ -316,7 +316,7 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
                         Log = server.Log,
                         Voters = server.Voters,
                         Members = members,
-                        Alive = aliveIds,
+                        AliveMemberIds = aliveIds,
                     }),
             ],
             Consul = aliveIds.Length == 0 ? null : ObserveConsul(members, aliveIds),

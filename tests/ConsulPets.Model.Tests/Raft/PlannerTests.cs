@@ -310,7 +310,7 @@ public class PlannerTests
                     observation.Workload.Replicas > 1
                     && Restart(pod.Name, observation) is null
                     && observation.Consul is { } consul
-                    && new ServerMatcher(observation).Member(pod) is { NodeId: { } id }
+                    && new ServerMatcher(observation).FindMember(pod) is { NodeId: { } id }
                 )
                 {
                     string[] healthy =

@@ -179,7 +179,7 @@ public class RemoveRaftPeerPlannerTests
                 );
                 var matcher = new ServerMatcher(observation);
                 Assert.DoesNotContain(observation.Pods, pod =>
-                    matcher.Member(pod)?.NodeId == peer.Id
+                    matcher.FindMember(pod)?.NodeId == peer.Id
                     || observation.Consul.Members.Any(member => member.NodeId == peer.Id && member.Name == pod.Name)
                 );
                 Assert.True(observation.Consul.Quorum!.HasQuorum, $"seed {seed}");

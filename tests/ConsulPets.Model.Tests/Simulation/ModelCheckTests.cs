@@ -129,7 +129,7 @@ public class ModelCheckTests(ITestOutputHelper output)
             )
         );
         Assert.Equal(
-            Enum.GetValues<ChangeWay>(),
+            Enum.GetValues<UpdateMethod>(),
             Enumerable.Range(1, 3000).Select(static seed => SimScenario.From((ulong)seed).Way).Distinct().Order()
         );
         Assert.True(outcomes.Count(static outcome => outcome.End is "released" or "done") > 2000);

@@ -11,7 +11,7 @@ internal sealed partial class SimCluster
     private static readonly Dictionary<string, string> NoLabels = [];
     private static readonly Dictionary<string, string> ServiceLabels = new()
     {
-        [ServiceLabel.Name] = ServiceLabel.Inside,
+        [ServiceLabel.Name] = ServiceLabel.ServingValue,
     };
 
     // Created once, for millions of observations. A set deletes each claim only a few times.
@@ -94,7 +94,7 @@ internal sealed partial class SimCluster
         {
             Set = new PetSetObservation
             {
-                Taken = At(Now),
+                ObservedAt = At(Now),
                 Workload = workload,
                 Pods = pods,
                 Claims = claims,
@@ -137,19 +137,19 @@ internal sealed partial class SimCluster
         bool hasJustStarted = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now);
         var comparison = new DataComparison
         {
-            Guarded = scenario.HasGuard ? servers : [],
+            GuardedServers = scenario.HasGuard ? servers : [],
             HasMeshData = true,
             MeshIsChanging = scenario.MeshIsChanging,
-            Waiting = hasJustStarted ? "a server has just started" : null,
+            WaitReason = hasJustStarted ? "a server has just started" : null,
         };
         if (scenario.LacksMemory)
         {
-            return comparison with { LacksMemory = true, Obstacle = "a server lacks memory" };
+            return comparison with { LacksMemory = true, SkipReason = "a server lacks memory" };
         }
 
         IEnumerable<DataGap> gaps = Pods.Where(static pod => pod.Server is { LacksData: true, IsAlive: true })
             .Select(static pod => new DataGap(pod.Name, new("service-intentions", "db"), null, default));
-        return comparison with { Compared = servers, Gaps = [.. gaps] };
+        return comparison with { ComparedServers = servers, Gaps = [.. gaps] };
     }
 
     // The Engine asks a server again after a step has failed.
@@ -164,7 +164,7 @@ internal sealed partial class SimCluster
 
         if (IsHarmful(pod.Loaded))
         {
-            return new ObservedReads(ReadResult.Throttled) { Lasting = TimeSpan.FromSeconds(Now - pod.LoadedAt) };
+            return new ObservedReads(ReadResult.Throttled) { Duration = TimeSpan.FromSeconds(Now - pod.LoadedAt) };
         }
 
         return new ObservedReads(ReadResult.Answered);
@@ -186,7 +186,7 @@ internal sealed partial class SimCluster
 
     private ServerUpdate ChooseUpdate(SimPod pod) =>
         scenario.Seed % 7 == (ulong)pod.Place
-            ? ServerUpdate.Of(ChangeWay.NewPod, "it has no shell")
+            ? ServerUpdate.Of(UpdateMethod.NewPod, "it has no shell")
             : ServerUpdate.Of(scenario.Way, "the scenario says so") with
             {
                 NeedsFiles = scenario.ChangesFiles,
@@ -224,8 +224,8 @@ internal sealed partial class SimCluster
             PhaseDetail = detail,
             Ready = pod.IsReady || (Now < pod.LooksWellUntil && !pod.IsDeleting),
             Running = pod.IsRunning || Now < pod.LooksWellUntil,
-            Restarted = pod.Restarted,
-            Changed = pod.Changed,
+            LastInPlaceRestart = pod.Restarted,
+            LastInPlaceChange = pod.Changed,
             HasGuard = scenario.HasGuard,
             Restarts = pod.Restarted is null && !scenario.LacksMemory ? 0 : pod.Starts,
             ContainerId = pod.Restarted is null ? string.Empty : $"{pod.Starts}",
@@ -234,7 +234,7 @@ internal sealed partial class SimCluster
             Image = scenario.KeepsVersion ? "consul" : pod.Revision,
             Revision = pod.Revision,
             IsOutsideService = pod.IsOutside,
-            IsLabeledInside = scenario.HasServiceLabel ? !pod.IsOutside : null,
+            HasServingLabel = scenario.HasServiceLabel ? !pod.IsOutside : null,
             Waiting = pod.IsStuck
                 ? [new ObservedWaiting("consul", pod.Revision, "ImagePullBackOff", "Back-off pulling image")]
                 : [],

@@ -12,7 +12,7 @@ internal sealed partial class SimCluster
     {
         if (step is { State: { } state, Kind: not OperationStepKind.ReleaseOperation })
         {
-            WorkloadShape shape = state.Written;
+            WorkloadShape shape = state.WrittenShape;
             bool isChanged =
                 (OnDelete, Template) != (shape.OnDelete, shape.TemplateHash)
                 || (!scenario.IsDaemonSet && (Replicas, Partition) != (shape.Replicas, shape.Partition));
@@ -109,15 +109,15 @@ internal sealed partial class SimCluster
         bool isRejected = scenario.Harm == SimHarm.Rejected && IsHarmful(Template);
         ErrorId? error = scenario.Way switch
         {
-            ChangeWay.Reload when isRejected => ErrorId.ConsulRequestFailed,
-            ChangeWay.Resources when isRejected => ErrorId.ChangeRejected,
-            ChangeWay.Reload when scenario.WayFails => ErrorId.ConsulPermissionDenied,
-            ChangeWay.Resources when scenario.WayFails => ErrorId.PodCommandFailed,
+            UpdateMethod.Reload when isRejected => ErrorId.ConsulRequestFailed,
+            UpdateMethod.Resources when isRejected => ErrorId.ChangeRejected,
+            UpdateMethod.Reload when scenario.WayFails => ErrorId.ConsulPermissionDenied,
+            UpdateMethod.Resources when scenario.WayFails => ErrorId.PodCommandFailed,
             _ => null,
         };
 
         // A Pod gets its previous resources back, unless it has just got its first limit.
-        if (error is not null && scenario is { Way: ChangeWay.Resources, LimitsMemory: false })
+        if (error is not null && scenario is { Way: UpdateMethod.Resources, LimitsMemory: false })
         {
             return error;
         }

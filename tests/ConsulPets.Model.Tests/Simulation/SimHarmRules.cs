@@ -74,7 +74,7 @@ internal sealed class SimHarmRules(SimCluster cluster)
             return false;
         }
 
-        bool needsRestart = pod.Changed is { } change && change.Ways.Contains(ChangeWay.Restart);
+        bool needsRestart = pod.Changed is { } change && change.Methods.Contains(UpdateMethod.Restart);
         return cluster.Scenario.WayFails || (pod.Server == cluster.Leader && needsRestart);
     }
 

@@ -121,7 +121,7 @@ internal sealed partial class SimHistory
         cluster.ResourceVersion++;
 
         // An edit that is reverted does not count.
-        WorkloadShape writtenShape = cluster.State!.Written;
+        WorkloadShape writtenShape = cluster.State!.WrittenShape;
         int partition = cluster.OnDelete ? 0 : cluster.Partition;
         bool hasSameCounts =
             scenario.IsDaemonSet || (cluster.Replicas, partition) == (writtenShape.Replicas, writtenShape.Partition);

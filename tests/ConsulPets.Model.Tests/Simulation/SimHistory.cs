@@ -164,7 +164,7 @@ internal sealed partial class SimHistory
         {
             latestObservation = observation.Set;
         }
-        else if ((observation.Set.Taken - latestObservation.Taken).TotalSeconds >= 3)
+        else if ((observation.Set.ObservedAt - latestObservation.ObservedAt).TotalSeconds >= 3)
         {
             previousObservation = latestObservation;
             latestObservation = observation.Set;
@@ -325,7 +325,7 @@ internal sealed partial class SimHistory
         // A new operation accepts earlier edits. A restart during another operation does not.
         OperationRequest nextOperation = scenario.Operations[operationIndex];
         bool isInTheMiddle =
-            cluster.State is { Pets: null } && (nextOperation.Pets is not null || operation.Pets is not null);
+            cluster.State is { NamedServers: null } && (nextOperation.Pets is not null || operation.Pets is not null);
         if (!isInTheMiddle && (isNewOperation || operation.Kind != nextOperation.Kind))
         {
             rules.AcceptEdit();

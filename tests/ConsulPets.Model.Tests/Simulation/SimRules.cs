@@ -126,7 +126,8 @@ internal sealed class SimRules(SimCluster cluster)
                     $"a lower memory limit can end {pod.Name}, which quorum needs"
                 );
                 break;
-            case OperationStepKind.SetPartition when step.Number is int partition && cluster.State?.Window is null:
+            case OperationStepKind.SetPartition
+                when step.Number is int partition && cluster.State?.OnDeleteServer is null:
                 CheckPartition(operation, partition);
                 break;
             case OperationStepKind.SetReplicas when step.Number is int size && size < cluster.Replicas && size > 0:
@@ -289,7 +290,7 @@ internal sealed class SimRules(SimCluster cluster)
         if (operation.Pets is { } serverNames)
         {
             Check(
-                cluster.State is { Kind: OperationKind.Restart or OperationKind.Reset, Pets: not null },
+                cluster.State is { Kind: OperationKind.Restart or OperationKind.Reset, NamedServers: not null },
                 $"{pod.Name} votes, and is taken down in the middle of another operation"
             );
             CheckRestartedServers(serverNames, pod);

@@ -101,7 +101,7 @@ internal sealed record SimScenario
     /// <summary>
     /// The least disruptive update method that the change allows. One server can still need a new Pod.
     /// </summary>
-    public ChangeWay Way { get; init; } = ChangeWay.Restart;
+    public UpdateMethod Way { get; init; } = UpdateMethod.Restart;
 
     public bool ChangesFiles { get; init; }
 
@@ -121,7 +121,7 @@ internal sealed record SimScenario
 
     public bool KeepsVersion => Seed % 23 > 14 && StuckPets == 0 && Operations is [{ TemplateHash: "rev-2" }, ..];
 
-    public bool LimitsMemory => Way == ChangeWay.Resources && Seed % 2 == 0;
+    public bool LimitsMemory => Way == UpdateMethod.Resources && Seed % 2 == 0;
 
     /// <summary>
     /// Whether a server drops writes if the leader reaches it while it starts. Only versions that can transfer
@@ -248,10 +248,10 @@ internal sealed record SimScenario
             failures = [.. failures, new SimEvent((int)(seed % 37), SimEventKind.NextOperation, 0, 0)];
         }
 
-        ChangeWay method = variesMethod ? (ChangeWay)(seed / 3 % 5) : ChangeWay.Restart;
+        UpdateMethod method = variesMethod ? (UpdateMethod)(seed / 3 % 5) : UpdateMethod.Restart;
         SimHarm harm = (seed % 13) switch
         {
-            < 4 when method is ChangeWay.Reload or ChangeWay.Resources => SimHarm.Rejected,
+            < 4 when method is UpdateMethod.Reload or UpdateMethod.Resources => SimHarm.Rejected,
             > 8 when operations[0].TemplateHash == "rev-2" => SimHarm.RefusesReads,
             _ => SimHarm.None,
         };
@@ -279,7 +279,7 @@ internal sealed record SimScenario
             InPlace = inPlace,
             Way = method,
             Harm = harm,
-            ChangesFiles = variesMethod && (method != ChangeWay.Restart || seed % 2 == 0),
+            ChangesFiles = variesMethod && (method != UpdateMethod.Restart || seed % 2 == 0),
             Operations =
             [
                 .. operations.Select(operation => operation with { InPlace = inPlace && IsRollout(operation) }),

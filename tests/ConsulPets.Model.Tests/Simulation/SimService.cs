@@ -28,7 +28,7 @@ internal sealed class SimService
             string label = step.OnlyServer is null ? ServiceLabel.Name : TemporarySelector.PodNameLabel;
             Selector = new(
                 "consul-client",
-                new Dictionary<string, string> { [label] = step.OnlyServer ?? ServiceLabel.Inside }
+                new Dictionary<string, string> { [label] = step.OnlyServer ?? ServiceLabel.ServingValue }
             );
         }
     }

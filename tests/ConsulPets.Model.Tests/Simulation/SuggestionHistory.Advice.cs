@@ -39,7 +39,7 @@ internal sealed partial class SuggestionHistory
             )
             {
                 Require(
-                    WaitRules.CanPassSoon(refusal, observation.Set),
+                    WaitRules.IsTransientRefusal(refusal, observation.Set),
                     $"a suggestion is refused: {Describe(suggestion)}: {refusal.Message}"
                 );
             }

@@ -236,7 +236,7 @@ internal sealed partial class SuggestionHistory(
                 break;
             case Suggestion.Repair:
                 Require(
-                    LeaderDiagnosis.Of(Observe(null).Set)?.Loss != LeaderLoss.MajorityLost,
+                    LeaderDiagnosis.Diagnose(Observe(null).Set)?.Loss != LeaderLoss.MajorityLost,
                     "a repair gives up data, although every voter still has its volume"
                 );
                 cluster.Pods.ForEach(static pod => SimCluster.JoinGossip(pod.Server));
@@ -313,7 +313,7 @@ internal sealed partial class SuggestionHistory(
             }
 
             AdvanceTime(random.Between(1, 4));
-            earlier = (observation.Set.Taken - earlier.Taken).TotalSeconds >= 3 ? observation.Set : earlier;
+            earlier = (observation.Set.ObservedAt - earlier.ObservedAt).TotalSeconds >= 3 ? observation.Set : earlier;
         }
     }
 
@@ -492,7 +492,7 @@ internal sealed partial class SuggestionHistory(
                             Log = new RaftLog(1, logIndexes.GetValueOrDefault(pod.Server.Id)),
                             Voters = logIndexes.ContainsKey(pod.Server.Id) ? voters : [],
                             Members = consul?.Members ?? [],
-                            Alive = [.. aliveIds.Union([pod.Server.Id])],
+                            AliveMemberIds = [.. aliveIds.Union([pod.Server.Id])],
                         }),
                 ],
             },

@@ -139,7 +139,7 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
         from claim in second.Claims
         where
             second.Workload.Replicas > 0
-            && !second.Workload.Wants(claim.Ordinal!.Value)
+            && !second.Workload.IncludesOrdinal(claim.Ordinal!.Value)
             && !second.Pods.Any(pod => pod.Claims.Contains(claim.Name))
         select claim.Name;
 

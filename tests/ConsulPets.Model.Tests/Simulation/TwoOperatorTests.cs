@@ -130,7 +130,7 @@ public class TwoOperatorTests
             };
             return new(
                 workload,
-                [.. clusterObservation.Pods.Where(pod => workload.Wants(pod.OrdinalIn(workload)!.Value))]
+                [.. clusterObservation.Pods.Where(pod => workload.IncludesOrdinal(pod.FindOrdinal(workload)!.Value))]
             );
         }
     }

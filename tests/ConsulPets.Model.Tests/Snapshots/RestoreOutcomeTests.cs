@@ -57,7 +57,14 @@ public class RestoreOutcomeTests
         progress = progress.Before(observation, RestorePlanner.Decide(Request, progress, observation));
 
         PlanRefusal refusal = RestorePlanner
-            .Decide(Request, progress, observation with { Set = set with { Taken = set.Taken.AddSeconds(3) } })
+            .Decide(
+                Request,
+                progress,
+                observation with
+                {
+                    Set = set with { ObservedAt = set.ObservedAt.AddSeconds(3) },
+                }
+            )
             .Refusal!;
 
         Assert.Equal(ErrorId.TokenNotRestored, refusal.ErrorId);

@@ -41,8 +41,8 @@ internal static class Mutations
     {
         JsonElement before = intendedWorkload.Template();
         JsonElement after = result.Template();
-        string hash = OperationAnnotation.HashOf(after);
-        if (hash == OperationAnnotation.HashOf(before))
+        string hash = OperationAnnotation.ComputeHash(after);
+        if (hash == OperationAnnotation.ComputeHash(before))
         {
             return null;
         }
@@ -65,7 +65,7 @@ internal static class Mutations
 
     private static bool RollsOutChanges(JsonElement workload)
     {
-        if (PlacementReader.Update(workload).IsOnDelete)
+        if (PlacementReader.ParseUpdateStrategy(workload).IsOnDelete)
         {
             return false;
         }

@@ -47,7 +47,7 @@ internal static class RolloutPause
             return null;
         }
 
-        return record.TemplateHash == OperationAnnotation.HashOf(workload.Template()) ? record.Partition : null;
+        return record.TemplateHash == OperationAnnotation.ComputeHash(workload.Template()) ? record.Partition : null;
     }
 
     // Below the partition, a server that an unfinished update has upgraded would return with the previous Consul.
@@ -60,10 +60,10 @@ internal static class RolloutPause
     // Otherwise, an unfinished operation would blame another client, or conclude that its template is not written yet.
     private static OperationState WithTemplate(OperationState state, string hash)
     {
-        bool hasWrittenTemplate = state.TemplateHash == state.Written.TemplateHash;
+        bool hasWrittenTemplate = state.TemplateHash == state.WrittenShape.TemplateHash;
         return state with
         {
-            Written = state.Written with { TemplateHash = hash },
+            WrittenShape = state.WrittenShape with { TemplateHash = hash },
             TemplateHash = hasWrittenTemplate ? hash : state.TemplateHash,
         };
     }

@@ -67,7 +67,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
 
     private async Task<IReadOnlyList<ObservedPeering>?> ListPeeringsAsync(CancellationToken cancellationToken)
     {
-        ConsulClient leader = cluster.Agent(set.Workload, ReadOrder.Leader(set));
+        ConsulClient leader = cluster.Agent(set.Workload, ReadOrder.PreferLeader(set));
         JsonElement peerings = await leader.LookUpAsync("peerings", "peering:read", cancellationToken);
         return [.. peerings.Items().Select(ParsePeering)];
     }

@@ -73,7 +73,7 @@ internal sealed class ApplicationProbe(ClusterConnection cluster, PetSetObservat
             return [PetSetManifest.ClientServiceName(workload.Name)];
         }
 
-        bool isFromChart = workload.IsOfChart && workload.Name.EndsWith("-server", StringComparison.Ordinal);
+        bool isFromChart = workload.IsFromChart && workload.Name.EndsWith("-server", StringComparison.Ordinal);
         if (!isFromChart)
         {
             return [];

@@ -26,7 +26,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
 
     private ObservedPod? Leader { get; } =
         set.Pods.FirstOrDefault(pod =>
-            set.Consul?.Leader is { } leader && ServerMatcher.MemberFor(pod, set.Consul.Members)?.NodeId == leader.Id
+            set.Consul?.Leader is { } leader && ServerMatcher.MatchMember(pod, set.Consul.Members)?.NodeId == leader.Id
         );
 
     public ObservedLimits GetLimits(JsonElement workload)
@@ -70,7 +70,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         using HttpResponseMessage response = await ReadAhead.SendAsync(
             cluster.Api.Connection,
             request,
-            CreateSender(cluster.CommandIn(set.Workload, pod), pod.DataFolder),
+            CreateSender(cluster.CreatePodCommand(set.Workload, pod), pod.DataFolder),
             cancellationToken
         );
         string output = await response.Content.ReadAsStringAsync(cancellationToken);
@@ -205,7 +205,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     {
         const string MeasurementScript = $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true";
         string output = await cluster
-            .CommandIn(set.Workload, pod)
+            .CreatePodCommand(set.Workload, pod)
             .ReadAsync(["sh", "-c", MeasurementScript], cancellationToken);
         return new ContainerUsage(pod, output).Counters is [var first, var second]
             ? [new(pod.Name, second.Periods - first.Periods, second.Throttled - first.Throttled)]

@@ -65,7 +65,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
     private static DateTimeOffset? GetWriteTime(JsonElement entry) => entry.Time("time");
 
     private bool SelectsServers(JsonElement policy) =>
-        PlacementReader.Selector(policy.Find("spec", "podSelector") ?? default).Matches(workload.TemplateLabels);
+        PlacementReader.ParseSelector(policy.Find("spec", "podSelector") ?? default).Matches(workload.TemplateLabels);
 
     private async Task<ObservedChange?> FindTemplateChangeAsync(CancellationToken cancellationToken)
     {
@@ -130,7 +130,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
             }
 
             IEnumerable<string> differences = SetupDifference
-                .Between(GetValues(previousRevision), GetValues(newRevision))
+                .FindBetween(GetValues(previousRevision), GetValues(newRevision))
                 .Select(static difference => $"{difference}");
             return change with { Differences = [.. differences], PreviousRevision = previousRevision.Number };
         }

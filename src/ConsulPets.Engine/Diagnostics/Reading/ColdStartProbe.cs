@@ -63,7 +63,7 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
         [
             .. JoinRules
                 .GetAddressesForNewPod(set, start)
-                .Select(address => JoinName.Of(address, workload)?.Host)
+                .Select(address => JoinName.Parse(address, workload)?.Host)
                 .OfType<string>(),
         ];
         Task<string[]?> unresolvedNames = FindUnresolvedNamesAsync(joinHosts, cancellationToken);

@@ -31,7 +31,7 @@ internal sealed partial class DiagnosisReader
         if (servers.Count == 0)
         {
             servers = await ReadOrEmptyAsync(
-                timeoutToken => cluster.Observer.ServersAsync(workload, set.Pods, timeoutToken),
+                timeoutToken => cluster.Observer.ReadServersAsync(workload, set.Pods, timeoutToken),
                 cancellationToken
             );
         }
@@ -171,7 +171,7 @@ internal sealed partial class DiagnosisReader
             $"{pod.ConsulPort.Scheme}://127.0.0.1:{pod.ConsulPort.Number}/v1/status/leader"
         );
         string output = await cluster
-            .CommandIn(workload, pod)
+            .CreatePodCommand(workload, pod)
             .ReadAsync(["sh", "-c", Script, address], cancellationToken);
         return [(pod.Name, SecretPatterns.Hide(PlainText.Sanitize(output)).Trim())];
     }
@@ -238,7 +238,7 @@ internal sealed partial class DiagnosisReader
         (string, string?) runOption = default;
         if (container.Running)
         {
-            runOption = pod.IsFailing(container, set.Taken)
+            runOption = pod.IsFailing(container, set.ObservedAt)
                 ? ("previous", "true")
                 : ("sinceSeconds", FormattableString.Invariant($"{LogTail.RecentWindow.TotalSeconds}"));
         }

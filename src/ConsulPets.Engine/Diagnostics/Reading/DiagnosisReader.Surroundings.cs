@@ -58,7 +58,7 @@ internal sealed partial class DiagnosisReader
             ? TryReadAsync(() => cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken))
             : Task.FromResult(new Fact<IReadOnlyList<CatalogNode>>(null, null));
         Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(async () =>
-            workload is { IsOurs: true, Credentials.GossipKey: not null }
+            workload is { IsCreatedByModule: true, Credentials.GossipKey: not null }
                 ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken)
                 : []
         );
@@ -77,16 +77,16 @@ internal sealed partial class DiagnosisReader
         JsonElement workloadJson = await workloadTask;
         var gitOps = new GitOpsReader(cluster.Api);
         Task<Fact<ObservedBootstrap>> bootstrap = TryReadAsync(() =>
-            new ServerConfigMaps(cluster.Api).BootstrapAsync(workload, workloadJson, cancellationToken)
+            new ServerConfigMaps(cluster.Api).ReadBootstrapAsync(workload, workloadJson, cancellationToken)
         );
         Task<Fact<GitOpsController>> controller = gitOps.FindAsync($"{workload.Kind}", workloadJson, cancellationToken);
         Task<ConfigMapChange?> settings = cluster.TryAsync("cannot read the settings", () =>
-            gitOps.SettingsAsync(workloadJson, cancellationToken)
+            gitOps.FindLastSettingsChangeAsync(workloadJson, cancellationToken)
         );
         return new PetSetSurroundings
         {
-            Update = PlacementReader.Update(workloadJson),
-            Placement = PlacementReader.Placement(workloadJson),
+            Update = PlacementReader.ParseUpdateStrategy(workloadJson),
+            Placement = PlacementReader.ParsePlacement(workloadJson),
             Nodes = await allNodes,
             Budgets = await budgets,
             BudgetsAreBeta = budgetsAreBeta,
@@ -150,7 +150,7 @@ internal sealed partial class DiagnosisReader
             null,
             cancellationToken
         );
-        return (resource.Version, [.. budgets.Select(budget => PlacementReader.Budget(budget, resource.Version))]);
+        return (resource.Version, [.. budgets.Select(budget => PlacementReader.ParseBudget(budget, resource.Version))]);
     }
 
     // Without a leader, Consul holds the request for 7 s.

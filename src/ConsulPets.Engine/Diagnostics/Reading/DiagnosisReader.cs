@@ -23,7 +23,7 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     {
         var caCertificates = new X509Certificate2Collection();
         caCertificates.ImportFromPem(
-            await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken)
+            await new PetSetCredentials(cluster.Api, workload).GetCACertificateAsync(cancellationToken)
         );
         return
         [
@@ -78,6 +78,6 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
             selector,
             cancellationToken
         );
-        return [.. items.Select(PlacementReader.Node).OrderBy(static node => node.Name, PodNameComparer.Instance)];
+        return [.. items.Select(PlacementReader.ParseNode).OrderBy(static node => node.Name, PodNameComparer.Instance)];
     }
 }

@@ -50,7 +50,7 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
                 ? failure.Message
                 : null,
             DeadInstances = deadInstances.Value ?? [],
-            Sessions = await cluster.SessionsAsync(set, cancellationToken) ?? [],
+            Sessions = await cluster.ReadSessionsAsync(set, cancellationToken) ?? [],
         };
     }
 
@@ -74,7 +74,7 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             }
 
             ObservedPod? server = set.Pods.FirstOrDefault(pod =>
-                ServerMatcher.MemberFor(pod, set.Consul!.Members)?.Name == check.Text("Node")
+                ServerMatcher.MatchMember(pod, set.Consul!.Members)?.Name == check.Text("Node")
             );
             string output = server is null
                 ? check.Text("Output")

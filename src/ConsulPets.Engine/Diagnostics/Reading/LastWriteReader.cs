@@ -117,7 +117,7 @@ internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservati
         CancellationToken cancellationToken
     ) =>
         reader.ReadAsync(
-            ReadOrder.First(set),
+            ReadOrder.PreferFollower(set),
             estimateBytes,
             agent => agent.LookUpWithIndexAsync(path, permission, cancellationToken),
             cancellationToken

@@ -52,7 +52,7 @@ internal static class ServiceLister
         )
         {
             HasSelector = selector.Count > 0,
-            Temporary = ServiceSelectors.Temporary(service),
+            Temporary = ServiceSelectors.FindTemporary(service),
         };
 
         int? FindTargetPort(JsonElement port)

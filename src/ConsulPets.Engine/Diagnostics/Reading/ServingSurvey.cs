@@ -79,11 +79,14 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             }
 
             // A distant or busy server gets more time in each attempt.
-            var reader = new ServingReader(cluster) { Patience = TimeSpan.FromSeconds(2 * attempt * attempt) };
+            var reader = new ServingReader(cluster)
+            {
+                FirstAttemptTimeout = TimeSpan.FromSeconds(2 * attempt * attempt),
+            };
             await reader.AskAsync(pendingSet, cancellationToken);
             foreach (ObservedPod pod in pendingSet.Pods)
             {
-                results[pod.Name] = reader.For(pendingSet)[pod.Uid];
+                results[pod.Name] = reader.GetResults(pendingSet)[pod.Uid];
             }
 
             pendingSet = pendingSet with
@@ -126,7 +129,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     )
     {
         IEnumerable<string?> senders = RepeatedLine
-            .FindAll(serving.Logs, set.Taken)
+            .FindAll(serving.Logs, set.ObservedAt)
             .Take(ServingCheck.MaxQuotations)
             .Select(static line => line.Sender);
         string[] addresses =

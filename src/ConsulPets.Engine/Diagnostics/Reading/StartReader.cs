@@ -34,11 +34,11 @@ internal static partial class StartReader
             Services = sources.Services?.Select(service => ParseService(service, labels)).ToArray(),
             Required =
             [
-                .. from entry in new TemplateReferences(sources.Workload).Required
+                .. from entry in new TemplateReferences(sources.Workload).RequiredEntries
                 group entry.Entry by (entry.Resource.Kind, entry.Name) into file
                 select new RequiredFile(file.Key.Kind, file.Key.Name, [.. file.OfType<string>().Distinct()]),
             ],
-            BrokenEntries = [.. EntryChecker.Find(sources, settings, set.Taken)],
+            BrokenEntries = [.. EntryChecker.Find(sources, settings, set.ObservedAt)],
             TemporaryData = FindTemporaryDataFolder(set, sources, files),
         };
     }
@@ -129,7 +129,7 @@ internal static partial class StartReader
         string? folder = reportedFolder;
         if (reportedFolder is not "")
         {
-            folder = DataFolder.Of(sources.Server, files) ?? reportedFolder;
+            folder = DataFolder.Find(sources.Server, files) ?? reportedFolder;
         }
 
         if (folder is null)
@@ -138,7 +138,7 @@ internal static partial class StartReader
         }
 
         // The Raft folder can have a volume of its own.
-        string? name = DataFolder.Mount(sources.Server, $"{folder}/raft")?.Text("name");
+        string? name = DataFolder.FindMount(sources.Server, $"{folder}/raft")?.Text("name");
         JsonElement volume = sources
             .Workload.PodSpec()
             .Items("volumes")

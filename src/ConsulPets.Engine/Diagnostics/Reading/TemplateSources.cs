@@ -70,7 +70,7 @@ internal sealed record TemplateSources(
     /// </summary>
     public SourceEntry? FindFileEntry(string path)
     {
-        if (DataFolder.Mount(Server, path) is not { } mount)
+        if (DataFolder.FindMount(Server, path) is not { } mount)
         {
             return null;
         }

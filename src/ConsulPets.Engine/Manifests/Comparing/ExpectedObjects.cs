@@ -33,8 +33,8 @@ internal static class ExpectedObjects
 
     /// <summary>Returns whether New-ConsulPetSet created the set from parameters, and not from a manifest.</summary>
     public static bool IsFromParameters(ObservedWorkload workload) =>
-        workload.IsOurs
-        && workload.Selector.Split(',').ToHashSet().SetEquals(PetSetLabels.SelectorText(workload.Name).Split(','));
+        workload.IsCreatedByModule
+        && workload.Selector.Split(',').ToHashSet().SetEquals(PetSetLabels.FormatSelector(workload.Name).Split(','));
 
     public static bool IsClientService(JsonObject item, ObservedWorkload workload) =>
         (string?)item["kind"] == KubernetesResource.Services.Kind
@@ -109,7 +109,7 @@ internal static class ExpectedObjects
             Template = PodTemplateEditor.Read(
                 PodTemplate.SetServiceLabel(JsonObject.Create(item.Template())!, isPresent: false)
             ),
-            Datacenter = ServerConfiguration.Datacenter(configuration),
+            Datacenter = ServerConfiguration.ReadDatacenter(configuration),
             Ephemeral = claim.ValueKind == JsonValueKind.Undefined,
             StorageSize = claim.Text("spec", "resources", "requests", "storage"),
             StorageClass = claim.TextOrNull("spec", "storageClassName"),
@@ -121,12 +121,12 @@ internal static class ExpectedObjects
             ),
             ReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
             PrefersZones = PlacementReader
-                .Placement(item)
-                .Rules.Any(static rule => rule.TopologyKey == PlacementRules.Zone),
+                .ParsePlacement(item)
+                .Rules.Any(static rule => rule.TopologyKey == PlacementRules.ZoneLabel),
             HasGuard = item.Template().Annotations().ContainsKey(ServerStart.Annotation),
             HasOverlay = SettingsOverlay.IsIn(podSpec),
             HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),
-            License = ServerLicense.Of(container),
+            License = ServerLicense.FindReference(container),
             HasAssignedUser =
                 podSpec.Is("securityContext", "runAsNonRoot") && podSpec.Find("securityContext", "runAsUser") is null,
         };
@@ -150,20 +150,20 @@ internal static class ExpectedObjects
 
         LiveObject? liveObject = set.Find(item.Resource.Kind, (string)metadata["name"]!);
         Dictionary<string, string> labels = liveObject?.Json.Labels() ?? [];
-        foreach ((string label, string value) in PetSetLabels.All(workload.Name))
+        foreach ((string label, string value) in PetSetLabels.GetAll(workload.Name))
         {
             labels[label] = value;
         }
 
-        metadata["labels"] = PetSetLabels.Json(labels);
+        metadata["labels"] = PetSetLabels.ToJson(labels);
 
         // An export for Git adds this label.
         if (
             IsClientService(desiredObject, workload)
-            && liveObject?.Json.TextOrNull("spec", "selector", ServiceLabel.Name) == ServiceLabel.Inside
+            && liveObject?.Json.TextOrNull("spec", "selector", ServiceLabel.Name) == ServiceLabel.ServingValue
         )
         {
-            desiredObject["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;
+            desiredObject["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.ServingValue;
         }
 
         // An older cluster drops optional fields.

@@ -69,7 +69,7 @@ internal static class ObjectDifferences
         }
 
         bool isTopLevel = field.Path.StartsWith("metadata.", StringComparison.Ordinal);
-        return isTopLevel && PetSetLabels.All(set).GetValueOrDefault(key) == value;
+        return isTopLevel && PetSetLabels.GetAll(set).GetValueOrDefault(key) == value;
     }
 
     // The path is like "metadata.labels['example.com/key']" or "metadata.labels.key".

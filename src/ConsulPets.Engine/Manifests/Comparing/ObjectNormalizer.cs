@@ -232,16 +232,16 @@ internal static class ObjectNormalizer
             kind,
             $"{item["metadata"]!["name"]}"
         );
-        OperationState? update = state?.Replaced ?? state;
+        OperationState? update = state?.ReplacedOperation ?? state;
         if (update is null || update.TemplateHash is null)
         {
             return;
         }
 
-        var strategy = new JsonObject { ["type"] = update.Borrowed.OnDelete ? "OnDelete" : "RollingUpdate" };
-        if (isStatefulSet && !update.Borrowed.OnDelete)
+        var strategy = new JsonObject { ["type"] = update.OriginalSettings.OnDelete ? "OnDelete" : "RollingUpdate" };
+        if (isStatefulSet && !update.OriginalSettings.OnDelete)
         {
-            strategy["rollingUpdate"] = new JsonObject { ["partition"] = update.Borrowed.Partition };
+            strategy["rollingUpdate"] = new JsonObject { ["partition"] = update.OriginalSettings.Partition };
         }
 
         item["spec"]!["updateStrategy"] = strategy;

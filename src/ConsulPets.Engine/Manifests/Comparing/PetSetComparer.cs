@@ -147,7 +147,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
         {
             if (await new AbandonedSelector(cluster, workload).ExistsInServiceAsync(service.Name, cancellationToken))
             {
-                JsonObject restoredService = JsonObject.Create(ServiceSelectors.Restored(service.Json))!;
+                JsonObject restoredService = JsonObject.Create(ServiceSelectors.WithNormalSelector(service.Json))!;
                 differences.AddRange(
                     ObjectDifferences.Between(
                         (workload.Namespace, workload.Name),
@@ -171,7 +171,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
                 .Where(item => (string?)item.Converted["kind"] == $"{workload.Kind}")
                 .Select(static item => item.Converted["metadata"]!["name"]!.ToString()),
         ];
-        if (names is not [var oldName] || oldName == workload.Name || !workload.IsOurs)
+        if (names is not [var oldName] || oldName == workload.Name || !workload.IsCreatedByModule)
         {
             return manifest;
         }
@@ -189,7 +189,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
     {
         PetSetObservation observation = await cluster.Observer.ObserveAsync(
             workload,
-            new ConsulQuestions(ToleratesRefusal: true),
+            new ConsulReadOptions(ToleratesRefusal: true),
             cancellationToken
         );
         if (workload.Replicas == 0)
@@ -209,10 +209,10 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             return [];
         }
 
-        ConsulPetSetDifference[] versionDifferences = [.. ConsulSettingDifferences.Versions(observation)];
+        ConsulPetSetDifference[] versionDifferences = [.. ConsulSettingDifferences.CompareVersions(observation)];
         IEnumerable<LiveObject> configMaps = set.Objects.Where(static item => item.Resource.Kind == "ConfigMap");
         string[] files = [.. configMaps.SelectMany(static item => item.Json.Map("data").Values)];
-        if (ServerConfiguration.Autopilot(files) is not { } configuredAutopilot)
+        if (ServerConfiguration.ParseAutopilot(files) is not { } configuredAutopilot)
         {
             return versionDifferences;
         }
@@ -225,7 +225,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             return
             [
                 .. versionDifferences,
-                .. ConsulSettingDifferences.Autopilot(observation, liveAutopilot, configuredAutopilot),
+                .. ConsulSettingDifferences.CompareAutopilot(observation, liveAutopilot, configuredAutopilot),
             ];
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)

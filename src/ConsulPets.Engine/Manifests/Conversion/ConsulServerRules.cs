@@ -35,7 +35,7 @@ internal static class ConsulServerRules
         CheckImage(item, container, path);
         RemovePublicResolvers(item, container, path);
         RemoveHostCertificates(item, podSpec, container, path);
-        string? dataFolder = DataFolder.Of(
+        string? dataFolder = DataFolder.Find(
             item.Json.PodSpec().Items("containers").ElementAt(index),
             configMaps.SelectMany(static map => map.Map("data").Values)
         );

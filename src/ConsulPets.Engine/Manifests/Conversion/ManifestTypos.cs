@@ -69,7 +69,7 @@ internal static partial class ManifestTypos
             }
 
             Match match = TypographicOptionPattern().Match(scalar.Text);
-            if (match.Success && ConsulSigns.Points(container) >= ConsulSigns.Proof)
+            if (match.Success && ConsulDetector.Score(container) >= ConsulDetector.ConclusiveScore)
             {
                 throw errors.CreateInvalidError(
                     argument,

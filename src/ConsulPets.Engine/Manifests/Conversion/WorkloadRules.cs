@@ -116,7 +116,7 @@ internal static class WorkloadRules
                 );
             }
 
-            var value = new JsonObject { ["matchLabels"] = PetSetLabels.Json(labels) };
+            var value = new JsonObject { ["matchLabels"] = PetSetLabels.ToJson(labels) };
             item.Add(
                 spec,
                 "template",

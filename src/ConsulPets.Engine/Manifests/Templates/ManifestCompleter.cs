@@ -13,7 +13,7 @@ internal static class ManifestCompleter
         {
             // Remove-ConsulPetSet deletes the labeled objects. Others in the manifest can belong to another
             // application.
-            if (item == workload || references.Include(PreparedManifest.ToElement(item)))
+            if (item == workload || references.Includes(PreparedManifest.ToElement(item)))
             {
                 AddLabels(item, setName, changes);
             }
@@ -38,7 +38,7 @@ internal static class ManifestCompleter
         metadata["labels"] ??= labels;
         KeyValuePair<string, string>[] missingLabels =
         [
-            .. PetSetLabels.All(setName).Where(label => !labels.ContainsKey(label.Key)),
+            .. PetSetLabels.GetAll(setName).Where(label => !labels.ContainsKey(label.Key)),
         ];
         foreach ((string key, string value) in missingLabels)
         {

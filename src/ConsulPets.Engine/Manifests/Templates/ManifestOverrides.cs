@@ -127,7 +127,7 @@ internal sealed record ManifestOverrides(
         for (int index = 0; index < arguments.Count; index++)
         {
             string text = $"{arguments[index]}";
-            string newText = followsOption ? countText : BootstrapSettings.Argument().Replace(text, countText);
+            string newText = followsOption ? countText : BootstrapSettings.ArgumentRegex().Replace(text, countText);
             followsOption = text is "-bootstrap-expect" or "--bootstrap-expect";
             if (newText != text)
             {

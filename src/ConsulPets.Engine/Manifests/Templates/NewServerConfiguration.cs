@@ -31,8 +31,8 @@ internal static class NewServerConfiguration
         };
         ProtectionSettings.Apply(
             configuration,
-            ProtectionStages.Of(default),
-            ProtectionStages.Of(specification.Security)
+            ProtectionStages.Create(default),
+            ProtectionStages.Create(specification.Security)
         );
         if (specification.Security.Acl && FindOtherPrimary(specification) is not null)
         {

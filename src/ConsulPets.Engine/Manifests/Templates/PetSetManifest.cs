@@ -45,7 +45,7 @@ internal static class PetSetManifest
             BuildManifestObject(
                 KubernetesResource.ConfigMaps,
                 specification,
-                ServerConfigMaps.NameOf(specification.Name),
+                ServerConfigMaps.GetInitialName(specification.Name),
                 new JsonObject
                 {
                     ["data"] = new JsonObject { ["server.json"] = NewServerConfiguration.Build(specification) },
@@ -244,7 +244,7 @@ internal static class PetSetManifest
             {
                 ["name"] = name,
                 ["namespace"] = specification.Namespace,
-                ["labels"] = PetSetLabels.Json(specification.Labels, PetSetLabels.All(specification.Name)),
+                ["labels"] = PetSetLabels.ToJson(specification.Labels, PetSetLabels.GetAll(specification.Name)),
             },
         };
         foreach ((string key, JsonNode? value) in content.ToArray())
@@ -257,5 +257,5 @@ internal static class PetSetManifest
     }
 
     private static JsonObject BuildSelector(PetSetSpecification specification) =>
-        PetSetLabels.Json(PetSetLabels.Selector(specification.Name));
+        PetSetLabels.ToJson(PetSetLabels.GetSelector(specification.Name));
 }

@@ -32,7 +32,7 @@ internal static class PodTemplate
     {
         var metadata = new JsonObject
         {
-            ["labels"] = PetSetLabels.Json(specification.Labels, PetSetLabels.Selector(specification.Name)),
+            ["labels"] = PetSetLabels.ToJson(specification.Labels, PetSetLabels.GetSelector(specification.Name)),
         };
         var template = new JsonObject { ["metadata"] = metadata, ["spec"] = BuildPodSpec(specification) };
         foreach ((PodSetting setting, JsonNode value) in specification.Template.OrderedValues)
@@ -65,7 +65,7 @@ internal static class PodTemplate
         labels?.Remove(ServiceLabel.Name);
         if (isPresent)
         {
-            labels?.Add(ServiceLabel.Name, ServiceLabel.Inside);
+            labels?.Add(ServiceLabel.Name, ServiceLabel.ServingValue);
         }
 
         return template;
@@ -98,7 +98,9 @@ internal static class PodTemplate
         {
             spec["affinity"] = BuildAntiAffinity(
                 specification.Name,
-                specification.PrefersZones ? [PlacementRules.Hostname, PlacementRules.Zone] : [PlacementRules.Hostname]
+                specification.PrefersZones
+                    ? [PlacementRules.HostnameLabel, PlacementRules.ZoneLabel]
+                    : [PlacementRules.HostnameLabel]
             );
         }
 
@@ -154,7 +156,7 @@ internal static class PodTemplate
         string[] joinArguments = NewServerConfiguration.HasJoinAddresses(specification.ServerConfigJson)
             ? []
             : [$"-retry-join={specification.Name}.$(POD_NAMESPACE).svc"];
-        string[] secretsArguments = specification.Security.IsAny ? [SecretsArgument] : [];
+        string[] secretsArguments = specification.Security.HasAnyFeature ? [SecretsArgument] : [];
         return ["agent", "-server", "-advertise=$(POD_IP)", "-bind=$(POD_IP)", .. joinArguments, .. secretsArguments];
     }
 
@@ -213,7 +215,7 @@ internal static class PodTemplate
             BuildMount(PetSetVolumes.ConfigVolume, ConfigFolder),
             BuildMount("tmp", "/tmp")
         );
-        if (security.IsAny)
+        if (security.HasAnyFeature)
         {
             mounts.Add(BuildMount(PetSetVolumes.SecretsVolume, PetSetVolumes.SecretsFolder));
         }
@@ -230,11 +232,11 @@ internal static class PodTemplate
             new JsonObject
             {
                 ["name"] = PetSetVolumes.ConfigVolume,
-                ["configMap"] = new JsonObject { ["name"] = ServerConfigMaps.NameOf(specification.Name) },
+                ["configMap"] = new JsonObject { ["name"] = ServerConfigMaps.GetInitialName(specification.Name) },
             },
             new JsonObject { ["name"] = "tmp", ["emptyDir"] = new JsonObject() }
         );
-        if (specification.Security.IsAny)
+        if (specification.Security.HasAnyFeature)
         {
             volumes.Add(
                 new JsonObject
@@ -269,7 +271,7 @@ internal static class PodTemplate
                 ["topologyKey"] = key,
                 ["labelSelector"] = new JsonObject
                 {
-                    ["matchLabels"] = PetSetLabels.Json(PetSetLabels.Selector(setName)),
+                    ["matchLabels"] = PetSetLabels.ToJson(PetSetLabels.GetSelector(setName)),
                 },
             },
         });

@@ -15,7 +15,7 @@ internal static class PodTemplateEditor
     public static IReadOnlyList<string> GetRequiredConfigMaps(JsonObject template) =>
         [
             .. ConsulContainer
-                .ConfigMaps(JsonSerializer.SerializeToElement(template["spec"]))
+                .GetConfigMapReferences(JsonSerializer.SerializeToElement(template["spec"]))
                 .Where(static reference => !reference.Is("optional"))
                 .Select(static reference => reference.Text("name"))
                 .Distinct(),

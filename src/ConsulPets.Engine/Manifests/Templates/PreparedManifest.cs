@@ -55,7 +55,7 @@ internal sealed record PreparedManifest(
             CheckNamespace(item, namespaceName);
 
             // This annotation says that a controller has applied the object.
-            (item["metadata"]!["annotations"] as JsonObject)?.Remove(GitOpsController.Mark);
+            (item["metadata"]!["annotations"] as JsonObject)?.Remove(GitOpsController.AnnotationName);
         }
 
         if (name != oldName)
@@ -88,7 +88,9 @@ internal sealed record PreparedManifest(
             StorageClass = overrides.StorageClass,
             Ephemeral = claims.Length == 0,
             Security = security,
-            Datacenter = ServerConfiguration.Datacenter(security.IsAny && settings is not null ? settings : "{}"),
+            Datacenter = ServerConfiguration.ReadDatacenter(
+                security.HasAnyFeature && settings is not null ? settings : "{}"
+            ),
         };
         JsonObject[] orderedObjects = [.. copies.Where(item => item != workload), workload];
         return new PreparedManifest(specification, claims, orderedObjects, changes.All);
@@ -102,7 +104,7 @@ internal sealed record PreparedManifest(
         var references = new TemplateReferences(ToElement(Objects[^1]));
         if (
             Specification.Kind == PetSetKind.DaemonSet
-            || Objects.Any(item => GetKind(item) == "PodDisruptionBudget" && references.Include(ToElement(item)))
+            || Objects.Any(item => GetKind(item) == "PodDisruptionBudget" && references.Includes(ToElement(item)))
         )
         {
             return null;
@@ -126,7 +128,7 @@ internal sealed record PreparedManifest(
             {
                 ["name"] = setName,
                 ["namespace"] = namespaceName,
-                ["labels"] = PetSetLabels.Json(PetSetLabels.All(setName)),
+                ["labels"] = PetSetLabels.ToJson(PetSetLabels.GetAll(setName)),
             },
             ["spec"] = new JsonObject { ["maxUnavailable"] = 1, ["selector"] = selector.DeepClone() },
         };
@@ -171,7 +173,7 @@ internal sealed record PreparedManifest(
         JsonElement[] configMaps = [.. objects.Where(static item => GetKind(item) == "ConfigMap").Select(ToElement)];
         ILookup<ConsulRole, JsonObject> workloads = objects
             .Where(static item => GetKind(item) is "StatefulSet" or "DaemonSet")
-            .ToLookup(item => ConsulRoles.Of(ToElement(item), Enum.Parse<PetSetKind>(GetKind(item)), configMaps));
+            .ToLookup(item => ConsulRoles.Detect(ToElement(item), Enum.Parse<PetSetKind>(GetKind(item)), configMaps));
         JsonObject[] sets = [.. workloads[ConsulRole.Server]];
         if (sets.Length == 1)
         {

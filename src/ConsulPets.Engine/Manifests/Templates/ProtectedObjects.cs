@@ -22,7 +22,7 @@ internal static class ProtectedObjects
         PetSetSpecification securedSet = specification with { Security = new PetSetSecurity(true, true, true) };
         JsonNode securedSpec = PodTemplate.Build(securedSet)["spec"]!;
         JsonNode securedContainer = securedSpec["containers"]![0]!;
-        if (from == ProtectionStages.Of(default))
+        if (from == ProtectionStages.Create(default))
         {
             container["args"]!.AsArray().Add((JsonNode)PodTemplate.SecretsArgument);
             CopyItems(securedSpec, spec, "volumes", PetSetVolumes.SecretsVolume);

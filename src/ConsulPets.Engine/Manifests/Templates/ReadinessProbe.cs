@@ -70,7 +70,7 @@ internal static class ReadinessProbe
     public static bool UsesOnlyDisabledPort(JsonElement container, ApiPorts ports)
     {
         string? script = container.Texts("startupProbe", "exec", "command").LastOrDefault();
-        if (script is null || !script.Contains(ConsulContainer.Vote, StringComparison.Ordinal))
+        if (script is null || !script.Contains(ConsulContainer.VoterMarker, StringComparison.Ordinal))
         {
             return false;
         }
@@ -111,7 +111,7 @@ internal static class ReadinessProbe
         + ShellScript
             .ReadWithoutComments("ready-when-voting.sh")
             .Replace("@TOKEN_FILES@", tokenFiles, StringComparison.Ordinal)
-            .Replace("@VOTE@", ConsulContainer.Vote, StringComparison.Ordinal)
+            .Replace("@VOTE@", ConsulContainer.VoterMarker, StringComparison.Ordinal)
             .Replace("@REQUEST@", request, StringComparison.Ordinal);
 
     private static string BuildRequest(ConsulPort port) =>

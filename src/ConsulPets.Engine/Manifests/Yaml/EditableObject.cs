@@ -38,7 +38,7 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
     public void DetectConsulContainer(IReadOnlyList<JsonElement> configMaps)
     {
         PetSetKind kind = Kind == "DaemonSet" ? PetSetKind.DaemonSet : PetSetKind.StatefulSet;
-        if (IsWorkload && ConsulRoles.Of(Json, kind, configMaps) == ConsulRole.Server)
+        if (IsWorkload && ConsulRoles.Detect(Json, kind, configMaps) == ConsulRole.Server)
         {
             ConsulContainerIndex = ConsulContainer.IndexOf(Json.PodSpec());
         }

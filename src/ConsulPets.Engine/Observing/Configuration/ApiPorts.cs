@@ -24,7 +24,7 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
     /// <summary>
     /// Returns the ports from a container's arguments, from its configuration, or else from the ports that it declares.
     /// </summary>
-    public static ApiPorts Of(JsonElement container, params string[] files)
+    public static ApiPorts FromContainer(JsonElement container, params string[] files)
     {
         string commandLine = container.CommandLine();
         string configuration = string.Join(
@@ -36,7 +36,11 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
         bool hasStandardPort = DeclaresStandardPort(container);
         // Plain HTTP stays on unless the configuration turns it off. A container that declares only HTTPS has done so.
         int? httpPort = configuredHttp ?? FindDeclaredPort("http", 8500);
-        if (httpPort is null && configuredHttps is > 0 && !ConsulContainer.Declares(container, configuredHttps.Value))
+        if (
+            httpPort is null
+            && configuredHttps is > 0
+            && !ConsulContainer.DeclaresPort(container, configuredHttps.Value)
+        )
         {
             httpPort = 8500;
         }
@@ -51,7 +55,7 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
         {
             if (hasStandardPort)
             {
-                return ConsulContainer.Declares(container, standardPort) ? standardPort : null;
+                return ConsulContainer.DeclaresPort(container, standardPort) ? standardPort : null;
             }
 
             int? configuredPort = configuredHttp ?? configuredHttps;
@@ -82,7 +86,7 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
         JsonElement container = ConsulContainer.Find(podSpec);
         IEnumerable<string> names = DeclaresStandardPort(container)
             ? []
-            : ConsulContainer.ConfigMaps(podSpec).Select(static map => map.Text("name")).Distinct();
+            : ConsulContainer.GetConfigMapReferences(podSpec).Select(static map => map.Text("name")).Distinct();
         JsonElement?[] maps = await Task.WhenAll(
             names.Select(name =>
                 cluster.TryAsync(
@@ -92,11 +96,11 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
                 )
             )
         );
-        return Of(container, [.. maps.SelectMany(static map => (map ?? default).Map("data").Values)]);
+        return FromContainer(container, [.. maps.SelectMany(static map => (map ?? default).Map("data").Values)]);
     }
 
     private static bool DeclaresStandardPort(JsonElement container) =>
-        ConsulContainer.Declares(container, 8500) || ConsulContainer.Declares(container, 8501);
+        ConsulContainer.DeclaresPort(container, 8500) || ConsulContainer.DeclaresPort(container, 8501);
 
     private static int? FindLastPort(Regex expression, string text, string scheme) =>
         expression

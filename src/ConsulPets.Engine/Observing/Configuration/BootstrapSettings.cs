@@ -22,11 +22,11 @@ internal static partial class BootstrapSettings
     }
 
     /// <summary>Returns <c>-bootstrap-expect</c> from the command line of a container.</summary>
-    public static int? ReadArgument(JsonElement container) => FindNumber(Argument(), container.CommandLine());
+    public static int? ReadArgument(JsonElement container) => FindNumber(ArgumentRegex(), container.CommandLine());
 
     /// <summary>Matches the value of <c>-bootstrap-expect</c> in a command line or a shell script.</summary>
     [GeneratedRegex("""(?<=(?<![\w-])--?bootstrap-expect[= ]["']?)[0-9]+""", RegexOptions.CultureInvariant)]
-    public static partial Regex Argument();
+    public static partial Regex ArgumentRegex();
 
     private static int? FindNumber(Regex setting, string text) =>
         int.TryParse(setting.Match(text).ValueSpan, CultureInfo.InvariantCulture, out int value) ? value : null;

@@ -12,7 +12,7 @@ internal static partial class DataFolder
     /// <param name="container">The Consul container.</param>
     /// <param name="files">The known configuration files.</param>
     /// <returns>The folder; null if it is unknown.</returns>
-    public static string? Of(JsonElement container, IEnumerable<string> files)
+    public static string? Find(JsonElement container, IEnumerable<string> files)
     {
         string commandLine = container.CommandLine();
         JsonElement[] variables = [.. container.Items("env")];
@@ -27,7 +27,7 @@ internal static partial class DataFolder
             return ResolveOrNull(option);
         }
 
-        if (ConsulSigns.IsBitnami(container) && !container.Texts("command").Any())
+        if (ConsulDetector.IsBitnami(container) && !container.Texts("command").Any())
         {
             return BitnamiFolder;
         }
@@ -54,7 +54,7 @@ internal static partial class DataFolder
     }
 
     /// <summary>Returns the volume mount that contains a folder.</summary>
-    public static JsonElement? Mount(JsonElement container, string folder) =>
+    public static JsonElement? FindMount(JsonElement container, string folder) =>
         container
             .Items("volumeMounts")
             .Where(mount => IsIn(folder, mount.Text("mountPath")))

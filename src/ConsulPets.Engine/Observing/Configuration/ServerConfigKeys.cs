@@ -15,7 +15,7 @@ internal static class ServerConfigKeys
     /// Returns whether the settings of an image's version are known. A newer version can have keys that look like
     /// misspelled ones.
     /// </summary>
-    public static bool Cover(string? image) =>
+    public static bool AreKnownFor(string? image) =>
         ImageReference.Parse(image ?? string.Empty).Version is { } version && version <= NewestKnownVersion;
 
     /// <summary>

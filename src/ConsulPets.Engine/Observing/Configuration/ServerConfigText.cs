@@ -13,10 +13,10 @@ internal static partial class ServerConfigText
     private const int MaxLength = 1024 * 1024; // As in a ConfigMap.
     private const int MaxValues = 10_000;
 
-    public static JsonDocumentOptions Tolerant =>
+    public static JsonDocumentOptions LenientOptions =>
         new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
-    public static string PositionOf(JsonException error) =>
+    public static string DescribePosition(JsonException error) =>
         FormattableString.Invariant($"line {error.LineNumber + 1}, column {error.BytePositionInLine + 1}");
 
     /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
@@ -48,7 +48,7 @@ internal static partial class ServerConfigText
 
         try
         {
-            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), Tolerant);
+            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), LenientOptions);
             JsonElement root = document.RootElement;
             if (root.ValueKind != JsonValueKind.Object)
             {
@@ -90,7 +90,7 @@ internal static partial class ServerConfigText
                 throw CreateError($"It is {kind.Name}.", FormatAdvice);
             }
 
-            throw CreateError($"It is not valid JSON at {PositionOf(exception)}.", FormatAdvice);
+            throw CreateError($"It is not valid JSON at {DescribePosition(exception)}.", FormatAdvice);
         }
 
         ConsulPetsException CreateError(string problem, string action)

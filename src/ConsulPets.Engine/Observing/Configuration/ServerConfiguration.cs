@@ -44,7 +44,9 @@ internal static class ServerConfiguration
         }
 
         JsonObject acl = AsBlock(configuration[FindKey(configuration, "acl") ?? "acl"]) ?? [];
-        string? secret = FindKey(acl, "tokens") is null ? PlaintextSecrets.Refused(SecretsIn(settings)) : "acl.tokens";
+        string? secret = FindKey(acl, "tokens") is null
+            ? PlaintextSecrets.FindRefusedName(FindSecrets(settings))
+            : "acl.tokens";
         if (secret is not null)
         {
             throw new ConsulPetsException(
@@ -60,7 +62,7 @@ internal static class ServerConfiguration
         var warnings = new List<string>();
         foreach ((string problem, string? correction) in ServerConfigKeys.Check(configuration))
         {
-            if (correction is not null && ServerConfigKeys.Cover(image))
+            if (correction is not null && ServerConfigKeys.AreKnownFor(image))
             {
                 throw new ConsulPetsException(
                     ErrorId.ServerConfigInvalid,
@@ -79,14 +81,14 @@ internal static class ServerConfiguration
         return warnings;
     }
 
-    public static IReadOnlyList<FoundSecret> SecretsIn(string settings) =>
+    public static IReadOnlyList<FoundSecret> FindSecrets(string settings) =>
         SecretPatterns.Find(ServerConfigText.Parse(settings).ToJsonString(JsonObjects.Readable));
 
-    public static string Datacenter(string text) => TryParse(text)?["datacenter"]?.ToString() ?? "dc1";
+    public static string ReadDatacenter(string text) => TryParse(text)?["datacenter"]?.ToString() ?? "dc1";
 
     /// <summary>Returns the autopilot settings of several configuration files. Later files take precedence.</summary>
     /// <returns>The settings; null if a file with autopilot settings is not JSON.</returns>
-    public static WrittenAutopilot? Autopilot(IReadOnlyList<string> texts)
+    public static ConfiguredAutopilot? ParseAutopilot(IReadOnlyList<string> texts)
     {
         JsonObject settings = [];
         foreach (string text in texts.Where(static text => text.Contains("autopilot", StringComparison.Ordinal)))
@@ -99,7 +101,7 @@ internal static class ServerConfiguration
             Merge(settings, configuration["autopilot"] as JsonObject ?? []);
         }
 
-        return new WrittenAutopilot(
+        return new ConfiguredAutopilot(
             FindValue<bool>("cleanup_dead_servers"),
             FindDuration("last_contact_threshold"),
             FindValue<long>("max_trailing_logs"),

@@ -21,7 +21,7 @@ internal static partial class ServerLicense
         var secret = new ServerSecret(api, namespaceName, name);
         JsonElement? json = await secret.FindAsync(cancellationToken);
         string entry = json?.Map("data").Keys.ToArray() is [var onlyEntry] ? onlyEntry : "key";
-        if (SecretData.Entry(json ?? default, entry) is not null)
+        if (SecretData.FindEntry(json ?? default, entry) is not null)
         {
             return new CredentialReference("Secret", name, entry);
         }
@@ -41,7 +41,7 @@ internal static partial class ServerLicense
     }
 
     /// <summary>Returns the entry that a Consul container gets as <see cref="Variable"/>.</summary>
-    public static CredentialReference? Of(JsonElement container)
+    public static CredentialReference? FindReference(JsonElement container)
     {
         JsonElement licenseVariable = container
             .Items("env")
@@ -58,7 +58,7 @@ internal static partial class ServerLicense
     /// Returns <c>license_path</c> from the ConfigMaps of a Pod template. Null if it is not set, or if the account
     /// cannot read them.
     /// </summary>
-    public static Task<string?> ConfiguredPathAsync(
+    public static Task<string?> FindConfiguredPathAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
         JsonElement template,
@@ -67,12 +67,12 @@ internal static partial class ServerLicense
         cluster.TryAsync(
             $"{workload.FullName}: cannot read license_path",
             async () =>
-                PathIn(await new ServerConfigMaps(cluster.Api).FilesAsync(workload, template, cancellationToken)),
+                FindPath(await new ServerConfigMaps(cluster.Api).ReadFilesAsync(workload, template, cancellationToken)),
             ErrorId.KubernetesForbidden
         );
 
     /// <param name="texts">JSON, HCL, or command lines.</param>
-    public static string? PathIn(IEnumerable<string> texts) =>
+    public static string? FindPath(IEnumerable<string> texts) =>
         texts.SelectMany(static text => LicensePathRegex().Matches(text)).LastOrDefault()?.Groups[1].Value;
 
     [GeneratedRegex(

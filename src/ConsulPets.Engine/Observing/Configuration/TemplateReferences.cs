@@ -34,12 +34,12 @@ internal sealed class TemplateReferences(JsonElement workload)
         );
 
     /// <summary>The Secrets and ConfigMaps without which the Pods do not start.</summary>
-    public IEnumerable<RequiredEntry> Required =>
+    public IEnumerable<RequiredEntry> RequiredEntries =>
         VolumeSources.Concat(VariableSources).Concat(EnvFromSources).SelectMany(GetRequiredEntries);
 
     /// <summary>Returns whether an object from a manifest belongs to the Pods.</summary>
     /// <param name="kind">The kind of an item of a list, which does not contain it.</param>
-    public bool Include(JsonElement item, string? kind = null)
+    public bool Includes(JsonElement item, string? kind = null)
     {
         string name = item.Name();
         return (kind ?? item.Text("kind")) switch
@@ -55,7 +55,7 @@ internal sealed class TemplateReferences(JsonElement workload)
     public bool IsServedBy(JsonElement service) =>
         service.Name() == workload.TextOrNull("spec", "serviceName")
         || (
-            ServiceSelectors.Normal(service) is { Count: > 0 } selector
+            ServiceSelectors.GetNormal(service) is { Count: > 0 } selector
             && selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value)
         );
 
@@ -63,14 +63,14 @@ internal sealed class TemplateReferences(JsonElement workload)
     /// Returns whether a disruption budget selects the Pods and no others, as far as its selector shows.
     /// </summary>
     public bool IsProtectedBy(JsonElement budget, string policyVersion) =>
-        PlacementReader.Budget(budget, policyVersion).Selector is { IsEmpty: false }
+        PlacementReader.ParseBudget(budget, policyVersion).Selector is { IsEmpty: false }
         && IsLimitedBy(budget, policyVersion);
 
     /// <summary>
     /// Returns whether a disruption budget selects the Pods. Kubernetes evicts no Pod that two budgets select.
     /// </summary>
     public bool IsLimitedBy(JsonElement budget, string policyVersion) =>
-        PlacementReader.Budget(budget, policyVersion).Selector is { } selector && selector.Matches(labels);
+        PlacementReader.ParseBudget(budget, policyVersion).Selector is { } selector && selector.Matches(labels);
 
     private IEnumerable<JsonElement> VolumeSources =>
         podSpec.Items("volumes").SelectMany(static volume => volume.Items("projected", "sources").Append(volume));

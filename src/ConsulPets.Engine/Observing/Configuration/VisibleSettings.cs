@@ -14,11 +14,11 @@ internal static class VisibleSettings
     };
 
     /// <summary>Returns the name of the ConfigMap with the settings. Null if the module did not name it.</summary>
-    public static string? ConfigMapOf(JsonElement podSpec, string set)
+    public static string? FindConfigMapName(JsonElement podSpec, string set)
     {
         foreach (JsonElement volume in podSpec.Items("volumes"))
         {
-            if (volume.TextOrNull("configMap", "name") is { } name && ServerConfigMaps.IsOwn(name, set))
+            if (volume.TextOrNull("configMap", "name") is { } name && ServerConfigMaps.IsGeneratedName(name, set))
             {
                 return name;
             }
@@ -27,7 +27,7 @@ internal static class VisibleSettings
         return null;
     }
 
-    public static DeferredSettings? Of(KubernetesConnection connection, ObservedWorkload workload)
+    public static DeferredSettings? CreateDeferred(KubernetesConnection connection, ObservedWorkload workload)
     {
         if (workload.SettingsConfigMap is not { } name)
         {

@@ -17,7 +17,7 @@ internal static class CredentialLocator
         CredentialReference? token = annotations.TryGetValue(SecretNames.TokenAnnotation, out string? secret)
             ? ReferToSecret(secret, SecretNames.TokenEntry)
             : null;
-        CredentialReference? ca = SecretNames.CAConfigMap(annotations) is { } configMap
+        CredentialReference? ca = SecretNames.FindCAConfigMap(annotations) is { } configMap
             ? new CredentialReference("ConfigMap", configMap, SecretNames.CACertificateEntry)
             : null;
         CredentialReference? configuration = FindMountedSecret(

@@ -24,7 +24,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// Whether the token is the management token that New-ConsulPetSet created. It has all permissions.
     /// </summary>
     public bool HasManagementToken =>
-        HasToken && workload.IsOurs && workload.TokenSecret == SecretNames.Token(workload.Name);
+        HasToken && workload.IsCreatedByModule && workload.TokenSecret == SecretNames.Token(workload.Name);
 
     /// <summary>
     /// What is wrong with the Secret that should contain the token. Null if it has been of use, or was not needed.
@@ -56,7 +56,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// </summary>
     public ConsulPetsException? TokenProblem { get; private set; }
 
-    public async Task<string?> TokenAsync(CancellationToken cancellationToken)
+    public async Task<string?> GetTokenAsync(CancellationToken cancellationToken)
     {
         if (token is not null || skipsTokenRead || isTokenRejected || workload.Credentials.Token is not { } reference)
         {
@@ -93,7 +93,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// Returns the only token that an agent accepts if it restarted without a leader. It allows requests about the
     /// agent itself. Null if the set has none, or if the account cannot read it.
     /// </summary>
-    public async Task<string?> RecoveryTokenAsync(CancellationToken cancellationToken)
+    public async Task<string?> FindRecoveryTokenAsync(CancellationToken cancellationToken)
     {
         if (workload.TokenSecret is null)
         {
@@ -107,7 +107,8 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
                 workload.Namespace,
                 SecretNames.ServerSecrets(workload.Name)
             ).FindAsync(cancellationToken);
-            return (string?)SecretData.Configuration(secret ?? default)["acl"]?["tokens"]?[SecretNames.RecoveryToken];
+            return (string?)
+                SecretData.ParseConfiguration(secret ?? default)["acl"]?["tokens"]?[SecretNames.RecoveryToken];
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
@@ -118,7 +119,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// <summary>
     /// Reads the token again for the next request. Helm's job creates it after the first start of the servers.
     /// </summary>
-    public void Retry() => skipsTokenRead = false;
+    public void AllowTokenReread() => skipsTokenRead = false;
 
     /// <summary>Remembers that Consul does not know the token, at least not yet.</summary>
     public void ReportUnknownToken() => isTokenUnknown = true;
@@ -133,7 +134,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
         isTokenRejected = true;
     }
 
-    public async Task<string?> CACertificateAsync(CancellationToken cancellationToken)
+    public async Task<string?> GetCACertificateAsync(CancellationToken cancellationToken)
     {
         if (certificate is null && workload.Credentials.CACertificate is { } reference)
         {
@@ -157,7 +158,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
             KubernetesResource resource = isSecret ? KubernetesResource.Secrets : KubernetesResource.ConfigMaps;
             JsonElement json = await api.FindAsync(resource, workload.Namespace, reference.Name, cancellationToken)
                 ?? default;
-            return isSecret ? SecretData.Entry(json, reference.Key) : json.TextOrNull("data", reference.Key);
+            return isSecret ? SecretData.FindEntry(json, reference.Key) : json.TextOrNull("data", reference.Key);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {

@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal static partial class PlaintextSecrets
 {
-    public static IEnumerable<FoundSecret> In(JsonObject item) =>
+    public static IEnumerable<FoundSecret> Find(JsonObject item) =>
         (string?)item["kind"] == "Secret"
             ? []
             : GetStrings(item)
@@ -22,7 +22,7 @@ internal static partial class PlaintextSecrets
     /// Returns the name of the first secret that commands refuse: a gossip key, a token, or a password that has its own
     /// setting or variable.
     /// </summary>
-    public static string? Refused(IEnumerable<FoundSecret> secrets) => secrets.FirstOrDefault(IsRefused)?.Name;
+    public static string? FindRefusedName(IEnumerable<FoundSecret> secrets) => secrets.FirstOrDefault(IsRefused)?.Name;
 
     /// <summary>Returns whether a value in a manifest is or contains a secret.</summary>
     public static bool IsSecret(string path, JsonNode value)

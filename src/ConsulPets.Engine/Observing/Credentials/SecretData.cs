@@ -8,14 +8,14 @@ namespace ConsulPets.Engine.Observing;
 internal static class SecretData
 {
     /// <summary>Returns the decoded value of an entry in a Secret; null if it is missing or empty.</summary>
-    public static string? Entry(JsonElement secret, string entry) =>
+    public static string? FindEntry(JsonElement secret, string entry) =>
         secret.Map("data").GetValueOrDefault(entry) is { Length: > 0 } data
             ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
             : null;
 
     /// <summary>Returns the secret part of the servers' configuration.</summary>
-    public static JsonObject Configuration(JsonElement secret) =>
-        Entry(secret, SecretNames.ConfigurationEntry) is { } text ? JsonNode.Parse(text)!.AsObject() : [];
+    public static JsonObject ParseConfiguration(JsonElement secret) =>
+        FindEntry(secret, SecretNames.ConfigurationEntry) is { } text ? JsonNode.Parse(text)!.AsObject() : [];
 
     public static JsonObject Encode(IEnumerable<KeyValuePair<string, string?>> data) =>
         new(data.Select(static entry => KeyValuePair.Create(entry.Key, (JsonNode?)Encode(entry.Value))));

@@ -45,25 +45,25 @@ internal static class SecretNames
     public static string CA(string set) => $"{set}-ca";
 
     /// <summary>Returns the name that version 0.1 used instead of <see cref="CA"/>.</summary>
-    public static string FirstCA(string set) => $"{set}-authority";
+    public static string LegacyCA(string set) => $"{set}-authority";
 
     /// <summary>
     /// Returns the name of the ConfigMap with the CA certificate, from the annotations of a workload.
     /// </summary>
-    public static string? CAConfigMap(IReadOnlyDictionary<string, string> annotations) =>
+    public static string? FindCAConfigMap(IReadOnlyDictionary<string, string> annotations) =>
         annotations.GetValueOrDefault(CAAnnotation) ?? annotations.GetValueOrDefault(LegacyCAAnnotation);
 
-    public static IEnumerable<string> Needed(string set, PetSetSecurity security)
+    public static IEnumerable<string> GetRequired(string set, PetSetSecurity security)
     {
         (bool IsNeeded, string Name)[] secrets =
         [
             (security.Tls, CA(set)),
             (security.Acl, Token(set)),
-            (security.IsAny, ServerSecrets(set)),
+            (security.HasAnyFeature, ServerSecrets(set)),
         ];
         return secrets.Where(static secret => secret.IsNeeded).Select(static secret => secret.Name);
     }
 
-    public static IReadOnlyList<string> Secrets(string set) =>
-        [.. Needed(set, new PetSetSecurity(GossipEncryption: true, Tls: true, Acl: true)), FirstCA(set)];
+    public static IReadOnlyList<string> GetAll(string set) =>
+        [.. GetRequired(set, new PetSetSecurity(GossipEncryption: true, Tls: true, Acl: true)), LegacyCA(set)];
 }

@@ -35,24 +35,24 @@ internal sealed class DataComparer(ClusterConnection cluster)
     private TimeSpan FailureDuration => failingSince is { } since ? cluster.Clock.GetElapsedTime(since) : TimeSpan.Zero;
 
     /// <summary>Returns what is known about the servers of an observation, without a request.</summary>
-    public DataComparison For(PetSetObservation set)
+    public DataComparison GetResult(PetSetObservation set)
     {
         string[] checkedServers = [.. set.Pods.Where(IsChecked).Select(static pod => pod.Name)];
-        ObservedPod? uncheckedPod = ReadOrder.Healthy(set).FirstOrDefault(pod => !IsChecked(pod));
+        ObservedPod? uncheckedPod = ReadOrder.GetHealthyPods(set).FirstOrDefault(pod => !IsChecked(pod));
         string? waitReason = null;
         if (uncheckedPod is not null)
         {
-            waitReason = lastResult.Waiting ?? $"{uncheckedPod.Name} has just started";
+            waitReason = lastResult.WaitReason ?? $"{uncheckedPod.Name} has just started";
         }
 
         return lastResult with
         {
             LacksMemory = LacksMemory,
             MeshIsChanging = MeshIsChanging,
-            Guarded = [.. set.Pods.Where(IsGuarded).Select(static pod => pod.Name)],
-            Compared = [.. lastResult.Compared.Intersect(checkedServers)],
+            GuardedServers = [.. set.Pods.Where(IsGuarded).Select(static pod => pod.Name)],
+            ComparedServers = [.. lastResult.ComparedServers.Intersect(checkedServers)],
             Gaps = [.. lastResult.Gaps.Where(gap => checkedServers.Contains(gap.Server))],
-            Waiting = waitReason,
+            WaitReason = waitReason,
         };
     }
 
@@ -60,7 +60,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
     /// <returns>Whether it has sent requests, so that the observation is no longer fresh.</returns>
     public async Task<bool> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        ObservedPod[] pods = ReadOrder.Healthy(set);
+        ObservedPod[] pods = ReadOrder.GetHealthyPods(set);
         ObservedPod[] uncheckedPods = [.. pods.Where(pod => !IsChecked(pod))];
         if (uncheckedPods.Length == 0)
         {
@@ -77,12 +77,12 @@ internal sealed class DataComparer(ClusterConnection cluster)
             if (isSampleEnough && await IsSampleSameAsync(set, cancellationToken))
             {
                 // A sample has no proxies, so it cannot rule out a mesh.
-                lastResult = For(set);
+                lastResult = GetResult(set);
                 lastResult = lastResult with
                 {
-                    Compared = [.. lastResult.Compared, .. uncheckedPods.Select(static pod => pod.Name)],
+                    ComparedServers = [.. lastResult.ComparedServers, .. uncheckedPods.Select(static pod => pod.Name)],
                     HasMeshData = true,
-                    Waiting = null,
+                    WaitReason = null,
                 };
                 MarkChecked(pods);
                 return true;
@@ -95,9 +95,9 @@ internal sealed class DataComparer(ClusterConnection cluster)
             // A server that has just started can deny a token that it does not know yet.
             bool isDenied =
                 exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered
-                && lastResult.Compared.Count == 0;
+                && lastResult.ComparedServers.Count == 0;
             string problem = exception.Message.TrimEnd('.');
-            result = isDenied ? new() { Obstacle = problem } : new() { Waiting = problem };
+            result = isDenied ? new() { SkipReason = problem } : new() { WaitReason = problem };
 
             // While ACLs are turned on, the token does not exist until a restarted server is the leader.
             bool isEnablingAcls = set.Workload.Protection is { Acl: ProtectionStage.Accepted };
@@ -107,20 +107,20 @@ internal sealed class DataComparer(ClusterConnection cluster)
         // A guarded server takes no snapshot before it stops, so it can need long for its log.
         bool canBeLoading = checkedContainers.Count > 0 && uncheckedPods.All(IsGuarded) && !lacksToken;
         bool hasTimedOut = FailureDuration >= FailureTimeout && !canBeLoading;
-        if (result.Waiting is not null && hasTimedOut)
+        if (result.WaitReason is not null && hasTimedOut)
         {
-            result = new DataComparison { Obstacle = result.Waiting };
+            result = new DataComparison { SkipReason = result.WaitReason };
         }
 
-        if (result.Waiting is null)
+        if (result.WaitReason is null)
         {
-            lastResult = result.Obstacle is null ? result : MergeIncompleteResult(set, result);
+            lastResult = result.SkipReason is null ? result : MergeIncompleteResult(set, result);
             MarkChecked(pods);
         }
         else
         {
             failingSince ??= cluster.Clock.GetTimestamp();
-            lastResult = lastResult with { Waiting = result.Waiting };
+            lastResult = lastResult with { WaitReason = result.WaitReason };
         }
 
         return true;
@@ -129,15 +129,15 @@ internal sealed class DataComparer(ClusterConnection cluster)
     // An incomplete comparison does not invalidate what is known about the servers that have kept running.
     private DataComparison MergeIncompleteResult(PetSetObservation set, DataComparison result)
     {
-        DataComparison previousResult = For(set);
+        DataComparison previousResult = GetResult(set);
 
         // Only a comparison disproves a gap. But without free memory, no comparison can follow, and the update that
         // raises the memory limit must continue. Then the gaps of restarted servers are dropped.
         IReadOnlyList<DataGap> previousGaps = LacksMemory ? previousResult.Gaps : lastResult.Gaps;
         return previousResult with
         {
-            Obstacle = result.Obstacle,
-            Waiting = null,
+            SkipReason = result.SkipReason,
+            WaitReason = null,
             Gaps = [.. result.Gaps.UnionBy(previousGaps, static gap => (gap.Server, gap.Item))],
         };
     }
@@ -171,8 +171,8 @@ internal sealed class DataComparer(ClusterConnection cluster)
     private DataReading CreateReading(PetSetObservation set) =>
         new(cluster, set, new LargeReader(cluster, set))
         {
-            LongestCatchUp = InitialCatchUpTimeout + FailureDuration,
-            Earlier = singleServerEntries,
+            CatchUpTimeout = InitialCatchUpTimeout + FailureDuration,
+            PreviousEntries = singleServerEntries,
         };
 
     // The servers must have applied the same writes. The config entries are the sample, if the token and the memory
@@ -181,14 +181,14 @@ internal sealed class DataComparer(ClusterConnection cluster)
     {
         DataReading reading = CreateReading(set);
         await reading.StartAsync(cancellationToken);
-        if (lastResult.Obstacle is null)
+        if (lastResult.SkipReason is null)
         {
             await cluster.TryAsync(
                 "cannot compare the config entries",
                 () =>
                     reading.CompareAsync(
                         DataKinds.DroppableEntries,
-                        reading.SizeOf(DataKinds.AllEntries),
+                        reading.EstimateSize(DataKinds.AllEntries),
                         cancellationToken
                     ),
                 ErrorId.ConsulPermissionDenied,
@@ -207,7 +207,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         DataReading reading = CreateReading(set);
         if (!hasCompared && await reading.CanBeFilteredAsync(cancellationToken))
         {
-            return new() { Obstacle = DataReading.Unverifiable };
+            return new() { SkipReason = DataReading.UnverifiableAclsReason };
         }
 
         // This wait matters without a comparison too, because Consul hangs if it shuts down while it still applies its
@@ -215,7 +215,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         await reading.StartAsync(cancellationToken);
         if (memoryProblem is not null)
         {
-            return new() { Obstacle = memoryProblem };
+            return new() { SkipReason = memoryProblem };
         }
 
         try
@@ -229,14 +229,14 @@ internal sealed class DataComparer(ClusterConnection cluster)
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ServerLacksMemory)
         {
             memoryProblem = exception.Message.TrimEnd('.');
-            return new() { Obstacle = memoryProblem, Gaps = reading.Result.Gaps };
+            return new() { SkipReason = memoryProblem, Gaps = reading.Result.Gaps };
         }
 
         hasCompared = true;
         if (WatchesMesh && checkedContainers.Count == 0 && reading is { Result.HasMeshData: true, Pods.Length: > 1 })
         {
             MeshIsChanging = await cluster.TryAsync("cannot watch the service mesh", () =>
-                reading.SeesChangeAsync(cancellationToken)
+                reading.HasMeshChangedAsync(cancellationToken)
             );
         }
 

@@ -21,17 +21,17 @@ internal static class DataItems
     ];
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(10);
 
-    public static (DataItem, DataVersion) Named(string kind, JsonElement item, params string[] nameFields) =>
+    public static (DataItem, DataVersion) ParseNamedItem(string kind, JsonElement item, params string[] nameFields) =>
         (new(kind, JoinPath([.. nameFields.Select(field => item.Text(field))])), ComputeVersion(item));
 
-    public static IEnumerable<(DataItem, DataVersion)> ServicesAndChecks(JsonElement node) =>
+    public static IEnumerable<(DataItem, DataVersion)> ParseServicesAndChecks(JsonElement node) =>
         ParseServices(node).Concat(node.Items("Checks").Select(ParseCheck));
 
     /// <summary>
     /// consul-k8s changes a check by registering its proxy again. A starting server drops that whole write, and only
     /// the check shows it.
     /// </summary>
-    public static IEnumerable<(DataItem, DataVersion)> ServicesAndMeshChecks(JsonElement node)
+    public static IEnumerable<(DataItem, DataVersion)> ParseServicesAndMeshChecks(JsonElement node)
     {
         HashSet<string> meshServiceIds =
         [
@@ -65,13 +65,13 @@ internal static class DataItems
         }
     }
 
-    public static IEnumerable<(DataItem, DataVersion)> Entries(JsonElement entry)
+    public static IEnumerable<(DataItem, DataVersion)> ParseConfigEntry(JsonElement entry)
     {
         int sourcesFingerprint = entry
             .Items("Sources")
             .Aggregate(0, static (sum, source) => unchecked(sum + Fingerprint(source, SourceFields.Contains)));
         var item = new DataItem(entry.Text("Kind"), JoinPath(entry.Text("Namespace"), entry.Text("Name")));
-        return [(item, ComputeVersion(entry) with { Computed = sourcesFingerprint })];
+        return [(item, ComputeVersion(entry) with { ComputedHash = sourcesFingerprint })];
     }
 
     // A server copies the tags of the service into the check again when it loads a snapshot.
@@ -87,7 +87,7 @@ internal static class DataItems
     }
 
     /// <summary>Names an item by the index of its creation, because its ID lets anyone use it.</summary>
-    public static IEnumerable<(DataItem, DataVersion)> WithSecretId(string kind, JsonElement item)
+    public static IEnumerable<(DataItem, DataVersion)> ParseItemWithSecretId(string kind, JsonElement item)
     {
         string path = JoinPath(item.Text("Node"), item.Text("Name"));
         string name = FormattableString.Invariant($"{path} #{item.Number("CreateIndex")}").TrimStart();
@@ -95,35 +95,35 @@ internal static class DataItems
     }
 
     // Each server hides expired tokens by its own clock.
-    public static IEnumerable<(DataItem, DataVersion)> Tokens(JsonElement token)
+    public static IEnumerable<(DataItem, DataVersion)> ParseToken(JsonElement token)
     {
         DateTimeOffset? expiration = token.Time("ExpirationTime");
         bool expiresSoon = expiration is not null && expiration.Value < DateTimeOffset.UtcNow + MaxClockSkew;
-        return expiresSoon ? [] : [Named("token with the accessor", token, "AccessorID")];
+        return expiresSoon ? [] : [ParseNamedItem("token with the accessor", token, "AccessorID")];
     }
 
     // The list has only a hash of the rules.
-    public static IEnumerable<(DataItem, DataVersion)> Policies(JsonElement policy)
+    public static IEnumerable<(DataItem, DataVersion)> ParsePolicy(JsonElement policy)
     {
-        (DataItem item, DataVersion version) = Named("policy", policy, "Namespace", "Name");
-        return [(item, version with { Content = HashCode.Combine(version.Content, policy.Text("Hash")) })];
+        (DataItem item, DataVersion version) = ParseNamedItem("policy", policy, "Namespace", "Name");
+        return [(item, version with { ContentHash = HashCode.Combine(version.ContentHash, policy.Text("Hash")) })];
     }
 
     // The list lacks the settings, so only the index shows that they have changed.
-    public static IEnumerable<(DataItem, DataVersion)> AuthMethods(JsonElement method)
+    public static IEnumerable<(DataItem, DataVersion)> ParseAuthMethod(JsonElement method)
     {
-        (DataItem item, DataVersion version) = Named("auth method", method, "Namespace", "Name");
-        return [(item, version with { Content = HashCode.Combine(version.Index) })];
+        (DataItem item, DataVersion version) = ParseNamedItem("auth method", method, "Namespace", "Name");
+        return [(item, version with { ContentHash = HashCode.Combine(version.Index) })];
     }
 
-    public static IEnumerable<(DataItem, DataVersion)> Roots(JsonElement roots) =>
-        roots.Items("Roots").Select(static root => Named("CA root", root, "ID"));
+    public static IEnumerable<(DataItem, DataVersion)> ParseRoots(JsonElement roots) =>
+        roots.Items("Roots").Select(static root => ParseNamedItem("CA root", root, "ID"));
 
     /// <summary>
     /// Reads an item of the list of names. Its index is unknown, and counts as the newest, so that no check deletes
     /// data because of it.
     /// </summary>
-    public static (DataItem, DataVersion) KeyName(ReadOnlySpan<byte> json)
+    public static (DataItem, DataVersion) ParseKeyName(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json);
         reader.Read();
@@ -134,7 +134,7 @@ internal static class DataItems
     /// Reads a key without a copy of its value. All versions of Consul return these fields alike, so they must match
     /// also at the same index.
     /// </summary>
-    public static (DataItem, DataVersion) Key(ReadOnlySpan<byte> json)
+    public static (DataItem, DataVersion) ParseKey(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json);
         var content = default(HashCode);

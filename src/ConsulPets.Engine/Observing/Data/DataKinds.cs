@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal static class DataKinds
 {
-    public const string Intentions = "v1/config/service-intentions";
+    public const string IntentionsPath = "v1/config/service-intentions";
 
     private const string CatalogDescription = "nodes and services";
     private const string CatalogPermission = "node:read and service:read";
@@ -20,13 +20,13 @@ internal static class DataKinds
         "v1/internal/ui/nodes",
         CatalogDescription,
         CatalogPermission,
-        CreateParser(DataItems.ServicesAndChecks)
+        CreateParser(DataItems.ParseServicesAndChecks)
     );
 
     /// <summary>The part of the catalog that a rollout compares.</summary>
     public static readonly DataList ServicesAndMeshChecks = ServicesAndChecks with
     {
-        ParseItems = CreateParser(DataItems.ServicesAndMeshChecks),
+        ParseItems = CreateParser(DataItems.ParseServicesAndMeshChecks),
     };
 
     public static readonly DataList Nodes = new(
@@ -43,7 +43,7 @@ internal static class DataKinds
         "v1/config/",
         "config entries",
         "service:read, mesh:read, and operator:read",
-        CreateParser(DataItems.Entries)
+        CreateParser(DataItems.ParseConfigEntry)
     )
     {
         EstimateBytes = static sizes => sizes.Entries,
@@ -91,13 +91,13 @@ internal static class DataKinds
             "v1/session/list",
             "sessions",
             "session:read",
-            CreateParser(static item => DataItems.WithSecretId("session", item))
+            CreateParser(static item => DataItems.ParseItemWithSecretId("session", item))
         ),
         new(
             "v1/query",
             "prepared queries",
             "query:read",
-            CreateParser(static item => DataItems.WithSecretId("prepared query", item))
+            CreateParser(static item => DataItems.ParseItemWithSecretId("prepared query", item))
         ),
         new(
             "v1/operator/autopilot/configuration",
@@ -109,27 +109,27 @@ internal static class DataKinds
 
     private static readonly DataList[] AclLists =
     [
-        new("v1/acl/policies", "policies", "acl:read", CreateParser(DataItems.Policies)),
+        new("v1/acl/policies", "policies", "acl:read", CreateParser(DataItems.ParsePolicy)),
         new("v1/acl/roles", "roles", "acl:read", CreateNamedItemParser("role", "Namespace", "Name")),
     ];
 
     private static readonly DataList[] TokenLists =
     [
-        new("v1/acl/tokens", "tokens", "acl:read", CreateParser(DataItems.Tokens)),
+        new("v1/acl/tokens", "tokens", "acl:read", CreateParser(DataItems.ParseToken)),
         new(
             "v1/acl/binding-rules",
             "binding rules",
             "acl:read",
             CreateNamedItemParser("binding rule", "Namespace", "ID")
         ),
-        new("v1/acl/auth-methods", "auth methods", "acl:read", CreateParser(DataItems.AuthMethods)),
+        new("v1/acl/auth-methods", "auth methods", "acl:read", CreateParser(DataItems.ParseAuthMethod)),
     ];
 
     // The roots come first, because a server without a CA reports that only for them. It has no answer to the other
     // request.
     private static readonly DataList[] MeshLists =
     [
-        new("v1/connect/ca/roots", "CA roots", "none", CreateParser(DataItems.Roots)),
+        new("v1/connect/ca/roots", "CA roots", "none", CreateParser(DataItems.ParseRoots)),
         new(
             "v1/connect/ca/configuration",
             "settings of the mesh CA",
@@ -161,7 +161,7 @@ internal static class DataKinds
     /// <param name="oldestVersion">
     /// The oldest version of the servers. Before 1.9, intentions are not config entries.
     /// </param>
-    public static IEnumerable<DataList> Others(ServerStore[] stores, Version? oldestVersion)
+    public static IEnumerable<DataList> GetOtherLists(ServerStore[] stores, Version? oldestVersion)
     {
         bool hasMesh = stores.All(static store => store.HasMesh);
         bool hasLegacyIntentions = oldestVersion is null || oldestVersion < new Version(1, 9);
@@ -177,11 +177,11 @@ internal static class DataKinds
     }
 
     /// <summary>
-    /// Returns the list of the names of all keys, from which <see cref="KeyPieces"/> derives the lists that have their
+    /// Returns the list of the names of all keys, from which <see cref="KeyBatches"/> derives the lists that have their
     /// values.
     /// </summary>
     public static DataList KeyNames(string? namespaceName) =>
-        new("v1/kv/?keys", "keys", "key:read", static json => [DataItems.KeyName(json.Span)])
+        new("v1/kv/?keys", "keys", "key:read", static json => [DataItems.ParseKeyName(json.Span)])
         {
             Namespace = namespaceName,
             EstimateBytes = static sizes => sizes.KeyNames,
@@ -192,13 +192,13 @@ internal static class DataKinds
         {
             Path = $"v1/kv/{range.Path}{(range.IsPrefix ? "?recurse" : null)}",
             HasKeyInPath = true,
-            ParseItems = static json => [DataItems.Key(json.Span)],
+            ParseItems = static json => [DataItems.ParseKey(json.Span)],
         };
 
     private static Func<ReadOnlyMemory<byte>, (DataItem, DataVersion)[]> CreateNamedItemParser(
         string kind,
         params string[] nameFields
-    ) => CreateParser(item => [DataItems.Named(kind, item, nameFields)]);
+    ) => CreateParser(item => [DataItems.ParseNamedItem(kind, item, nameFields)]);
 
     private static Func<ReadOnlyMemory<byte>, (DataItem, DataVersion)[]> CreateParser(
         Func<JsonElement, IEnumerable<(DataItem, DataVersion)>> parseItems

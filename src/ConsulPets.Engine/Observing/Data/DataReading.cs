@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal sealed class DataReading(ClusterConnection cluster, PetSetObservation set, LargeReader reader)
 {
-    public const string Unverifiable = "Consul does not report whether ACLs hide data from this token";
+    public const string UnverifiableAclsReason = "Consul does not report whether ACLs hide data from this token";
 
     private const int MaxReadings = 4;
     private const int MaxAttempts = 10;
@@ -23,7 +23,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
 
     public LargeReader Reader => reader;
 
-    public ObservedPod[] Pods { get; } = ReadOrder.Healthy(set);
+    public ObservedPod[] Pods { get; } = ReadOrder.GetHealthyPods(set);
 
     public IEnumerable<ConsulClient> Agents => Pods.Select(pod => cluster.Agent(set.Workload, pod));
 
@@ -34,15 +34,15 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
 
     /// <summary>How long a server can take to apply what the others have applied.</summary>
-    public required TimeSpan LongestCatchUp { get; init; }
+    public required TimeSpan CatchUpTimeout { get; init; }
 
     /// <summary>
     /// How many readings in a row must show a gap. More than two are for a result that can lead to a reset.
     /// </summary>
-    public int FewestReadings { get; init; } = 1;
+    public int MinReadings { get; init; } = 1;
 
     /// <summary>The config entries that the only server of a set had before it restarted.</summary>
-    public ServerData? Earlier { get; init; }
+    public ServerData? PreviousEntries { get; init; }
 
     /// <summary>The config entries that the first server has now.</summary>
     public ServerData? Entries { get; private set; }
@@ -51,12 +51,12 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     public DataSizes? Sizes { get; private set; }
 
     /// <summary>The number of items that were compared so far.</summary>
-    public int Items { get; private set; }
+    public int ItemCount { get; private set; }
 
     public DataComparison Result =>
         new()
         {
-            Compared = [.. set.Pods.Where(Pods.Contains).Select(static pod => pod.Name)],
+            ComparedServers = [.. set.Pods.Where(Pods.Contains).Select(static pod => pod.Name)],
             Gaps = [.. gaps.Values],
             HasMeshData = hasMeshData,
             EntriesIndex = set.Workload.Replicas == 1 ? Entries?.ConfigIndex : null,
@@ -70,7 +70,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     /// <summary>Waits until the servers have applied the same writes, and estimates their lists.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        Task<DataSizes?> sizesTask = reader.SizesAsync(Pods, cancellationToken);
+        Task<DataSizes?> sizesTask = reader.EstimateSizesAsync(Pods, cancellationToken);
         await Task.WhenAll(WaitForCatchUpAsync(cancellationToken), sizesTask);
         Sizes = await sizesTask;
     }
@@ -78,7 +78,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     /// <summary>
     /// Returns whether clients have changed a service, a check, or a config entry since the reading began.
     /// </summary>
-    public async Task<bool> SeesChangeAsync(CancellationToken cancellationToken)
+    public async Task<bool> HasMeshChangedAsync(CancellationToken cancellationToken)
     {
         TimeSpan remainingTime = MinWatchTime - cluster.Clock.GetElapsedTime(createdAt);
         await Task.Delay(
@@ -90,15 +90,15 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         return lastChangeIndex is not null && firstIndex is not null && lastChangeIndex.Value > firstIndex.Value;
     }
 
-    public ReadSize SizeOf(DataList list) => new(Sizes is null ? 0 : list.EstimateBytes(Sizes));
+    public ReadSize EstimateSize(DataList list) => new(Sizes is null ? 0 : list.EstimateBytes(Sizes));
 
     /// <summary>Returns the names of the items that any server has in a list, in ordinal order.</summary>
-    public async Task<string[]> NamesAsync(DataList list, CancellationToken cancellationToken)
+    public async Task<string[]> ReadNamesAsync(DataList list, CancellationToken cancellationToken)
     {
         var names = new HashSet<string>(StringComparer.Ordinal);
         await reader.ReadEachAsync(
             Pods,
-            SizeOf(list),
+            EstimateSize(list),
             agent => agent.ReadLocalListAsync(list, inAllNamespaces: false, Add, cancellationToken),
             cancellationToken
         );
@@ -112,30 +112,32 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     /// <param name="catalog">A list of nodes with their instances.</param>
     public async Task CompareCatalogAsync(DataList catalog, DataList[] entries, CancellationToken cancellationToken)
     {
-        bool isKnownToBeSmall = Sizes is { Catalog: <= NodePieces.FirstPiece };
-        string[] nodes = isKnownToBeSmall ? [] : await NamesAsync(DataKinds.Nodes, cancellationToken);
+        bool isKnownToBeSmall = Sizes is { Catalog: <= NodeBatches.FirstBatchBytes };
+        string[] nodes = isKnownToBeSmall ? [] : await ReadNamesAsync(DataKinds.Nodes, cancellationToken);
         Random.Shared.Shuffle(nodes);
-        var batches = new NodePieces(nodes, Sizes?.Catalog ?? nodes.Length * BytesPerNode);
-        bool isSmall = batches.Expected <= NodePieces.FirstPiece;
+        var batches = new NodeBatches(nodes, Sizes?.Catalog ?? nodes.Length * BytesPerNode);
+        bool isSmall = batches.ExpectedBytes <= NodeBatches.FirstBatchBytes;
         bool supportsPeering = OldestVersion is { } version && version >= new Version(1, 13);
         bool hasPeers = Sizes?.Counts.Peerings is { } peerings ? peerings > 0 : !isSmall && supportsPeering;
         string[] localFilters = hasPeers ? ["PeerName == ``"] : [];
         if (isSmall)
         {
-            var size = new ReadSize(batches.Expected + SizeOf(entries[0]).Bytes);
+            var size = new ReadSize(batches.ExpectedBytes + EstimateSize(entries[0]).Bytes);
             await CompareAsync([catalog.Where(localFilters), .. entries], size, cancellationToken);
         }
         else
         {
-            while (batches.Done < nodes.Length)
+            while (batches.ReadCount < nodes.Length)
             {
-                IReadOnlyList<string> batchNodes = batches.Next();
-                DataList batch = catalog.Where([NodePieces.Filter(batchNodes), .. localFilters]).WithParseCache();
-                await CompareAsync([batch], batches.SizeOf(batchNodes.Count), cancellationToken);
-                batches = batches.After(batchNodes.Count, reader.Received);
+                IReadOnlyList<string> batchNodes = batches.GetNextBatch();
+                DataList batch = catalog
+                    .Where([NodeBatches.CreateFilter(batchNodes), .. localFilters])
+                    .WithParseCache();
+                await CompareAsync([batch], batches.EstimateSize(batchNodes.Count), cancellationToken);
+                batches = batches.Advance(batchNodes.Count, reader.ReceivedBytes);
             }
 
-            await CompareAsync(entries, SizeOf(entries[0]), cancellationToken);
+            await CompareAsync(entries, EstimateSize(entries[0]), cancellationToken);
         }
 
         // Consul neither counts nor lists the nodes that it has imported from peers.
@@ -143,7 +145,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         {
             await CompareAsync(
                 [catalog.Where("PeerName != ``")],
-                new ReadSize(Sizes?.Uncounted ?? 0, batches.Expected / 2),
+                new ReadSize(Sizes?.UncountedList ?? 0, batches.ExpectedBytes / 2),
                 cancellationToken
             );
         }
@@ -172,11 +174,11 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
                 cancellationToken
             );
             IReadOnlyList<DataGap> currentGaps =
-                copies is [var onlyCopy] && Earlier is not null
-                    ? DataGap.Since(Earlier, onlyCopy)
-                    : DataGap.In(copies, Pods[^1].Name);
+                copies is [var onlyCopy] && PreviousEntries is not null
+                    ? DataGap.FindLostSince(PreviousEntries, onlyCopy)
+                    : DataGap.FindAll(copies, Pods[^1].Name);
             (remainingGaps, IReadOnlyList<DataGap> confirmedGaps) = DataGap.Confirm(remainingGaps, currentGaps);
-            bool areAllConfirmed = confirmedGaps.Count == remainingGaps.Count && reading >= FewestReadings;
+            bool areAllConfirmed = confirmedGaps.Count == remainingGaps.Count && reading >= MinReadings;
 
             // An item that is still undecided after the last reading is being rewritten all the time.
             if (remainingGaps.Count == 0 || areAllConfirmed || reading == MaxReadings)
@@ -185,7 +187,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
                 return rejectedLists;
             }
 
-            size = size with { Bytes = reader.Received };
+            size = size with { Bytes = reader.ReceivedBytes };
             await WaitForCatchUpAsync(cancellationToken);
         }
     }
@@ -197,7 +199,9 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             gaps[(gap.Server, gap.Item)] = gap;
         }
 
-        Items += copies.Max(static copy => copy.Items.Keys.Count(static item => item.Kind != DataItem.VirtualAddress));
+        ItemCount += copies.Max(static copy =>
+            copy.Items.Keys.Count(static item => item.Kind != DataItem.VirtualAddress)
+        );
         hasMeshData |= copies.Any(static copy => copy.HasMeshData);
         if (copies[0].ConfigIndex is not null)
         {
@@ -210,7 +214,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     {
         long? targetIndex = null;
         var laggingAgents = new List<ConsulClient>(Agents);
-        var waiter = new ClusterWaiter(cluster.Clock, LongestCatchUp) { PollInterval = static () => Interval };
+        var waiter = new ClusterWaiter(cluster.Clock, CatchUpTimeout) { PollInterval = static () => Interval };
         return waiter.WaitAsync(FindLaggingServerAsync, CreateTimeoutError, cancellationToken);
 
         async Task<string?> FindLaggingServerAsync()
@@ -245,7 +249,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             (long? Index, bool IsRejected)[] answers = await Task.WhenAll(group.Select(ListAsync));
             rejectedLists.UnionWith(group.Where((_, index) => answers[index].IsRejected));
             configIndex ??= answers
-                .Where((_, index) => group[index].Path == DataKinds.Intentions)
+                .Where((_, index) => group[index].Path == DataKinds.IntentionsPath)
                 .FirstOrDefault()
                 .Index;
         }

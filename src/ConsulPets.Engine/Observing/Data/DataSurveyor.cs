@@ -3,10 +3,10 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>Compares every kind of data of the healthy servers, once.</summary>
 internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation set)
 {
-    private readonly DataReading reading = new(cluster, set, new LargeReader(cluster, set) { Waits = true })
+    private readonly DataReading reading = new(cluster, set, new LargeReader(cluster, set) { WaitsForMemory = true })
     {
-        LongestCatchUp = TimeSpan.FromSeconds(30),
-        FewestReadings = 3,
+        CatchUpTimeout = TimeSpan.FromSeconds(30),
+        MinReadings = 3,
     };
     private readonly List<string> omissions = [];
     private ServerStore[] stores = [];
@@ -25,7 +25,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            failure = PetSetObserver.FailureOf(exception);
+            failure = PetSetObserver.ToFailure(exception);
         }
 
         if (omittedKeyCount > 0)
@@ -39,11 +39,11 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         return new()
         {
             Comparison = reading.Result,
-            Items = reading.Items,
+            ItemCount = reading.ItemCount,
             SnapshotIndexes = reading
                 .Pods.Zip(stores)
                 .ToDictionary(static pair => pair.First.Name, static pair => pair.Second.SnapshotIndex),
-            Omitted = omissions,
+            OmissionNotes = omissions,
             Failure = failure,
         };
     }
@@ -56,7 +56,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         {
             throw new ConsulPetsException(
                 ErrorId.ConsulResultsFiltered,
-                $"{DataReading.Unverifiable}.",
+                $"{DataReading.UnverifiableAclsReason}.",
                 "Use -Token to specify a management token.",
                 reading.Pods[0].Name
             );
@@ -65,14 +65,14 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         await reading.StartAsync(cancellationToken);
         stores = await Task.WhenAll(reading.Agents.Select(agent => agent.ReadStoreAsync(cancellationToken)));
         await reading.CompareCatalogAsync(DataKinds.ServicesAndChecks, [DataKinds.AllEntries], cancellationToken);
-        foreach (DataList list in DataKinds.Others(stores, reading.OldestVersion))
+        foreach (DataList list in DataKinds.GetOtherLists(stores, reading.OldestVersion))
         {
             await CompareAsync(list, cancellationToken);
         }
 
         // Consul Enterprise lists the names of only one namespace at a time.
         string?[] namespaces = reading.HasNamespaces
-            ? [.. await reading.NamesAsync(DataKinds.NamespaceNames, cancellationToken)]
+            ? [.. await reading.ReadNamesAsync(DataKinds.NamespaceNames, cancellationToken)]
             : [null];
         foreach (string? namespaceName in namespaces)
         {
@@ -82,7 +82,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         double seconds = cluster.Clock.GetElapsedTime(startedAt).TotalSeconds;
         cluster.OnDetail?.Invoke(
             FormattableString.Invariant(
-                $"compared {reading.Items} items of {reading.Pods.Length} servers in {seconds:0.00} seconds"
+                $"compared {reading.ItemCount} items of {reading.Pods.Length} servers in {seconds:0.00} seconds"
             )
         );
     }
@@ -91,7 +91,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
     {
         try
         {
-            await reading.CompareAsync([list], reading.SizeOf(list), cancellationToken);
+            await reading.CompareAsync([list], reading.EstimateSize(list), cancellationToken);
         }
         catch (ConsulPetsException exception)
             when (list.IsOptional && exception.ErrorId == ErrorId.ConsulPermissionDenied)
@@ -104,22 +104,22 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
     private async Task CompareKeysAsync(string? namespaceName, CancellationToken cancellationToken)
     {
         DataList nameList = DataKinds.KeyNames(namespaceName);
-        string[] keyNames = await reading.NamesAsync(nameList, cancellationToken);
-        var batches = new KeyPieces(keyNames, stores.Max(static store => store.MaxValueBytes));
+        string[] keyNames = await reading.ReadNamesAsync(nameList, cancellationToken);
+        var batches = new KeyBatches(keyNames, stores.Max(static store => store.MaxValueBytes));
         var unreadKeys = new HashSet<string>();
-        while (batches.Done < batches.Names.Length)
+        while (batches.ReadCount < batches.Names.Length)
         {
             cluster.OnWaiting?.Invoke(
-                FormattableString.Invariant($"compared {100L * batches.Done / batches.Names.Length}% of the keys")
+                FormattableString.Invariant($"compared {100L * batches.ReadCount / batches.Names.Length}% of the keys")
             );
 
             // With less free memory than this, the batches would be so small that the comparison takes too long.
-            long remainingBytes = EstimateSize(batches.Names.Length - batches.Done).Bytes;
-            var minBatchSize = new ReadSize(Math.Min(ReadSize.Piece, remainingBytes));
-            await reading.Reader.RequireRoomAsync(reading.Pods, minBatchSize, cancellationToken);
+            long remainingBytes = EstimateSize(batches.Names.Length - batches.ReadCount).Bytes;
+            var minBatchSize = new ReadSize(Math.Min(ReadSize.BatchBytes, remainingBytes));
+            await reading.Reader.RequireFreeMemoryAsync(reading.Pods, minBatchSize, cancellationToken);
 
-            long freeMemory = reading.Pods.Min(reading.Reader.SpareOf);
-            IReadOnlyList<KeyRange> ranges = batches.Next(freeMemory);
+            long freeMemory = reading.Pods.Min(reading.Reader.GetFreeMemory);
+            IReadOnlyList<KeyRange> ranges = batches.GetNextBatch(freeMemory);
             int keyCount = Math.Max(1, ranges.Sum(static range => range.Count));
             DataList[] lists = [.. ranges.Select(range => DataKinds.Keys(range, namespaceName))];
             IReadOnlyCollection<DataList> rejectedLists =
@@ -127,11 +127,11 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
             KeyRange[] acceptedRanges = [.. ranges.Where((_, index) => !rejectedLists.Contains(lists[index]))];
             unreadKeys.UnionWith(
                 batches
-                    .Names.Skip(batches.Done)
+                    .Names.Skip(batches.ReadCount)
                     .Take(keyCount)
                     .Where(name => !acceptedRanges.Any(range => range.Contains(name)))
             );
-            batches = batches.After(keyCount, reading.Reader.Received);
+            batches = batches.Advance(keyCount, reading.Reader.ReceivedBytes);
         }
 
         if (unreadKeys.Count > 0)
@@ -146,6 +146,6 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
 
         // A server cannot return more than it holds, whatever size it allows for a value.
         ReadSize EstimateSize(int keyCount) =>
-            new(Math.Min(batches.SizeOf(keyCount).Bytes, reading.Sizes?.Heap ?? long.MaxValue));
+            new(Math.Min(batches.EstimateSize(keyCount).Bytes, reading.Sizes?.Heap ?? long.MaxValue));
     }
 }

@@ -26,10 +26,10 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     /// Whether to wait for a garbage collection that can show more free memory. That suits a command whose result is
     /// the read.
     /// </summary>
-    public bool Waits { get; init; }
+    public bool WaitsForMemory { get; init; }
 
     /// <summary>The size of the responses of the last read.</summary>
-    public long Received { get; private set; }
+    public long ReceivedBytes { get; private set; }
 
     /// <summary>
     /// Returns a list that only adds to a plan or a note, from a follower's own copy. Null if it cannot be read.
@@ -48,7 +48,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
                 try
                 {
                     return await ReadAsync(
-                        ReadOrder.First(set),
+                        ReadOrder.PreferFollower(set),
                         estimateBytes,
                         agent => read(agent, deadline),
                         deadline
@@ -74,7 +74,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         CancellationToken cancellationToken
     )
     {
-        DataSizes? sizes = pod.MemoryLimit is null ? null : await SizesAsync([pod], cancellationToken);
+        DataSizes? sizes = pod.MemoryLimit is null ? null : await EstimateSizesAsync([pod], cancellationToken);
         var size = new ReadSize(sizes is null ? 0 : estimateBytes(sizes));
         T[] results = await ReadEachAsync([pod], size, read, cancellationToken);
         return results[0];
@@ -91,34 +91,34 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         CancellationToken cancellationToken
     )
     {
-        await RequireRoomAsync(pods, size, cancellationToken);
+        await RequireFreeMemoryAsync(pods, size, cancellationToken);
         var results = new List<T>();
-        Received = 0;
+        ReceivedBytes = 0;
         foreach (ObservedPod pod in pods)
         {
-            if (Received > size.Bytes)
+            if (ReceivedBytes > size.Bytes)
             {
-                size = size with { Bytes = Received };
-                await RequireRoomAsync(pods[results.Count..], size, cancellationToken);
+                size = size with { Bytes = ReceivedBytes };
+                await RequireFreeMemoryAsync(pods[results.Count..], size, cancellationToken);
             }
 
             // A canceled read counts as a failure, because a server near its limit can stall before it is killed.
-            watch.Failed = pod;
+            watch.FailedPod = pod;
             ConsulClient agent = cluster.Agent(set.Workload, pod);
             try
             {
                 results.Add(await read(agent));
-                watch.Failed = null;
+                watch.FailedPod = null;
             }
             catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.PermissionDenied)
             {
-                watch.Failed = null;
+                watch.FailedPod = null;
                 throw;
             }
             finally
             {
-                watch.Add(pod, watch.Failed is null ? size with { Bytes = agent.ReceivedBytes } : size);
-                Received = Math.Max(Received, agent.ReceivedBytes);
+                watch.RecordRead(pod, watch.FailedPod is null ? size with { Bytes = agent.ReceivedBytes } : size);
+                ReceivedBytes = Math.Max(ReceivedBytes, agent.ReceivedBytes);
             }
         }
 
@@ -126,7 +126,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     }
 
     /// <summary>Returns the estimated sizes of the lists. Null if the servers report no metrics.</summary>
-    public async Task<DataSizes?> SizesAsync(ObservedPod[] pods, CancellationToken cancellationToken)
+    public async Task<DataSizes?> EstimateSizesAsync(ObservedPod[] pods, CancellationToken cancellationToken)
     {
         // A repeated command would send a remembered request before it has measured anything.
         ReadAhead.End();
@@ -137,7 +137,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
 
         async Task<string?> CheckMetricsAsync()
         {
-            DateTimeOffset now = set.Taken + cluster.Clock.GetElapsedTime(createdAt);
+            DateTimeOffset now = set.ObservedAt + cluster.Clock.GetElapsedTime(createdAt);
             bool isMeasured = await watch.MeasureAsync(cluster, set.Workload, pods, now, cancellationToken);
             return isMeasured || !hasLimit ? null : "the first metrics";
         }
@@ -145,17 +145,17 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
 
     /// <summary>Checks that a read fits into the memory of each server.</summary>
     /// <exception cref="ConsulPetsException">ServerLacksMemory.</exception>
-    public async Task RequireRoomAsync(ObservedPod[] pods, ReadSize size, CancellationToken cancellationToken)
+    public async Task RequireFreeMemoryAsync(ObservedPod[] pods, ReadSize size, CancellationToken cancellationToken)
     {
         await ThrowIfReadKilledServerAsync(cancellationToken);
         ObservedPod[] podsWithLimit = [.. pods.Where(static pod => pod.MemoryLimit is not null)];
         long startedAt = cluster.Clock.GetTimestamp();
         while (true)
         {
-            await SizesAsync(podsWithLimit, cancellationToken);
+            await EstimateSizesAsync(podsWithLimit, cancellationToken);
             ObservedPod[] lowMemoryPods =
             [
-                .. podsWithLimit.Where(pod => watch.RoomOf(pod) is not null && SpareOf(pod) < size.Memory),
+                .. podsWithLimit.Where(pod => watch.FindBudget(pod) is not null && GetFreeMemory(pod) < size.Memory),
             ];
             if (lowMemoryPods.Length == 0)
             {
@@ -165,13 +165,13 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             TimeSpan elapsed = cluster.Clock.GetElapsedTime(startedAt);
             foreach (ObservedPod pod in lowMemoryPods)
             {
-                ServerRoom budget = watch.RoomOf(pod)!;
+                MemoryBudget budget = watch.FindBudget(pod)!;
                 TimeSpan timeout = budget.HasCollected ? MetricsTimeout : GarbageCollectionTimeout;
-                bool canWait = Waits && !hasRefused && elapsed < timeout;
+                bool canWait = WaitsForMemory && !hasRefused && elapsed < timeout;
                 if (!canWait || !budget.CanFitLater(pod.MemoryLimit!, size))
                 {
                     hasRefused = true;
-                    throw budget.Refusal(pod.Name, pod.MemoryLimit!, size).ToException(pod.Name);
+                    throw budget.CreateRefusal(pod.Name, pod.MemoryLimit!, size).ToException(pod.Name);
                 }
             }
 
@@ -184,15 +184,15 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     }
 
     /// <summary>Returns the memory that a server has for the next batch. Without metrics, that is a guess.</summary>
-    public long SpareOf(ObservedPod pod)
+    public long GetFreeMemory(ObservedPod pod)
     {
         if (pod.MemoryLimit is not { } limit)
         {
             return long.MaxValue;
         }
 
-        ServerRoom? budget = watch.RoomOf(pod);
-        return budget is null ? limit.Bytes / 4 : budget.Spare(limit);
+        MemoryBudget? budget = watch.FindBudget(pod);
+        return budget is null ? limit.Bytes / 4 : budget.GetFreeMemory(limit);
     }
 
     private static bool RanOutOfMemory(ObservedPod pod) =>
@@ -201,7 +201,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     // The servers hold the same data, so a read that has killed one of them would kill the next one too.
     private async Task ThrowIfReadKilledServerAsync(CancellationToken cancellationToken)
     {
-        if (watch.Failed is not { } failedPod)
+        if (watch.FailedPod is not { } failedPod)
         {
             return;
         }
@@ -228,6 +228,6 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             );
         }
 
-        watch.Failed = null;
+        watch.FailedPod = null;
     }
 }

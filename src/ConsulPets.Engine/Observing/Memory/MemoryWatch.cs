@@ -9,26 +9,26 @@ internal sealed class MemoryWatch
     // server that is still loading its data.
     private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(20);
 
-    private readonly Dictionary<(string Uid, string Container), ServerRoom> budgets = [];
+    private readonly Dictionary<(string Uid, string Container), MemoryBudget> budgets = [];
     private readonly Dictionary<(string Uid, string Container), long> measuredAt = [];
     private bool isDenied;
 
     /// <summary>The server that has failed during a read, until it is clear that the read did not kill it.</summary>
-    public ObservedPod? Failed { get; set; }
+    public ObservedPod? FailedPod { get; set; }
 
     /// <summary>The sizes of the lists. Null if no server has reported metrics.</summary>
     public DataSizes? Sizes => LargestServer?.Sizes;
 
-    private ServerRoom? LargestServer => budgets.Values.MaxBy(static budget => budget.Sizes.Heap);
+    private MemoryBudget? LargestServer => budgets.Values.MaxBy(static budget => budget.Sizes.Heap);
 
     /// <returns>Null if no server has reported metrics.</returns>
-    public ServerRoom? RoomOf(ObservedPod pod) => budgets.GetValueOrDefault(GetKey(pod));
+    public MemoryBudget? FindBudget(ObservedPod pod) => budgets.GetValueOrDefault(GetKey(pod));
 
-    public void Add(ObservedPod pod, ReadSize read)
+    public void RecordRead(ObservedPod pod, ReadSize read)
     {
-        if (RoomOf(pod) is { } budget)
+        if (FindBudget(pod) is { } budget)
         {
-            budgets[GetKey(pod)] = budget.After(read);
+            budgets[GetKey(pod)] = budget.AfterRead(read);
         }
     }
 
@@ -58,7 +58,7 @@ internal sealed class MemoryWatch
             measuredAt[GetKey(pod)] = cluster.Clock.GetTimestamp();
             if (load is not null)
             {
-                budgets[GetKey(pod)] = RoomOf(pod)?.With(load) ?? new ServerRoom(load);
+                budgets[GetKey(pod)] = FindBudget(pod)?.WithLoad(load) ?? new MemoryBudget(load);
             }
         }
 
@@ -69,7 +69,7 @@ internal sealed class MemoryWatch
 
         foreach (ObservedPod pod in pods)
         {
-            budgets.TryAdd(GetKey(pod), largestServer.ForOther());
+            budgets.TryAdd(GetKey(pod), largestServer.ForOtherServer());
         }
 
         return true;

@@ -8,7 +8,7 @@ internal static class ReadOrder
     /// <summary>
     /// Returns the servers whose own copy of the data is current. That includes a server that only waits for its vote.
     /// </summary>
-    public static ObservedPod[] Healthy(PetSetObservation set)
+    public static ObservedPod[] GetHealthyPods(PetSetObservation set)
     {
         if (set.Consul is not { Leader: { } leader } consul)
         {
@@ -20,8 +20,8 @@ internal static class ReadOrder
         var leaders = new List<ObservedPod>();
         foreach (ObservedPod pod in set.Pods.Where(static pod => pod is { Running: true, Deleting: false }))
         {
-            string? id = matcher.IdOf(pod);
-            if (id is null || matcher.Peer(id) is null || !consul.IsHealthy(id))
+            string? id = matcher.FindRaftId(pod);
+            if (id is null || matcher.FindPeer(id) is null || !consul.IsHealthy(id))
             {
                 continue;
             }
@@ -40,16 +40,18 @@ internal static class ReadOrder
     }
 
     /// <summary>Returns the server for a read from its own copy.</summary>
-    public static ObservedPod First(PetSetObservation set) => Healthy(set).FirstOrDefault() ?? Responding(set);
+    public static ObservedPod PreferFollower(PetSetObservation set) =>
+        GetHealthyPods(set).FirstOrDefault() ?? GetRespondingPod(set);
 
     /// <summary>
     /// Returns the server for a read that only the leader answers. Another server would hold a second copy of the
     /// response.
     /// </summary>
-    public static ObservedPod Leader(PetSetObservation set) => Healthy(set).LastOrDefault() ?? Responding(set);
+    public static ObservedPod PreferLeader(PetSetObservation set) =>
+        GetHealthyPods(set).LastOrDefault() ?? GetRespondingPod(set);
 
     /// <summary>Returns the server that responded for an observation.</summary>
-    public static ObservedPod Responding(PetSetObservation set) =>
+    public static ObservedPod GetRespondingPod(PetSetObservation set) =>
         set.Pods.FirstOrDefault(pod => pod.Name == set.Consul?.AnsweredBy)
         ?? throw ConsulPreconditions.Check(set)!.ToException(set.Workload.Name);
 }

@@ -19,7 +19,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
 
     public async Task<ObservedServices> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        bool hasLabel = ServiceLabel.IsOnAll(set.Workload, set.Pods);
+        bool hasLabel = ServiceLabel.IsOnAllRevisions(set.Workload, set.Pods);
         var leavableNames = new List<string>();
         var otherNames = new List<string>();
         foreach (JsonElement service in await ListClientServicesAsync(cancellationToken))
@@ -52,7 +52,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesNotFound
         );
-        return json is { } service ? ServiceSelectors.Temporary(service) : null;
+        return json is { } service ? ServiceSelectors.FindTemporary(service) : null;
     }
 
     public Task<bool> RestoreAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
@@ -60,7 +60,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             KubernetesResource.Services,
             workload.Namespace,
             selector.Service,
-            selector.Removal(),
+            selector.CreateRemovalPatch(),
             cancellationToken
         );
 
@@ -80,7 +80,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         }
 
         await SetSelectorAsync(
-            step.OnlyServer is null ? ServiceLabel.Inside : null,
+            step.OnlyServer is null ? ServiceLabel.ServingValue : null,
             step.OnlyServer,
             cancellationToken
         );
@@ -118,7 +118,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         return await MarkPodAsync(
             step,
             isOutside: false,
-            label: pod.IsLabeledInside == false ? ServiceLabel.Inside : null,
+            label: pod.HasServingLabel == false ? ServiceLabel.ServingValue : null,
             cancellationToken
         );
     }
@@ -140,7 +140,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     private bool CanChangeSelector(JsonElement service) =>
         service.Name() == clientServiceName
         && workload is { Tool: null, Controller: null }
-        && PetSetLabels.IsOurs(service)
+        && PetSetLabels.IsManagedByModule(service)
         && (!UsesLabel(service) || service.Annotations().ContainsKey(TemporarySelector.Annotation));
 
     private async Task<IReadOnlyList<JsonElement>> ListClientServicesAsync(CancellationToken cancellationToken)
@@ -160,7 +160,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
 
     private bool IsClientService(JsonElement service)
     {
-        Dictionary<string, string> selector = ServiceSelectors.Normal(service);
+        Dictionary<string, string> selector = ServiceSelectors.GetNormal(service);
         bool isHeadless = service.Text("spec", "clusterIP") == "None";
         return !isHeadless
             && selector.Count > 0

@@ -59,7 +59,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         }
 
         static (string?, string, string?, bool?) GetFingerprint(ObservedPod pod) =>
-            (pod.Revision, pod.Image, pod.Changed?.By, pod.Changed?.IsComplete);
+            (pod.Revision, pod.Image, pod.LastInPlaceChange?.ChangedBy, pod.LastInPlaceChange?.IsComplete);
     }
 
     public void Forget(ObservedPod pod) => changesByUid.TryRemove(pod.Uid, out _);
@@ -111,7 +111,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         );
         Task<IReadOnlyList<JsonElement>> revisionsTask = template is null
             ? Task.FromResult<IReadOnlyList<JsonElement>>([])
-            : new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken);
+            : new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(workload, cancellationToken);
         JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
         JsonElement desiredTemplate = template?.Template ?? workloadJson.Template();
         Task<JsonElement?> dryRunTask = template is null
@@ -148,18 +148,18 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         JsonElement podJson = sources.Pods.FirstOrDefault(candidate => candidate.Uid() == pod.Uid);
         if (podJson.ValueKind == JsonValueKind.Undefined)
         {
-            return new PodChange(ServerUpdate.Of(ChangeWay.NewPod, "it was deleted"));
+            return new PodChange(ServerUpdate.Of(UpdateMethod.NewPod, "it was deleted"));
         }
 
         PodChange change = Compare(workload, podJson, sources);
-        if (change.Update.Way == ChangeWay.NewPod)
+        if (change.Update.Way == UpdateMethod.NewPod)
         {
             return change;
         }
 
         // The version decides which settings Consul reloads. The request also shows that the server responds.
         bool canRestart =
-            change.Update.Has(ChangeWay.Restart)
+            change.Update.Has(UpdateMethod.Restart)
             || (change.Update.LimitsMemory && pod is { HasGuard: true, MemoryLimit: not null });
         bool usesConsul = change.Update.NeedsFiles || canRestart || OutdatedSettings.Contains(pod.Uid);
         (Version? version, bool? skipsLeave) = usesConsul
@@ -170,7 +170,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             change = Compare(workload, podJson, sources, version);
         }
 
-        if (change.Update.Way == ChangeWay.NewPod)
+        if (change.Update.Way == UpdateMethod.NewPod)
         {
             return change;
         }
@@ -201,10 +201,10 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     {
         ObservedPod pod = WorkloadReader.Pod(podJson);
         PodChange change = template is null
-            ? new PodChange(ServerUpdate.Of(ChangeWay.Restart, "the command restarts it"))
+            ? new PodChange(ServerUpdate.Of(UpdateMethod.Restart, "the command restarts it"))
             : CompareTemplates(workload, podJson, sources);
         change = sources.Files.Compare(podJson, change, OutdatedSettings.Contains(pod.Uid), version);
-        return template is null ? change : change with { Update = change.Update.After(pod.Changed) };
+        return template is null ? change : change with { Update = change.Update.After(pod.LastInPlaceChange) };
     }
 
     private PodChange CompareTemplates(ObservedWorkload workload, JsonElement podJson, Sources sources)
@@ -215,7 +215,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         );
         if (revisionJson.ValueKind == JsonValueKind.Undefined)
         {
-            return new PodChange(ServerUpdate.Of(ChangeWay.NewPod, "its revision is unknown"));
+            return new PodChange(ServerUpdate.Of(UpdateMethod.NewPod, "its revision is unknown"));
         }
 
         // Another tool can delete the previous ConfigMap, which the Pod keeps using.

@@ -61,7 +61,7 @@ internal sealed class InPlaceWriter(
         }
 
         bool canSetResources =
-            !change.Update.Has(ChangeWay.Resources)
+            !change.Update.Has(UpdateMethod.Resources)
             || await resourceWriter.WriteAsync(change.Resources, dryRun: true, cancellationToken);
         string output = await command;
         string? restartObstacle = output.Length > 0 ? output : null;
@@ -85,7 +85,7 @@ internal sealed class InPlaceWriter(
             state.TemplateHash is not null && pod.Revision != workload.UpdateRevision ? InPlaceChange.Revision : null;
 
         // The resources come first, so that nothing else has changed if the kubelet refuses them.
-        if (change.Update.Has(ChangeWay.Resources) && !await SetResourcesAsync(record, revision, cancellationToken))
+        if (change.Update.Has(UpdateMethod.Resources) && !await SetResourcesAsync(record, revision, cancellationToken))
         {
             return false;
         }
@@ -123,7 +123,7 @@ internal sealed class InPlaceWriter(
             return false;
         }
 
-        if (change.Update.Has(ChangeWay.Reload))
+        if (change.Update.Has(UpdateMethod.Reload))
         {
             await cluster.Agent(workload, pod).ReloadAsync(cancellationToken);
         }
@@ -187,10 +187,10 @@ internal sealed class InPlaceWriter(
     /// <summary>Records a resize that an earlier command has sent without its record.</summary>
     public Task RecordResourcesAsync(string runId, CancellationToken cancellationToken)
     {
-        var record = new InPlaceChange(runId, runId, [ChangeWay.Resources])
+        var record = new InPlaceChange(runId, runId, [UpdateMethod.Resources])
         {
-            From = pod.Revision,
-            FilesOf = pod.Changed?.FilesOf,
+            PreviousRevision = pod.Revision,
+            FilesChangedAt = pod.LastInPlaceChange?.FilesChangedAt,
         };
         return podWriter.PatchAsync(CreatePatch(record, InPlaceChange.Revision, []), cancellationToken);
     }
@@ -201,9 +201,9 @@ internal sealed class InPlaceWriter(
         CancellationToken cancellationToken
     )
     {
-        bool wasInterrupted = pod.Changed is { IsComplete: false };
-        IEnumerable<ChangeWay> startedMethods = wasInterrupted ? pod.Changed!.Ways : [];
-        InPlaceChange resizeRecord = record with { Ways = [.. startedMethods.Union([ChangeWay.Resources])] };
+        bool wasInterrupted = pod.LastInPlaceChange is { IsComplete: false };
+        IEnumerable<UpdateMethod> startedMethods = wasInterrupted ? pod.LastInPlaceChange!.Methods : [];
+        InPlaceChange resizeRecord = record with { Methods = [.. startedMethods.Union([UpdateMethod.Resources])] };
 
         // The kubelet looks at a Pod once a second, so a record that comes first delays the resize. UnrecordedResources
         // covers a kill between the two requests.
@@ -239,7 +239,7 @@ internal sealed class InPlaceWriter(
             bool isRestored = await resourceWriter.WriteAsync(runningResources, dryRun: false, cancellationToken);
             if (isRestored && !wasInterrupted)
             {
-                await podWriter.PatchAsync(CreatePatch(pod.Changed, pod.Revision, []), cancellationToken);
+                await podWriter.PatchAsync(CreatePatch(pod.LastInPlaceChange, pod.Revision, []), cancellationToken);
             }
         }
 
@@ -262,7 +262,7 @@ internal sealed class InPlaceWriter(
             return workload.UpdateRevision;
         }
 
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
             workload,
             cancellationToken
         );
@@ -323,12 +323,12 @@ internal sealed class InPlaceWriter(
 
     private JsonObject CreateFinalPatch(InPlaceChange record, string? revision)
     {
-        DateTimeOffset?[] editTimes = [record.FilesOf, change.FilesOf];
+        DateTimeOffset?[] editTimes = [record.FilesChangedAt, change.FilesOf];
         JsonObject patch = CreatePatch(
             record with
             {
                 IsComplete = true,
-                FilesOf = editTimes.Max(),
+                FilesChangedAt = editTimes.Max(),
             },
             revision,
             change.Annotations
@@ -336,7 +336,7 @@ internal sealed class InPlaceWriter(
         if (change.HasServiceLabel is { } hasLabel)
         {
             JsonNode labels = patch["metadata"]!["labels"] ??= new JsonObject();
-            labels[ServiceLabel.Name] = hasLabel ? ServiceLabel.Inside : null;
+            labels[ServiceLabel.Name] = hasLabel ? ServiceLabel.ServingValue : null;
         }
 
         var spec = new JsonObject();

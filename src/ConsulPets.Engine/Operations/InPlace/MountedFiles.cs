@@ -78,7 +78,7 @@ internal sealed class MountedFiles(
         owner
             .Items("spec", "volumes")
             .Select(static volume => volume.Text("configMap", "name"))
-            .FirstOrDefault(name => ServerConfigMaps.IsOwn(name, workload.Name));
+            .FirstOrDefault(name => ServerConfigMaps.IsGeneratedName(name, workload.Name));
 
     /// <summary>Returns the digest that <see cref="InPlaceWriter"/> computes in a folder with these files.</summary>
     public static string Digest(IEnumerable<(string Name, byte[] Content)> files)
@@ -145,7 +145,7 @@ internal sealed class MountedFiles(
             return AddEdits(pod, change, version);
         }
 
-        if (!change.Update.Has(ChangeWay.Reload) && !change.Update.Has(ChangeWay.Restart))
+        if (!change.Update.Has(UpdateMethod.Reload) && !change.Update.Has(UpdateMethod.Restart))
         {
             return change;
         }
@@ -156,7 +156,7 @@ internal sealed class MountedFiles(
             if (IsReadOnReload(folder) && HasUnloadedEdit(pod, map))
             {
                 change = WithExpectedFiles(change, map, folder)
-                    .With(ChangeWay.Restart, $"the ConfigMap {map} has changed since the server started");
+                    .With(UpdateMethod.Restart, $"the ConfigMap {map} has changed since the server started");
             }
         }
 
@@ -168,7 +168,7 @@ internal sealed class MountedFiles(
         string currentOverlay = pod.Annotations().GetValueOrDefault(SettingsOverlay.AnnotationName, string.Empty);
         string? mountedMap = OwnMap(pod, workload);
         string? desiredMap = OwnMap(template, workload);
-        bool wasInterrupted = WorkloadReader.Pod(pod).Changed is { IsComplete: false };
+        bool wasInterrupted = WorkloadReader.Pod(pod).LastInPlaceChange is { IsComplete: false };
         bool isUpToDate = mountedMap == desiredMap && currentOverlay.Length == 0 && !wasInterrupted;
         if (isUpToDate || !SettingsOverlay.IsIn(pod.GetProperty("spec")))
         {
@@ -177,13 +177,13 @@ internal sealed class MountedFiles(
 
         if (FindSettings(mountedMap) is not { } before || FindSettings(desiredMap) is not { } after)
         {
-            return change.With(ChangeWay.NewPod, "its ConfigMap cannot be compared with the new one");
+            return change.With(UpdateMethod.NewPod, "its ConfigMap cannot be compared with the new one");
         }
 
         (string overlay, string? unsupportedSetting) = SettingsOverlay.Compute(before, after);
         if (unsupportedSetting is { } name)
         {
-            return change.With(ChangeWay.NewPod, $"a running Pod cannot get this change of '{name}'");
+            return change.With(UpdateMethod.NewPod, $"a running Pod cannot get this change of '{name}'");
         }
 
         if (mountedMap != desiredMap)
@@ -200,13 +200,16 @@ internal sealed class MountedFiles(
         // arrives.
         if (mountedMap != desiredMap && HasUnloadedEdit(pod, mountedMap!))
         {
-            change = change.With(ChangeWay.Restart, $"the ConfigMap {mountedMap} has changed since the server started");
+            change = change.With(
+                UpdateMethod.Restart,
+                $"the ConfigMap {mountedMap} has changed since the server started"
+            );
         }
 
         ServerSetup currentSetup = TemplateSetup.Flatten([SettingsOverlay.Apply(before, currentOverlay)]);
         ServerSetup desiredSetup = TemplateSetup.Flatten([after]);
         return change
-            .With(SetupDifference.Between(currentSetup, desiredSetup), version)
+            .With(SetupDifference.FindBetween(currentSetup, desiredSetup), version)
             .WithAnnotation(SettingsOverlay.AnnotationName, overlay.Length == 0 ? null : overlay)
             .WithFolder(SettingsOverlay.Folder, Digest([(SettingsOverlay.File, Encoding.UTF8.GetBytes(overlay))]));
     }
@@ -220,7 +223,7 @@ internal sealed class MountedFiles(
         );
         if (changedMap is not null)
         {
-            return change.With(ChangeWay.NewPod, $"only a new Pod is sure to read the ConfigMap {changedMap}");
+            return change.With(UpdateMethod.NewPod, $"only a new Pod is sure to read the ConfigMap {changedMap}");
         }
 
         foreach ((string map, string folder) in Mounts)
@@ -250,7 +253,7 @@ internal sealed class MountedFiles(
             if (differences is [var firstDifference, ..] && !IsReadOnReload(folder))
             {
                 change = change.With(
-                    ChangeWay.Restart,
+                    UpdateMethod.Restart,
                     $"the container reads '{firstDifference.Key.Name}' only when it starts"
                 );
             }
@@ -259,7 +262,7 @@ internal sealed class MountedFiles(
         // The checksum stands for something that no ConfigMap shows.
         return change.Update.NeedsFiles
             ? change
-            : change.With(ChangeWay.Restart, "the server's current settings are unknown");
+            : change.With(UpdateMethod.Restart, "the server's current settings are unknown");
     }
 
     // Consul joins the lists of several files, so each file is compared by itself. One that is not JSON counts as one
@@ -271,7 +274,7 @@ internal sealed class MountedFiles(
     {
         return before
             .Keys.Union(after.Keys)
-            .SelectMany(name => SetupDifference.Between(ParseFile(before, name), ParseFile(after, name)));
+            .SelectMany(name => SetupDifference.FindBetween(ParseFile(before, name), ParseFile(after, name)));
 
         // The setting without a name keeps an empty file comparable.
         static ServerSetup ParseFile(Dictionary<string, string> files, string name) =>
@@ -356,7 +359,7 @@ internal sealed class MountedFiles(
 
     private bool IsReadOnReload(string folder) =>
         ConsulContainer
-            .ConfigurationPaths(ConsulContainer.Find(spec))
+            .GetConfigurationPaths(ConsulContainer.Find(spec))
             .Any(path => path == folder || path.StartsWith($"{folder}/", StringComparison.Ordinal));
 
     // Counts the mounts and the variables of all containers that use a ConfigMap.

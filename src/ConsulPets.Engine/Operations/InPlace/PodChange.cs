@@ -29,10 +29,10 @@ internal sealed record PodChange(ServerUpdate Update)
     /// <summary>The folders of the Consul container that must have new files, with the digest of these.</summary>
     public IReadOnlyDictionary<string, string> Folders { get; init; } = new Dictionary<string, string>();
 
-    /// <inheritdoc cref="InPlaceChange.FilesOf"/>
+    /// <inheritdoc cref="InPlaceChange.FilesChangedAt"/>
     public DateTimeOffset? FilesOf { get; init; }
 
-    public PodChange With(ChangeWay method, string reason) => this with { Update = Update.With(method, reason) };
+    public PodChange With(UpdateMethod method, string reason) => this with { Update = Update.With(method, reason) };
 
     public PodChange With(IEnumerable<SetupDifference> differences, Version? version) =>
         this with

@@ -37,7 +37,7 @@ internal sealed class PodComparison(
         }
 
         bool hasDataVolume =
-            pod.DataClaim is not null || DataFolder.Mount(ConsulContainer.Find(spec), pod.DataFolder) is not null;
+            pod.DataClaim is not null || DataFolder.FindMount(ConsulContainer.Find(spec), pod.DataFolder) is not null;
         return hasDataVolume ? null : "its data is not on a volume";
     }
 
@@ -49,12 +49,12 @@ internal sealed class PodComparison(
         SetupKey[] changedKeys =
         [
             .. SetupDifference
-                .Between(ReadResources(currentTemplate), ReadResources(desiredTemplate))
+                .FindBetween(ReadResources(currentTemplate), ReadResources(desiredTemplate))
                 .Select(static difference => difference.Key),
         ];
         return changedKeys.Length > 0
             && !SetupDifference
-                .Between(ReadResources(pod), ReadResources(desiredTemplate))
+                .FindBetween(ReadResources(pod), ReadResources(desiredTemplate))
                 .Any(difference => changedKeys.Contains(difference.Key));
     }
 
@@ -76,7 +76,7 @@ internal sealed class PodComparison(
     private PodChange CompareImmutableFields()
     {
         bool needsLabel = desiredTemplate.Labels().ContainsKey(ServiceLabel.Name);
-        bool podHasLabel = observedPod.IsLabeledInside is not null;
+        bool podHasLabel = observedPod.HasServingLabel is not null;
         var change = new PodChange(new ServerUpdate([]))
         {
             HasServiceLabel = needsLabel == podHasLabel ? null : needsLabel,
@@ -94,7 +94,7 @@ internal sealed class PodComparison(
         )
         {
             return change.With(
-                ChangeWay.NewPod,
+                UpdateMethod.NewPod,
                 "only Pods of ConsulPets 0.5 or later can get new settings while they run"
             );
         }
@@ -102,10 +102,10 @@ internal sealed class PodComparison(
         // The names of single values do not show everything, for example not the order of a list.
         return change
             .With(
-                SetupDifference.Between(TemplateSetup.Flatten(before, null), TemplateSetup.Flatten(after, null)),
+                SetupDifference.FindBetween(TemplateSetup.Flatten(before, null), TemplateSetup.Flatten(after, null)),
                 null
             )
-            .With(ChangeWay.NewPod, "the Pod template changes");
+            .With(UpdateMethod.NewPod, "the Pod template changes");
     }
 
     // Returns a template without what a running Pod can change.
@@ -195,7 +195,7 @@ internal sealed class PodComparison(
             oldTemplateImage != newTemplateImage && (dryRunPod is not null || oldTemplateImage == runningImage);
         change = isExplainedByTemplates
             ? change.With([new SetupDifference(key, runningImage, desiredImage)], null)
-            : change.With(ChangeWay.NewPod, "its image differs from its template");
+            : change.With(UpdateMethod.NewPod, "its image differs from its template");
         return (change, desiredImage);
 
         string? FindImage(JsonElement? owner) => FindContainer(owner, list, name).TextOrNull("image");
@@ -206,17 +206,18 @@ internal sealed class PodComparison(
     private PodChange CompareResources(PodChange change)
     {
         bool wasInterrupted =
-            observedPod.Changed is { IsComplete: false } lastChange && lastChange.Ways.Contains(ChangeWay.Resources);
+            observedPod.LastInPlaceChange is { IsComplete: false } lastChange
+            && lastChange.Methods.Contains(UpdateMethod.Resources);
         if (
             !wasInterrupted
-            && !SetupDifference.Between(ReadResources(currentTemplate), ReadResources(desiredTemplate)).Any()
+            && !SetupDifference.FindBetween(ReadResources(currentTemplate), ReadResources(desiredTemplate)).Any()
         )
         {
             return change;
         }
 
         JsonElement desiredPod = dryRunPod ?? desiredTemplate;
-        SetupDifference[] differences = [.. SetupDifference.Between(ReadResources(pod), ReadResources(desiredPod))];
+        SetupDifference[] differences = [.. SetupDifference.FindBetween(ReadResources(pod), ReadResources(desiredPod))];
         change = change.With(differences, null);
 
         // After a resize that the kubelet has refused, the container has other resources than its specification.
@@ -243,7 +244,7 @@ internal sealed class PodComparison(
             .Items("resizePolicy")
             .Any(static policy => policy.Text("restartPolicy") == "RestartContainer");
         return restartsOnResize
-            ? change.With(ChangeWay.NewPod, "its resizePolicy would restart the container")
+            ? change.With(UpdateMethod.NewPod, "its resizePolicy would restart the container")
             : change;
     }
 
@@ -311,11 +312,11 @@ internal sealed class PodComparison(
         string[] desiredParts = DescribeParts(newPod);
         if (desiredParts.Except(currentParts).FirstOrDefault() is { } addedPart)
         {
-            return change.With(ChangeWay.NewPod, $"a new Pod would get the {addedPart}");
+            return change.With(UpdateMethod.NewPod, $"a new Pod would get the {addedPart}");
         }
 
         return currentParts.Except(desiredParts).FirstOrDefault() is { } removedPart
-            ? change.With(ChangeWay.NewPod, $"a new Pod would not have the {removedPart}")
+            ? change.With(UpdateMethod.NewPod, $"a new Pod would not have the {removedPart}")
             : change;
     }
 

@@ -28,7 +28,7 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
         }
 
         JsonElement currentTemplate = (await cluster.GetAsync(workload, cancellationToken)).Template();
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
             workload,
             cancellationToken
         );

@@ -13,7 +13,7 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedSession> sessions = await cluster.SessionsAsync(set, cancellationToken) ?? [];
+        IReadOnlyList<ObservedSession> sessions = await cluster.ReadSessionsAsync(set, cancellationToken) ?? [];
         var reader = new LargeReader(cluster, set);
         var services = new Dictionary<string, IReadOnlyList<string>>();
         IEnumerable<string> removedServers = stops.Keys.Where(server => stops[server] == ServerStop.ForGood);
@@ -48,7 +48,7 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
             : null;
         IReadOnlyList<ObservedSession>? sessions = set is null
             ? null
-            : await cluster.SessionsAsync(set, cancellationToken);
+            : await cluster.ReadSessionsAsync(set, cancellationToken);
         return $" {applications.Result(sessions)}".TrimEnd();
     }
 }

@@ -40,8 +40,8 @@ internal static class ImageCheckPod
                 "-c",
                 ShellScript.ReadWithoutComments("image-check.sh"),
                 "sh",
-                ConsulSigns.ProgramOf(server),
-                .. ConsulContainer.ConfigurationPaths(server),
+                ConsulDetector.GetProgram(server),
+                .. ConsulContainer.GetConfigurationPaths(server),
             ],
             (HelperPod.CreateEmptyVolume("image-check"), HelperPod.CreateMount("image-check", Folder))
         );

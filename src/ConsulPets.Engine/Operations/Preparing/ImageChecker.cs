@@ -29,7 +29,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         string image = newTemplate is { } json
             ? ConsulContainer.Find(json.GetProperty("spec")).Text("image")
             : workload.Image;
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         ObservedPod[] outdatedPods =
         [
             .. pods.Where(pod => pod.Ready && pod.Image != image).DistinctBy(static pod => pod.Node),
@@ -153,7 +153,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     /// completes their files.
     /// </summary>
     public static bool IsStartKnown(ObservedWorkload workload) =>
-        ExpectedObjects.IsFromParameters(workload) || workload.IsOfChart;
+        ExpectedObjects.IsFromParameters(workload) || workload.IsFromChart;
 
     /// <summary>
     /// Runs <c>consul validate</c> on configuration files that have changed since the servers started.
@@ -169,7 +169,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         cluster.OnWaiting?.Invoke("validating the settings");
         JsonElement template = preparedTemplate?.Template ?? await ReadTemplateAsync(workload, cancellationToken);
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         string? node = pods.FirstOrDefault(static pod => pod.Ready)?.Node;
         JsonObject pod = ImageCheckPod.Build(
             workload,

@@ -65,7 +65,7 @@ internal sealed class LicenseReader(ClusterConnection cluster, RolloutSubject su
         JsonElement template = subject.Template?.Template
             ?? (await cluster.GetAsync(set.Workload, cancellationToken)).Template();
         JsonObject spec = JsonNode.Parse("""{"containers":[{"env":[],"volumeMounts":[]}],"volumes":[]}""")!.AsObject();
-        string? path = await ServerLicense.ConfiguredPathAsync(cluster, set.Workload, template, cancellationToken);
+        string? path = await ServerLicense.FindConfiguredPathAsync(cluster, set.Workload, template, cancellationToken);
         HelperPod.AddLicense(spec, template, ConsulContainer.Find(template.GetProperty("spec")), path);
         JsonElement owner = JsonSerializer.SerializeToElement(new { spec = new { template = new { spec } } });
         if (new TemplateReferences(owner).Secrets is not [var name])

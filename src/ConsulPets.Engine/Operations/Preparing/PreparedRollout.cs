@@ -136,13 +136,13 @@ internal sealed record PreparedRollout
         ClusterConnection cluster = preparer.Cluster;
         bool isFresh = cluster.Clock.GetElapsedTime(preparedAt) < MaxPlanAge;
         JsonElement workloadJson = await cluster.GetAsync(Workload, cancellationToken);
-        ObservedWorkload currentWorkload = WorkloadReader.Workload(workloadJson, Workload.Kind) with
+        ObservedWorkload currentWorkload = WorkloadReader.ParseWorkload(workloadJson, Workload.Kind) with
         {
             Scope = Workload.Scope,
         };
         bool isSame =
             currentWorkload.Replicas == Workload.Replicas
-            && OperationAnnotation.HashOf(workloadJson.Template()) == Observation.TemplateHash;
+            && OperationAnnotation.ComputeHash(workloadJson.Template()) == Observation.TemplateHash;
 
         // The first observation of the run refuses a set that was replaced.
         bool wasReplaced = currentWorkload.Uid != Workload.Uid;
@@ -159,7 +159,7 @@ internal sealed record PreparedRollout
     {
         // A script that stops at warnings must not stop in the middle of the rollback.
         ClusterConnection cluster = preparer.Cluster with { OnWarning = preparer.Cluster.OnDetail };
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
             Workload,
             cancellationToken
         );

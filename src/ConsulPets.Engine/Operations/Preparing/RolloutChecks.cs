@@ -40,7 +40,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private string[] InitImages =>
         [
             .. view
-                .Pets.Where(pod => view.UpdateOf(pod) is { Way: < ChangeWay.NewPod })
+                .Pets.Where(pod => view.UpdateOf(pod) is { Way: < UpdateMethod.NewPod })
                 .SelectMany(pod => inPlace.ChangeOf(pod).InitImages.Values)
                 .Distinct(),
         ];
@@ -151,7 +151,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
         if (check?.Built is { } buildDate && license is not null)
         {
-            preparer.Report(license.Finding(view.Workload, view.Set.Taken, buildDate), view.Workload);
+            preparer.Report(license.Finding(view.Workload, view.Set.ObservedAt, buildDate), view.Workload);
         }
 
         await versionChecker.ConfirmAsync(check?.Version, cancellationToken);
@@ -182,7 +182,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     // This refusal carries its cause, so the reader throws it.
     private async Task<RolloutFinding> CheckMergedClustersAsync(CancellationToken cancellationToken)
     {
-        await new MergeReader(cluster).RefuseAsync(view.Set, cancellationToken);
+        await new MergeReader(cluster).EnsureNotMergedAsync(view.Set, cancellationToken);
         return RolloutFinding.None;
     }
 
@@ -241,7 +241,12 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             ?? (await cluster.GetAsync(view.Workload, cancellationToken)).Template();
         DateTimeOffset? changedAt = await cluster.TryAsync(
             "cannot read the settings",
-            () => new ServerConfigMaps(cluster.Api).LastForeignChangeAsync(view.Workload, template, cancellationToken),
+            () =>
+                new ServerConfigMaps(cluster.Api).FindLastExternalChangeAsync(
+                    view.Workload,
+                    template,
+                    cancellationToken
+                ),
             ErrorId.KubernetesForbidden
         );
         var step = new ConsulPetStep(
@@ -275,7 +280,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     {
         bool isNeeded = subject.ChangesServers && !subject.Waivers.Trial && RolloutRules.StopsRunningServer(view);
         license = isNeeded ? await new LicenseReader(cluster, subject).ReadAsync(cancellationToken) : null;
-        return license?.Finding(view.Workload, view.Set.Taken) ?? RolloutFinding.None;
+        return license?.Finding(view.Workload, view.Set.ObservedAt) ?? RolloutFinding.None;
     }
 
     // A later check refuses a change that is not rolled out yet. That refusal is more useful than one about the

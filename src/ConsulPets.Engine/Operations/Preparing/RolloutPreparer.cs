@@ -26,7 +26,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         // short name.
         if (change.Image != workload.Image && ImageReference.AreSame(change.Image, workload.Image))
         {
-            IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+            IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
             bool hasImageProblem = pods.SelectMany(static pod => pod.Waiting)
                 .Any(static container => container.IsImageProblem);
             change = change with { RespellsImage = !request.InPlace || hasImageProblem };

@@ -71,7 +71,9 @@ internal sealed record RolloutSubject(
             MutatedTemplate = template?.Mutation?.TemplateHash,
             Image = template?.Image,
             HasGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
-            EmptiedBy = template is null ? null : EmptyingCommand.ContainerIn(template.Template.GetProperty("spec")),
+            EmptiedBy = template is null
+                ? null
+                : DataWipeDetector.FindWipingContainer(template.Template.GetProperty("spec")),
             OutdatedSettings = isExternalChange ? [.. outdatedPods.Select(static pod => pod.Uid)] : [],
         };
         inPlace.OutdatedSettings = operation.OutdatedSettings;
@@ -83,8 +85,8 @@ internal sealed record RolloutSubject(
                 return (Observation: observation, Decision: OperationPlanner.Decide(operation, observation));
             },
             static attempt =>
-                WaitRules.CanPassSoon(attempt.Decision.Refusal, attempt.Observation.Set)
-                || attempt.Observation.Data?.Waiting is not null,
+                WaitRules.IsTransientRefusal(attempt.Decision.Refusal, attempt.Observation.Set)
+                || attempt.Observation.Data?.WaitReason is not null,
             cancellationToken
         );
 
@@ -167,7 +169,7 @@ internal sealed record RolloutSubject(
         foreach (JsonElement pod in pods)
         {
             ServerSetup? settings = files.Loaded(pod);
-            if (settings is not null && SetupDifference.Between(settings, files.Present).Any())
+            if (settings is not null && SetupDifference.FindBetween(settings, files.Present).Any())
             {
                 loadedSettings.Add(pod.Name(), settings);
             }
@@ -193,7 +195,7 @@ internal sealed record RolloutSubject(
             async () =>
             {
                 JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
-                return await new GitOpsReader(cluster.Api).SettingsAsync(workloadJson, cancellationToken);
+                return await new GitOpsReader(cluster.Api).FindLastSettingsChangeAsync(workloadJson, cancellationToken);
             },
             ErrorId.KubernetesForbidden
         );
@@ -202,8 +204,8 @@ internal sealed record RolloutSubject(
             return (null, []);
         }
 
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
-        ObservedPod[] outdatedPods = [.. change.Outdated(pods)];
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
+        ObservedPod[] outdatedPods = [.. change.FindOutdatedPods(pods)];
         return (outdatedPods.Length == 0 ? null : change.ConfigMap, outdatedPods);
     }
 }

@@ -52,7 +52,7 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
         );
         foreach (JsonElement service in services)
         {
-            Dictionary<string, string> selector = ServiceSelectors.Normal(service);
+            Dictionary<string, string> selector = ServiceSelectors.GetNormal(service);
             string[] lostLabels = labels.In(selector);
             if (lostLabels.Length == 0)
             {

@@ -20,7 +20,7 @@ internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTempla
     {
         string? firstProblem = null;
         ClusterConnection recordingCluster = cluster with { OnDetail = text => firstProblem ??= text };
-        SnapshotContent? content = RollbackRules.NeedsRecords(change, set.LeaderName())
+        SnapshotContent? content = RollbackRules.NeedsRecords(change, set.FindLeaderName())
             ? await recordingCluster.TryAsync("Cannot read a snapshot", () =>
                 SnapshotTester.ReadAsync(
                     cluster.Agent(set.Workload, change.Servers[^1].Pod),

@@ -19,7 +19,8 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
     )
     {
         string image = subject.Template?.Image ?? workload.Image;
-        IReadOnlyList<ObservedPod> pods = set?.Pods ?? await cluster.Observer.PodsAsync(workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = set?.Pods
+            ?? await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         if (pods.Count > 0 && pods.All(pod => pod.Image == image))
         {
             return (null, RolloutFinding.None);
@@ -45,7 +46,7 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
 
         set ??= await cluster.Observer.ObserveAsync(
             workload,
-            new ConsulQuestions(ToleratesRefusal: true),
+            new ConsulReadOptions(ToleratesRefusal: true),
             cancellationToken
         );
         if (subject.Template is not { } template || VersionChange.Of(set, image, reported) is not { } change)

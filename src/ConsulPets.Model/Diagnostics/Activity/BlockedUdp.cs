@@ -24,9 +24,9 @@ internal static partial class BlockedUdp
             let match = FailedProbePattern().Match(line.Text)
             where
                 match.Success
-                && set.Taken - line.Time < Window
+                && set.ObservedAt - line.Time < Window
                 && !line.Component.EndsWith(".wan", StringComparison.Ordinal)
-            select (log.Pod, match.Groups["member"].Value, set.Taken - line.Time),
+            select (log.Pod, match.Groups["member"].Value, set.ObservedAt - line.Time),
         ];
         string[][] pairs =
         [
@@ -49,7 +49,7 @@ internal static partial class BlockedUdp
         // A member that receives no UDP gets no answers either, so it is a part of each pair.
         string[] members = [.. pairs.SelectMany(static pair => pair).Distinct().Order(PodNameComparer.Instance)];
         string[] membersInAllPairs = [.. members.Where(member => pairs.All(pair => pair.Contains(member)))];
-        int port = set.Servers.Max(static server => server.Number("SerfPortLAN")) ?? 8301;
+        int port = set.Servers.Max(static server => server.FindIntegerSetting("SerfPortLAN")) ?? 8301;
         string problem = membersInAllPairs is [var blockedMember]
             ? $"UDP is blocked between {blockedMember} and the other members"
             : $"UDP is blocked between {Phrases.List(members)}";

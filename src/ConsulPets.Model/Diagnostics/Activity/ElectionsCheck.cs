@@ -30,7 +30,7 @@ internal static class ElectionsCheck
         return canHaveEnoughTerms && !areAllStable;
 
         bool WasStableThroughout(ObservedServerHealth health) =>
-            health.StableSince is { } stableSince && set.Taken - stableSince > Window;
+            health.StableSince is { } stableSince && set.ObservedAt - stableSince > Window;
     }
 
     public static bool IsElectionLine(string line) =>
@@ -60,11 +60,11 @@ internal static class ElectionsCheck
         }
 
         string[] leaders = [.. losses.Select(static loss => loss.Leader).Distinct().Order(PodNameComparer.Instance)];
-        string minutes = Phrases.Count((int)Math.Ceiling((set.Taken - losses[0].Time).TotalMinutes), "minute");
+        string minutes = Phrases.Count((int)Math.Ceiling((set.ObservedAt - losses[0].Time).TotalMinutes), "minute");
         string detail =
             $"{Phrases.Count(losses.Length, "election")} in {minutes} without a restart, "
             + $"because the leader lost contact: {Phrases.List(leaders)}.";
-        if (set.Taken - losses[^1].Time > QuietPeriod)
+        if (set.ObservedAt - losses[^1].Time > QuietPeriod)
         {
             return CheckVerdict.Passed($"{detail} There was none in the last half hour.") with { IsNotable = true };
         }
@@ -111,7 +111,7 @@ internal static class ElectionsCheck
             string[] words = line.Text.Split('=', '"', ' ');
             foreach (ObservedPod pod in subject.Observation.Pods)
             {
-                ObservedPeer? peer = subject.Matcher.Peer(subject.Matcher.IdOf(pod));
+                ObservedPeer? peer = subject.Matcher.FindPeer(subject.Matcher.FindRaftId(pod));
                 if (peer is not null && words.Contains(peer.Address))
                 {
                     yield return new LostLeadership(pod.Name, line.Time);

@@ -44,6 +44,6 @@ internal sealed record ObservedPeering(string Id, string Name, string State, IRe
         }
 
         DateTimeOffset? lastHealthChange = set.Consul?.Health?.Max(static health => health.StableSince);
-        return lastHealthChange is not null && set.Taken - lastHealthChange.Value > ReconnectTimeout;
+        return lastHealthChange is not null && set.ObservedAt - lastHealthChange.Value > ReconnectTimeout;
     }
 }

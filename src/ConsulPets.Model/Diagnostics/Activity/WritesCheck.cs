@@ -16,7 +16,8 @@ internal static class WritesCheck
     // A disk that is slow below this rate does not recover with fewer writes.
     private const double HighRate = 50;
 
-    public static bool IsSlow(IEnumerable<ObservedLoad> loads) => FindLeader(loads) is { Writes.Commit: >= SlowCommit };
+    public static bool IsSlow(IEnumerable<ObservedLoad> loads) =>
+        FindLeader(loads) is { Writes.CommitMilliseconds: >= SlowCommit };
 
     public static ObservedLoad? FindLeader(IEnumerable<ObservedLoad> loads) =>
         loads.FirstOrDefault(static load => load.Log is not null);
@@ -38,7 +39,7 @@ internal static class WritesCheck
         return FindLeader(loads) switch
         {
             null => CheckVerdict.Skipped("Cannot read the Raft metrics of a leader."),
-            { Writes.Commit: null } => CheckVerdict.Passed("Nothing was written in the last ten seconds."),
+            { Writes.CommitMilliseconds: null } => CheckVerdict.Passed("Nothing was written in the last ten seconds."),
             var leader when IsSlow(loads) => CheckVerdict.Passed(
                 $"{DescribeMeasurements(subject, leader)} The next ten seconds did not confirm that."
             ) with
@@ -58,7 +59,7 @@ internal static class WritesCheck
         string measurements = DescribeMeasurements(subject, leader);
 
         // A write waits only for a majority, so a single slow follower does not explain it.
-        ObservedLoad[] slowServers = [.. loads.Where(static load => load.Writes.Disk is >= SlowDisk)];
+        ObservedLoad[] slowServers = [.. loads.Where(static load => load.Writes.DiskMilliseconds is >= SlowDisk)];
         if (!slowServers.Contains(leader) && slowServers.Length <= (loads.Count - 1) / 2)
         {
             string? networkAdvice = subject.Observation.Consul is { Peers.Count: > 1 }
@@ -82,7 +83,7 @@ internal static class WritesCheck
             remedy += " Until then, Move-ConsulLeader helps.";
         }
 
-        double? maxDiskTime = slowServers.Max(static load => load.Writes.Disk);
+        double? maxDiskTime = slowServers.Max(static load => load.Writes.DiskMilliseconds);
         string problem = Invariant(
             $"The disk of {Phrases.List(servers)} needs up to {maxDiskTime:0} ms to store an entry."
         );
@@ -94,8 +95,8 @@ internal static class WritesCheck
         ObservedWrites writes = leader.Writes;
         string measurements = string.Create(
             CultureInfo.InvariantCulture,
-            $"A write takes {writes.Commit:0} ms ({writes.Disk ?? 0:0} ms on the leader's disk), "
-                + $"at {leader.Log!.WritesPerSecond:0.#} a second."
+            $"A write takes {writes.CommitMilliseconds:0} ms ({writes.DiskMilliseconds ?? 0:0} ms on the "
+                + $"leader's disk), at {leader.Log!.WritesPerSecond:0.#} a second."
         );
         if (subject.Surroundings.Deep is not { } deepObservation || !HasFrequentKind(leader))
         {

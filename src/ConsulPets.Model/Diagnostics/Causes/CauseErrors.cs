@@ -46,7 +46,7 @@ internal static class CauseErrors
             cause = cause with { Fix = null };
         }
 
-        Advice advice = cause.AdviceFor(set.Workload);
+        Advice advice = cause.CreateAdvice(set.Workload);
         if (advice.Text.Length == 0)
         {
             advice = error.Advice;

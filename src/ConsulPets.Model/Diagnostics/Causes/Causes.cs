@@ -6,7 +6,7 @@ internal static class Causes
     // The first rule that applies decides, so a rule comes before those for its symptoms.
     private static readonly Func<Clues, Cause?>[] Rules =
     [
-        static clues => MergedClusters.Of(clues.Workload, clues.Evidence.Catalogs),
+        static clues => MergedClusters.FindCause(clues.Workload, clues.Evidence.Catalogs),
         static clues => ConsulCauses.FindLeaderLoss(clues, LeaderLoss.TwoClusters, CauseKind.TwoClusters),
         ConsulCauses.FindDuplicateName,
         ConsulCauses.FindDuplicateId,
@@ -66,7 +66,9 @@ internal static class Causes
         return set.Pods.Any(clues.IsUnhealthy);
 
         bool WasRecentlyKilled(ObservedPod pod) =>
-            pod.Containers.Any(container => container.WasKilledAfter(set.Taken - ContainerCauses.OomKillWindow));
+            pod.Containers.Any(container =>
+                container.WasOomKilledAfter(set.ObservedAt - ContainerCauses.OomKillWindow)
+            );
     }
 
     /// <summary>Returns whether a server runs, but is not alive in a gossip pool with others.</summary>
@@ -78,7 +80,7 @@ internal static class Causes
         }
 
         IReadOnlyList<ObservedMember> members = set.Consul.Members;
-        bool isAlive = ServerMatcher.MemberFor(pod, members) is { Status: ConsulMemberStatus.Alive };
+        bool isAlive = ServerMatcher.MatchMember(pod, members) is { Status: ConsulMemberStatus.Alive };
         return !isAlive || members.Count(static member => member.Status == ConsulMemberStatus.Alive) == 1;
     }
 
@@ -88,14 +90,14 @@ internal static class Causes
     /// </returns>
     public static Cause? Find(PetSetObservation set, Evidence evidence)
     {
-        if (set.Workload is { Repaired: not null } or { Deleting: true })
+        if (set.Workload is { RepairSurvivor: not null } or { Deleting: true })
         {
             return null;
         }
 
         // If a scale-down has removed voters, the remaining servers show only symptoms.
         var clues = new Clues(set, evidence);
-        if (LeaderDiagnosis.Of(set)?.Fix is Suggestion.Resize)
+        if (LeaderDiagnosis.Diagnose(set)?.Fix is Suggestion.Resize)
         {
             return set.Workload.HasOperation
                 ? null

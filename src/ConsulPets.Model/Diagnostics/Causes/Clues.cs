@@ -19,7 +19,7 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
     /// <summary>
     /// The time of the observation. A cause that uses it as its occurrence counts as repeated in each diagnosis.
     /// </summary>
-    public DateTimeOffset Now => set.Taken;
+    public DateTimeOffset Now => set.ObservedAt;
 
     /// <summary>Whether a volume is being expanded.</summary>
     public bool IsVolumeExpanding => set.Claims.Any(static claim => claim.IsGrowing);
@@ -32,7 +32,7 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
     public static string FormatNames(IEnumerable<ObservedPod> pods) => Phrases.List(GetNames(pods));
 
     public bool IsAtLeastAMinuteAgo(DateTimeOffset? time) =>
-        time is not null && set.Taken - time.Value >= LeaderDiagnosis.LongestElection;
+        time is not null && set.ObservedAt - time.Value >= LeaderDiagnosis.MaxElectionTime;
 
     public LogTail GetLog(ObservedPod pod, string? container = null)
     {
@@ -68,9 +68,9 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
     public ObservedPod[] GetHealthyPods(Cause cause) =>
         [.. set.Pods.Where(pod => HasLeader && pod.Ready && !IsUnhealthy(pod) && !cause.Servers.Contains(pod.Name))];
 
-    public ObservedMember? FindMember(ObservedPod pod) => matcher.Member(pod);
+    public ObservedMember? FindMember(ObservedPod pod) => matcher.FindMember(pod);
 
-    public ObservedServerHealth? FindHealth(ObservedPod pod) => matcher.Health(matcher.IdOf(pod));
+    public ObservedServerHealth? FindHealth(ObservedPod pod) => matcher.FindHealth(matcher.FindRaftId(pod));
 
     /// <summary>Returns what a server reports about itself. Null if it did not respond.</summary>
     public ObservedServer? FindServer(ObservedPod pod) => set.Servers.FirstOrDefault(server => server.Pod == pod.Name);
@@ -90,7 +90,7 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
         {
             bool hasJustRecovered =
                 FindHealth(pod) is { Healthy: true, StableSince: { } healthySince }
-                && set.Taken - healthySince < MaxProbePeriod;
+                && set.ObservedAt - healthySince < MaxProbePeriod;
             return IsAtLeastAMinuteAgo(pod.ReadyChanged) && !hasJustRecovered;
         }
 

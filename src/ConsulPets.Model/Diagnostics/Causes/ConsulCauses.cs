@@ -8,7 +8,7 @@ internal static class ConsulCauses
     // Just after a start, some servers have no data or no connection yet.
     public static Cause? FindLeaderLoss(Clues clues, LeaderLoss loss, CauseKind kind)
     {
-        if (LeaderDiagnosis.Of(clues.Set) is not { } diagnosis || diagnosis.Loss != loss)
+        if (LeaderDiagnosis.Diagnose(clues.Set) is not { } diagnosis || diagnosis.Loss != loss)
         {
             return null;
         }
@@ -31,7 +31,7 @@ internal static class ConsulCauses
     /// <summary>A server that has joined itself counts that as a success, and does not try again.</summary>
     public static Cause? FindNeverConnectedServers(Clues clues)
     {
-        if (!LeaderDiagnosis.HasLasted(clues.Set) || !BootstrapRules.CanBeConnected(clues.Set))
+        if (!LeaderDiagnosis.IsElectionOverdue(clues.Set) || !BootstrapRules.CanBeConnected(clues.Set))
         {
             return null;
         }
@@ -51,7 +51,7 @@ internal static class ConsulCauses
     {
         // Servers that are meant to join another cluster must not start their own.
         if (
-            !LeaderDiagnosis.HasLasted(clues.Set)
+            !LeaderDiagnosis.IsElectionOverdue(clues.Set)
             || !BootstrapRules.HasNothingToLose(clues.Set)
             || !BootstrapRules.JoinsOnlyItself(clues.Set)
         )
@@ -186,7 +186,7 @@ internal static class ConsulCauses
 
         string detail = $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.";
         Suggestion fix =
-            clues.Workload.Operation is { } state && state.Run == pod.Restarted!.Run
+            clues.Workload.Operation is { } state && state.Run == pod.LastInPlaceRestart!.Run
                 ? OperationContinuation.Continuation(clues.Workload, state)
                 : new Suggestion.Restart([pod.Name]);
         return new Cause(CauseKind.ShutdownHangs, "Pods", detail, [pod.Name])
@@ -247,7 +247,7 @@ internal static class ConsulCauses
 
     public static Cause? FindExpiredCertificate(Clues clues)
     {
-        if (!clues.Evidence.Certificates.Any(certificate => certificate.NotAfter <= clues.Set.Taken))
+        if (!clues.Evidence.Certificates.Any(certificate => certificate.NotAfter <= clues.Set.ObservedAt))
         {
             return null;
         }

@@ -12,7 +12,7 @@ internal static partial class ContainerCauses
 
     public static Cause? FindOutOfMemory(Clues clues)
     {
-        bool isStable = WaitRules.Judge(WaitCondition.Stable, clues.Set).IsMet;
+        bool isStable = WaitRules.Evaluate(WaitCondition.Stable, clues.Set).IsMet;
         PodContainer[] kills = FindContainers(clues, WasKilled);
         if (kills.Length == 0)
         {
@@ -60,12 +60,12 @@ internal static partial class ContainerCauses
         {
             if (!isStable)
             {
-                return container.WasKilledAfter(clues.Now - MaxBackOff);
+                return container.WasOomKilledAfter(clues.Now - MaxBackOff);
             }
 
             // An earlier kill of Consul explains no other problem, so it counts only for a set that is stable again.
             return container.Name == pod.Container
-                && container.WasKilledAfter(clues.Now - OomKillWindow)
+                && container.WasOomKilledAfter(clues.Now - OomKillWindow)
                 && !WasResizedAfterExit(pod, container);
         }
     }

@@ -63,7 +63,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
 
     private static DateTimeOffset GetLastStartTime(ObservedPod pod) =>
         pod.RunningSince
-        ?? pod.Containers.Select(static container => container.End?.Finished - container.End?.Ran).Max()
+        ?? pod.Containers.Select(static container => container.End?.Finished - container.End?.RunTime).Max()
         ?? pod.Created;
 
     private static string DescribeAuthor(ObservedChange change) =>
@@ -256,7 +256,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
         {
             Remedy = reason + remedy + restartWarning,
             Fix = step ?? cause.Fix as Suggestion.Show,
-            NeedsOwner = true,
+            NeedsRevertAtSource = true,
         };
     }
 
@@ -280,7 +280,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
             : explainedCause with
             {
                 Remedy = $"{cause.Remedy} If the change was a mistake, {revertAdvice}.",
-                NeedsOwner = true,
+                NeedsRevertAtSource = true,
             };
     }
 
@@ -296,7 +296,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
 
         if (suspects.Any(static change => change.IsByHelm))
         {
-            string? partitionAdvice = clues.Workload.IsOfChart ? " and with server.updatePartition=99" : null;
+            string? partitionAdvice = clues.Workload.IsFromChart ? " and with server.updatePartition=99" : null;
             int? previousRevision = (int?)
                 suspects.Where(static change => change.IsByHelm).Min(static change => change.PreviousRevision);
             string firstStep = previousRevision is null

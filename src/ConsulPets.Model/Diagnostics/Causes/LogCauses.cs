@@ -84,7 +84,7 @@ internal static class LogCauses
         string proof =
             knownLine.ComparedSetting == ServerComparison.GossipKey
                 ? "A comparison of the keyrings confirms this."
-                : $"{pods[0].Name} reports that its {difference.Contrast()}.";
+                : $"{pods[0].Name} reports that its {difference.DescribeDeviation()}.";
         return CreateCause(clues, knownLine, pods, proof) with { Occurrence = clues.Now };
     }
 

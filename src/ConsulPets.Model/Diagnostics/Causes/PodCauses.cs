@@ -43,7 +43,7 @@ internal static partial class PodCauses
 
         // An update needs a leader, so a set that has never worked must be created again.
         bool canCreateAgain =
-            workload is { IsOurs: true, Tool: null }
+            workload is { IsCreatedByModule: true, Tool: null }
             && (clues.Set.Pods.Count == 0 || BootstrapRules.HasNothingToLose(clues.Set));
         string reason = rejection.Message.Split(" error: ", 2)[^1];
         string kind = workload.Kind.ToString().ToLowerInvariant();
@@ -204,7 +204,7 @@ internal static partial class PodCauses
     /// because waiting does not resolve it.
     /// </summary>
     public static bool IsOverdue(Clues clues, ObservedPod pod) =>
-        clues.Set.Taken - pod.Created >= MaxProvisioningTime
+        clues.Set.ObservedAt - pod.Created >= MaxProvisioningTime
         || VolumeConflictPattern().IsMatch(pod.PhaseDetail ?? string.Empty);
 
     private static string QuoteEvent(ObservedWarning? warning) =>

@@ -11,7 +11,9 @@ internal static class Progress
     /// </param>
     public static string? DescribeLatest(PetSetObservation set, bool includeConsul = true)
     {
-        ObservedPod? stoppingPod = set.Pods.FirstOrDefault(pod => pod.Deleting && !IsDeletionOverdue(pod, set.Taken));
+        ObservedPod? stoppingPod = set.Pods.FirstOrDefault(pod =>
+            pod.Deleting && !IsDeletionOverdue(pod, set.ObservedAt)
+        );
         if (stoppingPod is not null)
         {
             return $"{stoppingPod.Name} is stopping.";
@@ -19,20 +21,20 @@ internal static class Progress
 
         (DateTimeOffset? time, string description) = ListProgressEvents(set, includeConsul)
             .MaxBy(static progress => progress.Time);
-        if (set.Taken - time is { } age && age < PetSetHealth.LongestStart)
+        if (set.ObservedAt - time is { } age && age < PetSetHealth.MaxStartTime)
         {
             return $"{description} {FormatAge(age)}.";
         }
 
-        if (set.Workload is { ControllerIsCurrent: false, Changed: null })
+        if (set.Workload is { ControllerIsCurrent: false, ChangedAt: null })
         {
             return "The specification has just changed.";
         }
 
         bool isElecting =
             set.Consul is { HasLeader: false }
-            && !LeaderDiagnosis.HasLasted(set)
-            && LeaderDiagnosis.Of(set)?.Loss is null or LeaderLoss.Election;
+            && !LeaderDiagnosis.IsElectionOverdue(set)
+            && LeaderDiagnosis.Diagnose(set)?.Loss is null or LeaderLoss.Election;
         return includeConsul && isElecting ? "The servers had a leader less than a minute ago." : null;
     }
 
@@ -47,7 +49,7 @@ internal static class Progress
         };
 
     private static bool IsDeletionOverdue(ObservedPod pod, DateTimeOffset now) =>
-        pod.DeletionDue is { } dueTime && now - dueTime >= LeaderDiagnosis.LongestElection;
+        pod.DeletionDue is { } dueTime && now - dueTime >= LeaderDiagnosis.MaxElectionTime;
 
     private static IEnumerable<(DateTimeOffset? Time, string Description)> ListProgressEvents(
         PetSetObservation set,
@@ -55,17 +57,17 @@ internal static class Progress
     )
     {
         var matcher = new ServerMatcher(set);
-        yield return (set.Workload.Changed ?? set.Workload.Created, "The specification changed");
+        yield return (set.Workload.ChangedAt ?? set.Workload.Created, "The specification changed");
         foreach (ObservedPod pod in set.Pods)
         {
             yield return (pod.Created, $"The Pod {pod.Name} was created");
-            yield return (pod.Restarted?.Time, $"{pod.Name} restarted");
+            yield return (pod.LastInPlaceRestart?.Time, $"{pod.Name} restarted");
             yield return (pod.RunningSince, $"{pod.Name} started");
             if (includeConsul)
             {
                 yield return (pod.Ready ? pod.ReadyChanged : null, $"{pod.Name} became ready");
                 yield return (
-                    matcher.Health(matcher.IdOf(pod)) is { Healthy: true } health ? health.StableSince : null,
+                    matcher.FindHealth(matcher.FindRaftId(pod)) is { Healthy: true } health ? health.StableSince : null,
                     $"{pod.Name} became healthy"
                 );
             }

@@ -163,7 +163,8 @@ internal static partial class RaftCauses
         ConnectionErrorPattern().Matches(line.Text).Any(error => error.Groups["to"].Value == address);
 
     private static bool IsRecovering(Clues clues, ObservedPod pod) =>
-        clues.IsUnhealthy(pod) && clues.FindServer(pod) is { Leader: not null, SinceLeader.TotalSeconds: < 5 };
+        clues.IsUnhealthy(pod)
+        && clues.FindServer(pod) is { Leader: not null, TimeSinceLeaderContact.TotalSeconds: < 5 };
 
     // dial tcp 10.244.3.2:0->10.244.2.2:8300: connect: connection refused
     [GeneratedRegex(

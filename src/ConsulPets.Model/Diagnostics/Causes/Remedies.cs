@@ -10,7 +10,7 @@ internal static class Remedies
     {
         ObservedPod pod = pods[0];
         IReadOnlyList<string> serversInReset = clues.Workload.Operation
-            is { Kind: OperationKind.Reset, Pets: { } servers }
+            is { Kind: OperationKind.Reset, NamedServers: { } servers }
             ? servers
             : [];
         if (serversInReset.Contains(pod.Name) && clues.HasLeader)
@@ -155,7 +155,7 @@ internal static class Remedies
     {
         bool areDisconnected =
             MemberChecks.CheckIsolatedServers(clues.Set) is not null
-            || LeaderDiagnosis.Of(clues.Set) is { Loss: LeaderLoss.NotJoined }
+            || LeaderDiagnosis.Diagnose(clues.Set) is { Loss: LeaderLoss.NotJoined }
             || BootstrapRules.CanBeConnected(clues.Set);
         return areDisconnected ? new Suggestion.Repair() : null;
     }

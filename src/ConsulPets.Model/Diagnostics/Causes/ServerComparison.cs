@@ -93,7 +93,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             ),
             (
                 new("number of live servers in gossip"),
-                server?.Alive is null ? null : $"{server.Members.Count(IsLiveServer)}"
+                server?.AliveMemberIds is null ? null : $"{server.Members.Count(IsLiveServer)}"
             ),
             .. from setting in server?.Settings ?? new Dictionary<string, string>()
             where setting.Key is not ("Datacenter" or "Version")
@@ -148,7 +148,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             + $"{string.Join(", ", descriptions.Take(MaxDifferences))}{omittedNote}.";
 
         static string Describe(SetupDifference difference) =>
-            difference.Key == Template ? "it has another Pod template" : $"its {difference.Contrast()}";
+            difference.Key == Template ? "it has another Pod template" : $"its {difference.DescribeDeviation()}";
     }
 
     private string? DescribeLag() =>

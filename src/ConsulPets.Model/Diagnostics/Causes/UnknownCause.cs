@@ -23,10 +23,10 @@ internal static class UnknownCause
         string problem = $"{Clues.FormatNames(pods)} {verb} not been healthy {UnknownSuffix}";
         (string check, string detail) = clues.Set switch
         {
-            _ when !firstPod.Running => ("Pods", $"{problem} {PetSetHealth.NotReady(firstPod)}."),
+            _ when !firstPod.Running => ("Pods", $"{problem} {PetSetHealth.DescribeUnreadyPod(firstPod)}."),
             { Consul: null, ConsulRefusal: null } => ("Consul", DescribeNoResponse(clues)),
             { Consul.HasLeader: false } => ("Leader", DescribeNoLeader(clues)),
-            { Consul: { Peers: not null } consul } when !consul.HasItsRole(clues.FindMember(firstPod)?.NodeId) => (
+            { Consul: { Peers: not null } consul } when !consul.HasExpectedRole(clues.FindMember(firstPod)?.NodeId) => (
                 "Voters",
                 $"{problem} {firstPod.Name} is not a voter."
             ),
@@ -50,7 +50,7 @@ internal static class UnknownCause
 
         if (
             clues.Set.Pods.Count < workload.Replicas
-            && clues.IsAtLeastAMinuteAgo(workload.Changed ?? workload.Created)
+            && clues.IsAtLeastAMinuteAgo(workload.ChangedAt ?? workload.Created)
             && !WasPodJustDeleted(clues)
         )
         {
@@ -115,7 +115,7 @@ internal static class UnknownCause
     {
         if (!BootstrapRules.HasNothingToLose(clues.Set))
         {
-            string? voterNote = LeaderDiagnosis.Of(clues.Set) is { Loss: LeaderLoss.ServersCanReturn } diagnosis
+            string? voterNote = LeaderDiagnosis.Diagnose(clues.Set) is { Loss: LeaderLoss.ServersCanReturn } diagnosis
                 ? $" {diagnosis.Detail}"
                 : null;
             return $"The elections have failed {UnknownSuffix}{voterNote}";
@@ -148,7 +148,7 @@ internal static class UnknownCause
     // Returns whether a server has had enough time, and still does not run or gets no vote.
     private static bool IsStuck(Clues clues, ObservedPod pod)
     {
-        if (pod.Deleting || clues.Now - (pod.RunningSince ?? pod.Started) < PetSetHealth.LongestStart)
+        if (pod.Deleting || clues.Now - (pod.RunningSince ?? pod.Started) < PetSetHealth.MaxStartTime)
         {
             return false;
         }
@@ -164,7 +164,7 @@ internal static class UnknownCause
         }
 
         bool lacksVote =
-            clues.Set.Consul is { HasLeader: true, Peers: not null } consul && !consul.HasItsRole(health.Id);
-        return lacksVote && clues.Now - healthySince >= PetSetHealth.LongestStart;
+            clues.Set.Consul is { HasLeader: true, Peers: not null } consul && !consul.HasExpectedRole(health.Id);
+        return lacksVote && clues.Now - healthySince >= PetSetHealth.MaxStartTime;
     }
 }

@@ -22,7 +22,7 @@ internal static class BackupChecks
             return CheckVerdict.Skipped("Scheduled backups are not enabled. You can use Enable-ConsulBackup.");
         }
 
-        string newestBackup = backups.DescribeNewest(subject.Observation.Taken);
+        string newestBackup = backups.DescribeNewest(subject.Observation.ObservedAt);
         if (backups.Schedule.IsDisabled)
         {
             return CheckVerdict.Skipped($"Scheduled backups are disabled. {newestBackup}");
@@ -91,7 +91,7 @@ internal static class BackupChecks
             );
         }
 
-        if (backups.LacksResult(subject.Observation.Taken))
+        if (backups.LacksResult(subject.Observation.ObservedAt))
         {
             // Kubernetes deletes the Pod of a run that exceeds its deadline.
             bool hasSucceeded =

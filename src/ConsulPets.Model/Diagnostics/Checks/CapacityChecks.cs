@@ -91,11 +91,11 @@ internal static class CapacityChecks
         // A high peak alone can be garbage in the heap, and much reserved memory alone can be from the past.
         ObservedLoad[] serversAtRisk =
         [
-            .. loads.Where(load => FindLimit(load) is { } limit && limit.Peak(load.Heap) > limit.Bytes),
+            .. loads.Where(load => FindLimit(load) is { } limit && limit.EstimatePeak(load.Heap) > limit.Bytes),
         ];
         ObservedLoad[] serversNearLimit =
         [
-            .. serversAtRisk.Where(load => load.Reserved >= MemoryLimit.Near * FindLimit(load)!.Bytes),
+            .. serversAtRisk.Where(load => load.Reserved >= MemoryLimit.NearLimitRatio * FindLimit(load)!.Bytes),
         ];
         ObservedLoad worstServer = FindLargestHeap(serversNearLimit)
             ?? FindLargestHeap(serversAtRisk)
@@ -133,7 +133,7 @@ internal static class CapacityChecks
         MemoryLimit? FindLimit(ObservedLoad load)
         {
             ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(pod => pod.Name == load.Pod);
-            if (pod?.MemoryLimit?.With(load.Start) is { } podLimit)
+            if (pod?.MemoryLimit?.WithSoftLimit(load.Start) is { } podLimit)
             {
                 return podLimit;
             }

@@ -31,7 +31,7 @@ internal static class CertificateChecks
     {
         var fix = new Suggestion.Configure($"Update-ConsulServerCertificate {set.Workload.Name}");
         CheckVerdict verdict = CheckExpiry(
-            set.Taken,
+            set.ObservedAt,
             certificates,
             static owners => $"The certificate of {Phrases.List(owners)}",
             fix
@@ -68,7 +68,7 @@ internal static class CertificateChecks
 
         var fix = new Suggestion.Configure($"Update-ConsulCA {subject.Name}");
         CheckVerdict verdict = CheckExpiry(
-            subject.Observation.Taken,
+            subject.Observation.ObservedAt,
             certificates.Value!,
             static _ => "The CA certificate",
             fix
@@ -103,7 +103,7 @@ internal static class CertificateChecks
         IReadOnlyList<ObservedCertificate> caCertificates = subject.Surroundings.CACertificates.Value ?? [];
         return caCertificates.Count > 0 && caCertificates.All(IsExpired) ? CheckCA(subject) : null;
 
-        bool IsExpired(ObservedCertificate certificate) => certificate.NotAfter <= subject.Observation.Taken;
+        bool IsExpired(ObservedCertificate certificate) => certificate.NotAfter <= subject.Observation.ObservedAt;
     }
 
     private static CheckVerdict? CheckReadable(
@@ -138,7 +138,7 @@ internal static class CertificateChecks
         string[] expiringOwners =
         [
             .. certificates
-                .Where(certificate => certificate.NotAfter < now + ObservedCertificate.Notice)
+                .Where(certificate => certificate.NotAfter < now + ObservedCertificate.ExpiryWarningPeriod)
                 .Select(static certificate => certificate.Owner),
         ];
         string date = FormattableString.Invariant($"{earliestExpiry.UtcDateTime:yyyy-MM-dd}");

@@ -24,7 +24,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public IReadOnlyList<StalePet> StaleEntries { get; } = StaleRules.Find(observation);
 
     /// <summary>Why there is no leader. Null if there is one, or if the reason is unknown.</summary>
-    public LeaderDiagnosis? Diagnosis { get; } = LeaderDiagnosis.Of(observation);
+    public LeaderDiagnosis? Diagnosis { get; } = LeaderDiagnosis.Diagnose(observation);
 
     /// <summary>The servers that run, but are not connected to the others.</summary>
     public IReadOnlyList<ObservedServer> IsolatedServers { get; } = GossipRejoin.Alone(observation);
@@ -45,7 +45,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// </summary>
     public bool IsIsolated(ObservedPod pod) => IsolatedServers.Any(server => server.Pod == pod.Name);
 
-    public bool IsStarting(ObservedPod pod) => Observation.Taken - pod.Started < PetSetHealth.LongestStart;
+    public bool IsStarting(ObservedPod pod) => Observation.ObservedAt - pod.Started < PetSetHealth.MaxStartTime;
 
     public bool HasLeader => Observation.Consul is { HasLeader: true };
 
@@ -53,7 +53,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public Suggestion? SuggestWait()
     {
         WaitCondition condition = PetSetHealth.IsUpdating(Observation) ? WaitCondition.Updated : WaitCondition.Stable;
-        if (HasFailedPod || LeaderDiagnosis.HasLasted(Observation))
+        if (HasFailedPod || LeaderDiagnosis.IsElectionOverdue(Observation))
         {
             return null;
         }
@@ -148,7 +148,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
         }
 
         int otherHealthyVoters = peers.Count(peer =>
-            peer.IsVoter && peer.Id != Matcher.IdOf(pod) && consul.IsHealthy(peer.Id)
+            peer.IsVoter && peer.Id != Matcher.FindRaftId(pod) && consul.IsHealthy(peer.Id)
         );
         return otherHealthyVoters >= quorum.Required;
     }

@@ -26,7 +26,7 @@ internal static class ConsulChecks
             );
         }
 
-        if (WithheldToken.Of(observation) is { } withheldToken)
+        if (WithheldToken.FindExplanation(observation) is { } withheldToken)
         {
             return CheckVerdict.Unknown($"Cannot read Consul's state. {withheldToken}", subject.RetryWithToken);
         }
@@ -110,7 +110,7 @@ internal static class ConsulChecks
 
         if (consul.HasLeader)
         {
-            return CheckVerdict.Passed($"{observation.LeaderName() ?? consul.LeaderAddress} is the leader.");
+            return CheckVerdict.Passed($"{observation.FindLeaderName() ?? consul.LeaderAddress} is the leader.");
         }
 
         if (BootstrapRules.HasNothingToLose(observation))
@@ -186,7 +186,10 @@ internal static class ConsulChecks
 
         ObservedConsul consul = subject.Observation.Consul!;
         IReadOnlyList<ObservedPod> pods = subject.Observation.Pods;
-        ObservedPod[] podsWithoutVote = [.. pods.Where(pod => !consul.HasItsRole(subject.Matcher.IdOf(pod)))];
+        ObservedPod[] podsWithoutVote =
+        [
+            .. pods.Where(pod => !consul.HasExpectedRole(subject.Matcher.FindRaftId(pod))),
+        ];
         if (podsWithoutVote.Length > 0)
         {
             return ReportMissingVotes(subject, podsWithoutVote);
@@ -198,14 +201,14 @@ internal static class ConsulChecks
         }
 
         IEnumerable<ObservedPeer> relevantPeers = consul.Peers!.Where(peer =>
-            peer.IsVoter || pods.Any(pod => subject.Matcher.IdOf(pod) == peer.Id)
+            peer.IsVoter || pods.Any(pod => subject.Matcher.FindRaftId(pod) == peer.Id)
         );
         ObservedPeer[] unhealthyPeers = [.. relevantPeers.Where(peer => !consul.IsHealthy(peer.Id))];
         if (unhealthyPeers.Length > 0)
         {
             string[] names = [.. unhealthyPeers.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
             ObservedPod? pod = pods.FirstOrDefault(pod =>
-                unhealthyPeers.Contains(subject.Matcher.Peer(subject.Matcher.IdOf(pod)))
+                unhealthyPeers.Contains(subject.Matcher.FindPeer(subject.Matcher.FindRaftId(pod)))
             );
             return CheckVerdict.Failed(
                 $"Not healthy: {Phrases.List(names)}.",

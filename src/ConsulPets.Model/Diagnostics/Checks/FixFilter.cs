@@ -33,7 +33,7 @@ internal sealed class FixFilter(CheckSubject subject)
         }
 
         // An unfinished restore blocks no operation, and can need the servers that an operation starts.
-        bool isRestore = set.Workload is { Restore: not null, Repaired: null, HasOperation: false };
+        bool isRestore = set.Workload is { Restore: not null, RepairSurvivor: null, HasOperation: false };
         bool reportsOperation = checkName == "Operation" && verdict.Result != CheckResult.Passed && !isRestore;
         if (reportsOperation || verdict.Fix is { IsOperation: true })
         {
@@ -62,8 +62,8 @@ internal sealed class FixFilter(CheckSubject subject)
         bool isExplained = cause switch
         {
             { HasTwoClusters: true } => true,
-            { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { MakesChanges: true } } => false,
-            _ when checkName == "Operation" => cause.NeedsOwner || cause.Fix is not (null or Suggestion.Show),
+            { Kind: CauseKind.NotKnown, NeedsRevertAtSource: false, Fix: not { MakesChanges: true } } => false,
+            _ when checkName == "Operation" => cause.NeedsRevertAtSource || cause.Fix is not (null or Suggestion.Show),
             _ => isSymptom && concernsSameServers,
         };
         return isExplained ? Withhold(verdict, $"the cause {cause.Kind} comes first") : null;

@@ -61,7 +61,9 @@ internal static class MemberChecks
         }
 
         string reporter =
-            subject.Matcher.Member(pod)!.Status == ConsulMemberStatus.Leaving ? set.Consul!.AnsweredBy : "the leader";
+            subject.Matcher.FindMember(pod)!.Status == ConsulMemberStatus.Leaving
+                ? set.Consul!.AnsweredBy
+                : "the leader";
         return CheckVerdict.Failed(
             $"{pod.Name} runs, but {reporter} reports it as leaving.",
             subject.SuggestRecovery(pod),
@@ -74,7 +76,7 @@ internal static class MemberChecks
         ObservedPod[] missingPods =
         [
             .. subject.Observation.Pods.Where(pod =>
-                pod.Running && subject.Matcher.Member(pod) is not { Status: ConsulMemberStatus.Alive }
+                pod.Running && subject.Matcher.FindMember(pod) is not { Status: ConsulMemberStatus.Alive }
             ),
         ];
         if (missingPods.Length == 0)
@@ -144,7 +146,7 @@ internal static class MemberChecks
 
         string[] names = [.. isolatedServers.Select(static server => server.Pod)];
         string cause =
-            firstServer.Joins is [var joinAddress] && joinAddress.Split('.', ':')[0] != set.Workload.ServiceName
+            firstServer.JoinAddresses is [var joinAddress] && joinAddress.Split('.', ':')[0] != set.Workload.ServiceName
                 ? $" When it starts, {firstServer.Pod} joins only '{joinAddress}'. "
                     + "Set 'retry_join' to the name of the Service."
                 : string.Empty;
@@ -158,7 +160,7 @@ internal static class MemberChecks
         bool HadTimeToJoin(ObservedServer server)
         {
             ObservedPod pod = set.Pods.First(pod => pod.Name == server.Pod);
-            return set.Taken - pod.Started >= PetSetHealth.LongestStart;
+            return set.ObservedAt - pod.Started >= PetSetHealth.MaxStartTime;
         }
     }
 
@@ -310,7 +312,7 @@ internal static class MemberChecks
     private static Suggestion? SuggestFixForFailedMember(CheckSubject subject, ObservedMember member)
     {
         ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(pod =>
-            subject.Matcher.Member(pod)?.Name == member.Name || pod.Name == member.Name
+            subject.Matcher.FindMember(pod)?.Name == member.Name || pod.Name == member.Name
         );
         if (pod is not null)
         {
@@ -318,7 +320,9 @@ internal static class MemberChecks
         }
 
         // A server outside the set can return. Only its owner knows.
-        return PodNaming.ParseOrdinal(member.Name, subject.Name) is { } ordinal && subject.Workload.Wants(ordinal)
+        return
+            PodNaming.ParseOrdinal(member.Name, subject.Name) is { } ordinal
+            && subject.Workload.IncludesOrdinal(ordinal)
             ? subject.SuggestWait()
             : SuggestShowMembers(subject, [member]);
     }

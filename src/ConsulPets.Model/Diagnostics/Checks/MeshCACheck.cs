@@ -26,7 +26,7 @@ internal static class MeshCACheck
         const string RootAdvice =
             "Consul never renews a root certificate. "
             + "Rotate it with 'consul connect ca set-config' and a new key or root.";
-        DateTimeOffset now = subject.Observation.Taken;
+        DateTimeOffset now = subject.Observation.ObservedAt;
         List<CheckVerdict> verdicts = [CheckExpiry("root", ca.Root, RootAdvice, now)];
 
         // After a rotation, the list also has the new root, signed by the previous one. That copy lasts a week, and is

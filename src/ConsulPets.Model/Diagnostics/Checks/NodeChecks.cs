@@ -4,7 +4,7 @@ namespace ConsulPets.Diagnostics;
 
 internal static class NodeChecks
 {
-    private const string Hostname = PlacementRules.Hostname;
+    private const string Hostname = PlacementRules.HostnameLabel;
 
     public static CheckVerdict CheckNodes(CheckSubject subject)
     {
@@ -16,9 +16,9 @@ internal static class NodeChecks
 
         // New sets prefer zones also in a cluster that has none.
         ObservedPlacement placement = subject.Surroundings.Placement;
-        if (subject.Workload.IsOurs)
+        if (subject.Workload.IsCreatedByModule)
         {
-            var defaultZoneRule = new SpreadingRule(SpreadingForm.Preferred, PlacementRules.Zone);
+            var defaultZoneRule = new SpreadingRule(SpreadingForm.Preferred, PlacementRules.ZoneLabel);
             placement = placement with { Rules = [.. placement.Rules.Where(rule => rule != defaultZoneRule)] };
         }
         if (subject.Surroundings.Nodes.Value is not { } nodes)
@@ -36,14 +36,14 @@ internal static class NodeChecks
                 : subject.ReportUnreadable("the nodes", subject.Surroundings.Nodes.Failure);
         }
 
-        ObservedNode[] suitableNodes = [.. nodes.Where(node => PlacementRules.Suits(node, placement))];
-        ObservedNode[] availableNodes = [.. suitableNodes.Where(node => PlacementRules.IsOpen(node, placement))];
+        ObservedNode[] suitableNodes = [.. nodes.Where(node => PlacementRules.MatchesNode(node, placement))];
+        ObservedNode[] availableNodes = [.. suitableNodes.Where(node => PlacementRules.CanScheduleOn(node, placement))];
         IEnumerable<SpreadingRule> rules = placement
             .Rules.DefaultIfEmpty(new SpreadingRule(SpreadingForm.Preferred, Hostname))
             .OrderBy(static rule => rule.Form);
         foreach (SpreadingRule rule in rules)
         {
-            int domainCount = PlacementRules.Places(rule, availableNodes);
+            int domainCount = PlacementRules.CountTopologyDomains(rule, availableNodes);
             if (domainCount < replicas && !SurvivesLossOfDomain(rule, domainCount, replicas))
             {
                 return ReportTooFewTopologyDomains(
@@ -92,7 +92,7 @@ internal static class NodeChecks
         }
 
         ObservedNode? freeNode = subject.Surroundings.Nodes.Value?.FirstOrDefault(node =>
-            PlacementRules.IsOpen(node, subject.Surroundings.Placement)
+            PlacementRules.CanScheduleOn(node, subject.Surroundings.Placement)
             && !scheduledPods.Any(pod => pod.Node == node.Name)
         );
         string detail =
@@ -113,7 +113,7 @@ internal static class NodeChecks
         [
             .. subject
                 .Observation.PodsWithNeighbors.Where(pod => !subject.Observation.NeedsNoVote(pod))
-                .Select(pod => PlacementRules.ZoneOf(pod.Node, subject.Surroundings.Nodes.Value ?? [])),
+                .Select(pod => PlacementRules.FindZone(pod.Node, subject.Surroundings.Nodes.Value ?? [])),
         ];
         IGrouping<string, string>? largestZone = zones
             .OfType<string>()

@@ -11,7 +11,7 @@ internal static class OperationChecks
     public static CheckVerdict CheckOperation(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
-        if (workload.Repaired is { } repairedServer)
+        if (workload.RepairSurvivor is { } repairedServer)
         {
             return CheckVerdict.Failed(
                 $"A repair is not complete. {repairedServer} can form its own cluster when it restarts.",
@@ -47,7 +47,10 @@ internal static class OperationChecks
         return workload switch
         {
             { Operation: { } state } => CheckVerdict.Warning(detail, SuggestFix(subject, state)),
-            { Restore: null, Protecting: { } goal } => CheckVerdict.Warning(detail, new Suggestion.Protect(goal)),
+            { Restore: null, PendingProtection: { } goal } => CheckVerdict.Warning(
+                detail,
+                new Suggestion.Protect(goal)
+            ),
             _ => CheckVerdict.Warning(
                 $"{detail} If no command is running, run the same Restore-ConsulSnapshot command again.",
                 null
@@ -77,7 +80,7 @@ internal static class OperationChecks
 
         // One of two voters cannot restart without the other.
         bool restartsServers = isRollout || state.Kind == OperationKind.Restart;
-        bool restartsAsVoter = state.Pets is not null || !state.LeavesOnTerminate;
+        bool restartsAsVoter = state.NamedServers is not null || !state.LeavesOnTerminate;
         if (restartsServers && restartsAsVoter && subject.Workload.Replicas == 2)
         {
             return new Suggestion.Resize(3);

@@ -156,12 +156,12 @@ internal static class PetSetChecks
         bool isSetWorking = cause.Kind switch
         {
             // A server that was killed can be healthy again.
-            CauseKind.OutOfMemory => WaitRules.Judge(WaitCondition.Stable, observation).IsMet,
+            CauseKind.OutOfMemory => WaitRules.Evaluate(WaitCondition.Stable, observation).IsMet,
             CauseKind.NotKnown or CauseKind.PodCannotEnd => !hasFailedCheck,
             _ => false,
         };
         bool checkHasBetterFix =
-            cause is { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { MakesChanges: true } }
+            cause is { Kind: CauseKind.NotKnown, NeedsRevertAtSource: false, Fix: not { MakesChanges: true } }
             && checkVerdict.Fix is { MakesChanges: true };
         return CheckVerdict.FromCause(cause) with
         {

@@ -19,7 +19,7 @@ internal static class PodChecks
         string[] missingPods =
         [
             .. workload
-                .WantedOrdinals.Where(ordinal => !pods.Any(pod => pod.OrdinalIn(workload) == ordinal))
+                .DesiredOrdinals.Where(ordinal => !pods.Any(pod => pod.FindOrdinal(workload) == ordinal))
                 .Select(ordinal => $"{workload.Name}-{ordinal}"),
         ];
         Cause? rejection = PodCauses.FindRejectedPod(subject.Clues);
@@ -28,7 +28,7 @@ internal static class PodChecks
         {
             IEnumerable<string> problems = failedPods
                 .Take(3)
-                .Select(static pod => Phrases.Sentence(PetSetHealth.NotReady(pod)));
+                .Select(static pod => Phrases.Sentence(PetSetHealth.DescribeUnreadyPod(pod)));
             Suggestion? fix = subject.IsIsolated(failedPods[0]) ? null : SuggestFix(subject.Observation, failedPods[0]);
             return CheckVerdict.Failed(string.Join(" ", problems), fix, Clues.GetNames(failedPods));
         }
@@ -63,7 +63,7 @@ internal static class PodChecks
         }
 
         string? dataRiskNote = DescribeUnguardedRestarts(subject);
-        ObservedPod? restartingPod = pods.FirstOrDefault(pod => RestartsTooOften(pod, subject.Observation.Taken));
+        ObservedPod? restartingPod = pods.FirstOrDefault(pod => RestartsTooOften(pod, subject.Observation.ObservedAt));
         if (restartingPod is not null)
         {
             return CheckVerdict.Warning(
@@ -87,7 +87,7 @@ internal static class PodChecks
 
     private static bool HasUnplannedRestart(ObservedPod pod)
     {
-        int expectedRestarts = pod.Restarted is { } plannedRestart ? plannedRestart.Restarts + 1 : 0;
+        int expectedRestarts = pod.LastInPlaceRestart is { } plannedRestart ? plannedRestart.Restarts + 1 : 0;
         return pod.Restarts > expectedRestarts;
     }
 
@@ -186,7 +186,7 @@ internal static class PodChecks
         bool canRollbackHelp = set.Workload.Operation switch
         {
             { Kind: OperationKind.Update } => true,
-            { Kind: OperationKind.Undo } undo => undo.TemplateHash != undo.Written.TemplateHash,
+            { Kind: OperationKind.Undo } undo => undo.TemplateHash != undo.WrittenShape.TemplateHash,
             _ => outdatedPods.Count > 0,
         };
         return canRollbackHelp ? new Suggestion.Undo() : null;

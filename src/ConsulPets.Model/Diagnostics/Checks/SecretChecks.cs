@@ -35,8 +35,8 @@ internal static class SecretChecks
         if (workload.Protection is { } stages)
         {
             return CheckVerdict.Warning(
-                $"The servers do not enforce {ProtectionStages.Describe(stages.Pending)} yet.",
-                isBusy ? null : new Suggestion.Show($"{stages.Command(subject.Name)} -Enforce -WhatIf")
+                $"The servers do not enforce {ProtectionStages.Describe(stages.PendingFeatures)} yet.",
+                isBusy ? null : new Suggestion.Show($"{stages.ToCommand(subject.Name)} -Enforce -WhatIf")
             );
         }
 
@@ -52,7 +52,7 @@ internal static class SecretChecks
     {
         // Protect-ConsulPetSet stores the token before it turns ACLs on.
         ObservedWorkload workload = subject.Workload;
-        if (workload.Protecting is not null || workload.Operation is { Purpose: RunPurpose.Protection })
+        if (workload.PendingProtection is not null || workload.Operation is { Purpose: RunPurpose.Protection })
         {
             return [];
         }
@@ -62,7 +62,15 @@ internal static class SecretChecks
             return [];
         }
 
-        return [.. LostProtection.Of(workload, setups, currentSetup, subject.Surroundings.GossipKeys is not null)];
+        return
+        [
+            .. LostProtection.FindSinceRevisions(
+                workload,
+                setups,
+                currentSetup,
+                subject.Surroundings.GossipKeys is not null
+            ),
+        ];
     }
 
     private static JsonObject CreateSafeSettings(LostProtection[] protections)
@@ -195,7 +203,7 @@ internal static class SecretChecks
             }
 
             return lastLine.Time - firstLine.Time > TimeSpan.FromSeconds(10)
-                && subject.Observation.Taken - lastLine.Time < LogTail.RecentWindow;
+                && subject.Observation.ObservedAt - lastLine.Time < LogTail.RecentWindow;
         }
     }
 
@@ -204,7 +212,7 @@ internal static class SecretChecks
 
     // Helm does not record where a chart came from, so only the user can write the command for the upgrade.
     private static Suggestion.Show? SuggestShowChart(ObservedWorkload workload) =>
-        workload is { IsOfChart: true, Release: { } release } ? new($"helm history {release} --max 1") : null;
+        workload is { IsFromChart: true, Release: { } release } ? new($"helm history {release} --max 1") : null;
 
     // The servers of the module mount a valid token, so the command needs none on its command line. A restart would not
     // help, because Consul stores the token.
@@ -241,6 +249,6 @@ internal static class SecretChecks
     }
 
     private static bool IsUnsecured(CheckSubject subject) =>
-        subject.Workload is { IsOurs: true, Tool: null, Credentials: { GossipKey: null, Token: null } }
+        subject.Workload is { IsCreatedByModule: true, Tool: null, Credentials: { GossipKey: null, Token: null } }
         && subject.Observation.Pods.All(static pod => pod.TlsPort is null);
 }

@@ -54,7 +54,7 @@ internal static class SuggestionRules
         {
             Set = set,
             State = state,
-            TemplateHash = state?.Written.TemplateHash ?? string.Empty,
+            TemplateHash = state?.WrittenShape.TemplateHash ?? string.Empty,
             OnDelete = isOnDelete,
             LeavesOnTerminate = state?.LeavesOnTerminate,
         };

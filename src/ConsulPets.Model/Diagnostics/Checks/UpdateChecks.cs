@@ -57,7 +57,7 @@ internal static class UpdateChecks
 
     /// <summary>Returns whether the partition keeps Kubernetes from updating a Pod.</summary>
     public static bool IsBelowPartition(ObservedWorkload workload, ObservedPod pod) =>
-        pod.OrdinalIn(workload) is { } ordinal && ordinal - workload.FirstOrdinal < workload.Partition;
+        pod.FindOrdinal(workload) is { } ordinal && ordinal - workload.FirstOrdinal < workload.Partition;
 
     private static CheckVerdict? CheckPendingSettings(CheckSubject subject)
     {
@@ -66,7 +66,7 @@ internal static class UpdateChecks
             return null;
         }
 
-        string[] servers = [.. settings.Outdated(subject.Observation.Pods).Select(static pod => pod.Name)];
+        string[] servers = [.. settings.FindOutdatedPods(subject.Observation.Pods).Select(static pod => pod.Name)];
         if (servers.Length == 0)
         {
             return null;
@@ -249,7 +249,7 @@ internal static class UpdateChecks
         ObservedPod[] pods =
         [
             .. servers
-                .Select(subject.Matcher.Pod)
+                .Select(subject.Matcher.FindPod)
                 .OfType<ObservedPod>()
                 .OrderByDescending(static pod => pod.Name, PodNameComparer.Instance),
         ];
@@ -259,7 +259,7 @@ internal static class UpdateChecks
         }
 
         ObservedPod? follower = pods.FirstOrDefault(pod =>
-            subject.Matcher.Role(subject.Matcher.IdOf(pod)) != RaftRole.Leader
+            subject.Matcher.GetRole(subject.Matcher.FindRaftId(pod)) != RaftRole.Leader
         );
         return subject.SuggestRecovery(follower ?? pods[0]);
     }

@@ -14,7 +14,7 @@ internal static class VolumeChecks
             return CheckVerdict.Skipped("A DaemonSet has no volume claims.");
         }
 
-        var podBoundData = PodBoundData.Of(observation);
+        var podBoundData = PodBoundData.FromObservation(observation);
         if (
             observation.Workload.ClaimTemplates.Count == 0
             && podBoundData.Pods.Count == 0
@@ -57,7 +57,7 @@ internal static class VolumeChecks
 
         if (podBoundData.Pods.Count > 0)
         {
-            (string remedy, Suggestion? fix) = podBoundData.Cure(observation.Workload);
+            (string remedy, Suggestion? fix) = podBoundData.SuggestRemedy(observation.Workload);
             string result =
                 podBoundData.Claims.Count >= observation.Workload.Replicas ? CheckResult.Failed : CheckResult.Warning;
             return new CheckVerdict(result, $"{podBoundData.Detail} {remedy}", fix, podBoundData.Claims);
@@ -148,7 +148,7 @@ internal static class VolumeChecks
 
     // Without templates, only the claims of the Pods are read.
     private static bool IsUsed(ObservedClaim claim, ObservedWorkload workload) =>
-        claim.Ordinal is { } ordinal ? workload.Wants(ordinal) : workload.ClaimTemplates.Count == 0;
+        claim.Ordinal is { } ordinal ? workload.IncludesOrdinal(ordinal) : workload.ClaimTemplates.Count == 0;
 
     private static Suggestion.Show SuggestDescribeClaim(ObservedClaim claim) =>
         new($"kubectl describe pvc {claim.Name}");

@@ -41,7 +41,7 @@ internal static partial class WanChecks
         IEnumerable<ObservedReplication> loggedFailures =
             from line in subject.Surroundings.Serving.Logs.SelectMany(RepeatedLine.GetCurrentWarnings)
             where
-                subject.Observation.Taken - line.Time < LogTail.RecentWindow
+                subject.Observation.ObservedAt - line.Time < LogTail.RecentWindow
                 && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
             let match = NoPathPattern().Match(line.Text)
             where match.Success
@@ -86,7 +86,7 @@ internal static partial class WanChecks
             return subject.ReportUnreadable("the WAN pool", failure);
         }
 
-        if (subject.Surroundings.Wan.Value is not { } wan || wan is { Others: [], Joins: [] })
+        if (subject.Surroundings.Wan.Value is not { } wan || wan is { OtherDatacenters: [], JoinAddresses: [] })
         {
             return CheckVerdict.Skipped("The datacenter is not federated.");
         }
@@ -107,7 +107,7 @@ internal static partial class WanChecks
             );
         }
 
-        string[] failingDatacenters = [.. wan.Others.Where(wan.Failures.ContainsKey)];
+        string[] failingDatacenters = [.. wan.OtherDatacenters.Where(wan.Failures.ContainsKey)];
         if (failingDatacenters is [var firstDatacenter, ..])
         {
             return CheckVerdict.Failed(
@@ -139,14 +139,16 @@ internal static partial class WanChecks
         }
 
         // The other datacenter may not exist yet.
-        return wan.Others is []
+        return wan.OtherDatacenters is []
             ? CheckVerdict.Warning(
-                $"The servers have not joined another datacenter through {Phrases.List(wan.Joins)}. {Requirements}",
+                $"The servers have not joined another datacenter through {Phrases.List(wan.JoinAddresses)}. "
+                    + $"{Requirements}",
                 showMembers
             )
-            : CheckVerdict.Passed($"Connected to {Phrases.List(wan.Others)}.");
+            : CheckVerdict.Passed($"Connected to {Phrases.List(wan.OtherDatacenters)}.");
 
-        string[] FindDatacenters(WanStatus status) => [.. wan.Others.Where(name => wan.StatusOf(name) == status)];
+        string[] FindDatacenters(WanStatus status) =>
+            [.. wan.OtherDatacenters.Where(name => wan.GetStatus(name) == status)];
     }
 
     [GeneratedRegex(

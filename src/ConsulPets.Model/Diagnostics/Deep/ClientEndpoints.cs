@@ -75,7 +75,7 @@ internal static class ClientEndpoints
 
     private static int? FindPort(PetSetObservation set, string setting, int? declaredPort)
     {
-        int? port = set.Servers.Select(server => server.Number(setting))
+        int? port = set.Servers.Select(server => server.FindIntegerSetting(setting))
             .FirstOrDefault(static number => number is not null)
             ?? declaredPort;
         return port is > 0 ? port : null;

@@ -25,7 +25,7 @@ internal static class DataCheck
 
     private static CheckVerdict ReportSameData(CheckSubject subject, DataSurvey survey)
     {
-        int comparedCount = survey.Comparison.Compared.Count;
+        int comparedCount = survey.Comparison.ComparedServers.Count;
         int externalCount = subject.Observation.Consul!.Peers!.Count - comparedCount;
         if (comparedCount < 2)
         {
@@ -36,13 +36,13 @@ internal static class DataCheck
                 : CheckVerdict.Passed("The only server has the only copy of the data.");
         }
 
-        List<string> sentences = [$"{comparedCount} servers hold the same {Phrases.Count(survey.Items, "item")}."];
+        List<string> sentences = [$"{comparedCount} servers hold the same {Phrases.Count(survey.ItemCount, "item")}."];
         if (externalCount > 0)
         {
             sentences.Add($"Not compared: {Phrases.Count(externalCount, "server")} outside of this pet set.");
         }
 
-        sentences.AddRange(survey.Omitted);
+        sentences.AddRange(survey.OmissionNotes);
         return CheckVerdict.Passed(string.Join(' ', sentences));
     }
 
@@ -60,7 +60,7 @@ internal static class DataCheck
 
         string[] unhealthyServers =
         [
-            .. subject.Observation.Pods.Select(static pod => pod.Name).Except(survey.Comparison.Compared),
+            .. subject.Observation.Pods.Select(static pod => pod.Name).Except(survey.Comparison.ComparedServers),
         ];
         if (unhealthyServers.Length > 0)
         {
@@ -82,10 +82,10 @@ internal static class DataCheck
     {
         DataComparison comparison = survey.Comparison;
         IReadOnlyList<string> majority = comparison.Majority;
-        bool onlyMinorityDiffers = comparison.HasWholeMajority;
+        bool onlyMinorityDiffers = comparison.HasCompleteMajority;
         string[] servers =
         [
-            .. comparison.Compared.Where(server =>
+            .. comparison.ComparedServers.Where(server =>
                 onlyMinorityDiffers ? !majority.Contains(server) : comparison.Differs(server)
             ),
         ];
@@ -94,14 +94,14 @@ internal static class DataCheck
             ? SuggestFixForMinority(subject, survey, servers)
             : SuggestFixWithoutMajority(subject, survey);
         string consequence =
-            comparison.Incomplete.Count > 0
+            comparison.IncompleteServers.Count > 0
                 ? "Answers depend on which server responds."
                 : "DNS answers for the service mesh depend on the server.";
         string differences = string.Join(". ", servers.Select(comparison.Describe));
         string detail = $"{differences}. {consequence} {remedy} {incompleteVerdict?.Detail}".TrimEnd();
 
         // A warning would hide from a gate that the check is incomplete.
-        return comparison.Incomplete.Count > 0 || incompleteVerdict is not null
+        return comparison.IncompleteServers.Count > 0 || incompleteVerdict is not null
             ? CheckVerdict.Failed(detail, fix, servers)
             : CheckVerdict.Warning(detail, fix, servers);
     }
@@ -114,7 +114,7 @@ internal static class DataCheck
     )
     {
         PetSetObservation set = subject.Observation;
-        ObservedPod? leader = set.Pods.FirstOrDefault(pod => subject.Matcher.IdOf(pod) == set.Consul!.Leader?.Id);
+        ObservedPod? leader = set.Pods.FirstOrDefault(pod => subject.Matcher.FindRaftId(pod) == set.Consul!.Leader?.Id);
         ObservedPod[] differingPods = [.. set.Pods.Where(pod => servers.Contains(pod.Name))];
         ObservedPod target = differingPods.FirstOrDefault(pod => pod == leader) ?? differingPods[0];
         bool isPermanent = survey.Comparison.Gaps.Any(gap => gap.Server == target.Name && survey.IsPermanent(gap));
@@ -130,7 +130,7 @@ internal static class DataCheck
         // The other servers must be known to have everything that this one loses.
         bool isSafe =
             survey.Failure is null
-            && survey.Comparison.Compared.Contains(leader?.Name)
+            && survey.Comparison.ComparedServers.Contains(leader?.Name)
             && survey.Comparison.Majority.Count * 2 > set.Consul!.Peers!.Count;
         bool hasClaim = set.Claims.Any(claim => claim.Name == target.DataClaim && claim.Ordinal is not null);
         string reason = target.KeepsData
@@ -158,7 +158,10 @@ internal static class DataCheck
         var serversWithRepairableGap = new List<string>();
         foreach (ObservedPod pod in subject.Observation.Pods.Where(static pod => pod.KeepsData))
         {
-            if (comparison.IsOutvoted(pod.Name) && subject.Matcher.IdOf(pod) != subject.Observation.Consul!.Leader?.Id)
+            if (
+                comparison.IsOutvoted(pod.Name)
+                && subject.Matcher.FindRaftId(pod) != subject.Observation.Consul!.Leader?.Id
+            )
             {
                 outvotedFollowers.Add(pod.Name);
             }

@@ -38,7 +38,7 @@ internal static class MeshCheck
 
     private static CheckVerdict? CheckUnreadableParts(CheckSubject subject, MeshView view)
     {
-        bool canHaveMesh = view.Pods.Count > 0 || subject.Workload.IsOfChart;
+        bool canHaveMesh = view.Pods.Count > 0 || subject.Workload.IsFromChart;
         if (!canHaveMesh)
         {
             return null;

@@ -93,15 +93,18 @@ internal static class LimitRules
             return null;
         }
 
-        if (client.Port == server.Number("HTTPPort") || client.Port == server.Number("HTTPSPort"))
+        if (
+            client.Port == server.FindIntegerSetting("HTTPPort")
+            || client.Port == server.FindIntegerSetting("HTTPSPort")
+        )
         {
-            int httpLimit = server.Number("HTTPMaxConnsPerClient") ?? 0;
+            int httpLimit = server.FindIntegerSetting("HTTPMaxConnsPerClient") ?? 0;
             return httpLimit > 0 ? ("http_max_conns_per_client", httpLimit) : null;
         }
 
-        if (client.Port == server.Number("ServerPort"))
+        if (client.Port == server.FindIntegerSetting("ServerPort"))
         {
-            int rpcLimit = server.Number("RPCMaxConnsPerClient") ?? 0;
+            int rpcLimit = server.FindIntegerSetting("RPCMaxConnsPerClient") ?? 0;
             return rpcLimit > 0 ? ("rpc_max_conns_per_client", rpcLimit) : null;
         }
 
@@ -127,7 +130,10 @@ internal static class LimitRules
                 + $"Unless the client leaks connections, raise {settingDescription}."
         );
         Suggestion? fix = null;
-        if (set.Workload is { IsOurs: true, Tool: null } && UnfinishedOperation.Describe(set.Workload) is null)
+        if (
+            set.Workload is { IsCreatedByModule: true, Tool: null }
+            && UnfinishedOperation.Describe(set.Workload) is null
+        )
         {
             var config = new JsonObject { ["limits"] = new JsonObject { [setting] = 2 * limit } };
             fix = new Suggestion.Change($" -ServerConfig {config}");
@@ -143,7 +149,9 @@ internal static class LimitRules
         string[] readOnlyServers =
         [
             .. set
-                .Servers.Where(static server => IsEnforcing(server) && server.Number("RequestLimitsWriteRate") == 0)
+                .Servers.Where(static server =>
+                    IsEnforcing(server) && server.FindIntegerSetting("RequestLimitsWriteRate") == 0
+                )
                 .Select(static server => server.Pod),
         ];
         if (readOnlyServers.Length > 0)
@@ -193,7 +201,7 @@ internal static class LimitRules
             { Release: not null } when name == "limits.request_limits" =>
                 "the Helm value 'server.limits.requestLimits'",
             { Release: not null } => $"'{name}' in the Helm value 'server.extraConfig'",
-            { IsOurs: true, Tool: null } => $"'{name}' with Update-ConsulPetSet -ServerConfig",
+            { IsCreatedByModule: true, Tool: null } => $"'{name}' with Update-ConsulPetSet -ServerConfig",
             _ => $"the setting '{name}'",
         };
 

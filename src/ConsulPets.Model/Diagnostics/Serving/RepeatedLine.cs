@@ -49,7 +49,10 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
             }
 
             // Consul logs the test write of a rollout if the ACLs deny it.
-            if (line.Level >= ConsulLogLevel.Warning && !line.Text.Contains(WriteTrial.Key, StringComparison.Ordinal))
+            if (
+                line.Level >= ConsulLogLevel.Warning
+                && !line.Text.Contains(WriteProbeResult.Key, StringComparison.Ordinal)
+            )
             {
                 lines.Add(line);
             }

@@ -55,8 +55,8 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
     private CheckVerdict? CheckHeadlessService(IReadOnlyList<ListedService> services)
     {
         bool isInRetryJoin = set
-            .Servers.SelectMany(static server => server.Joins)
-            .Any(address => JoinName.Of(address, workload) is { IsOwn: true });
+            .Servers.SelectMany(static server => server.JoinAddresses)
+            .Any(address => JoinName.Parse(address, workload) is { BelongsToSet: true });
         bool isRequired = isInRetryJoin || serving.ClientService is not null;
         if (workload.ServiceName is not { } name || !isRequired)
         {
@@ -201,7 +201,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
         public int[] GetListeningPorts(PetSetObservation set) =>
             [
                 .. set
-                    .Servers.SelectMany(server => Settings.Select(server.Number))
+                    .Servers.SelectMany(server => Settings.Select(server.FindIntegerSetting))
                     .OfType<int>()
                     .Where(static port => port > 0)
                     .Distinct(),

@@ -14,7 +14,7 @@ internal static class ServingCheck
     {
         PetSetObservation set = subject.Observation;
         ObservedServing serving = subject.Surroundings.Serving;
-        IReadOnlyList<RepeatedLine> lines = RepeatedLine.FindAll(serving.Logs, set.Taken);
+        IReadOnlyList<RepeatedLine> lines = RepeatedLine.FindAll(serving.Logs, set.ObservedAt);
         var routes = new RouteRules(set, serving);
         CheckVerdict?[] problems =
         [
@@ -97,7 +97,7 @@ internal static class ServingCheck
         bool hasClients = set.Consul is { } consul && consul.Members.Any(static member => !member.IsServer);
         ObservedReads[] answers = [.. serving.Reads.Values.Where(static reads => reads.Result == ReadResult.Answered)];
         bool blocksAllAccess = !hasClients && answers.Any(static reads => reads.BlocksAll);
-        bool serversDiffer = answers.Any(reads => !reads.Blocked.SequenceEqual(answers[0].Blocked));
+        bool serversDiffer = answers.Any(reads => !reads.BlockedEndpoints.SequenceEqual(answers[0].BlockedEndpoints));
         if (!blocksAllAccess && !serversDiffer)
         {
             return null;
@@ -106,7 +106,9 @@ internal static class ServingCheck
         string blocks = string.Join(' ', DescribeBlocks(serving));
         string[] servers =
         [
-            .. serving.Reads.Where(static server => server.Value.Blocked.Count > 0).Select(static server => server.Key),
+            .. serving
+                .Reads.Where(static server => server.Value.BlockedEndpoints.Count > 0)
+                .Select(static server => server.Key),
         ];
         return CheckVerdict.Warning(
             $"{blocks} Applications get status 403 there with any token. "
@@ -118,8 +120,8 @@ internal static class ServingCheck
 
     private static IEnumerable<string> DescribeBlocks(ObservedServing serving) =>
         from server in serving.Reads
-        where server.Value.Blocked.Count > 0
-        group server.Key by Phrases.List([.. server.Value.Blocked]) into servers
+        where server.Value.BlockedEndpoints.Count > 0
+        group server.Key by Phrases.List([.. server.Value.BlockedEndpoints]) into servers
         select $"The setting 'http_config.block_endpoints' blocks {servers.Key} on {Phrases.List([.. servers])}.";
 
     // While a server is not healthy, the others log errors about it. So a line counts only if it has appeared since all

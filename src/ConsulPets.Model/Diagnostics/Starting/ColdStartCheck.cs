@@ -92,7 +92,7 @@ internal static class ColdStartCheck
     // A DaemonSet of this module has no volumes by design. Without -Deep, the check still warns about its data, because
     // released scripts rely on that.
     private static bool AcceptsDataLoss(CheckSubject subject) =>
-        subject is { Surroundings.Deep: not null, Workload: { IsOurs: true, Kind: PetSetKind.DaemonSet } };
+        subject is { Surroundings.Deep: not null, Workload: { IsCreatedByModule: true, Kind: PetSetKind.DaemonSet } };
 
     private static string? DescribeUncheckedPart(CheckSubject subject, ObservedStart start) =>
         start switch
@@ -113,10 +113,10 @@ internal static class ColdStartCheck
         };
 
     private static StartProblem? CheckClaimsSurvive(PetSetObservation set) =>
-        PodBoundData.Of(set) is { Claims: [_, ..] claims } podBoundData
+        PodBoundData.FromObservation(set) is { Claims: [_, ..] claims } podBoundData
             ? new StartProblem(
                 $"These claims disappear with their Pods: {Phrases.List(claims)}.",
-                podBoundData.Cure(set.Workload).Remedy
+                podBoundData.SuggestRemedy(set.Workload).Remedy
             )
             : null;
 
@@ -127,11 +127,11 @@ internal static class ColdStartCheck
             return null;
         }
 
-        ObservedNode[] availableNodes = [.. nodes.Where(node => PlacementRules.IsOpen(node, placement))];
+        ObservedNode[] availableNodes = [.. nodes.Where(node => PlacementRules.CanScheduleOn(node, placement))];
         int maxPods = availableNodes.Length == 0 ? 0 : int.MaxValue;
         foreach (SpreadingRule rule in placement.Rules.Where(static rule => rule.Form == SpreadingForm.Required))
         {
-            maxPods = Math.Min(maxPods, PlacementRules.Places(rule, availableNodes));
+            maxPods = Math.Min(maxPods, PlacementRules.CountTopologyDomains(rule, availableNodes));
         }
         int majority = RaftQuorum.Majority(subject.Workload.Replicas);
         return maxPods < majority && subject.Workload.Kind == PetSetKind.StatefulSet

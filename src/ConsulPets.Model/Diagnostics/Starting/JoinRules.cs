@@ -21,7 +21,7 @@ internal sealed class JoinRules(
 
     /// <summary>Returns the addresses that a new Pod would join.</summary>
     public static IReadOnlyList<string> GetAddressesForNewPod(PetSetObservation set, ObservedStart start) =>
-        start.JoinAddresses ?? [.. set.Servers.SelectMany(static server => server.Joins).Distinct()];
+        start.JoinAddresses ?? [.. set.Servers.SelectMany(static server => server.JoinAddresses).Distinct()];
 
     /// <returns>Null if an address can work, or if nothing is known about it.</returns>
     public StartProblem? FindProblem(IReadOnlyList<string> addresses)
@@ -49,7 +49,7 @@ internal sealed class JoinRules(
 
     private StartProblem? CheckAddress(string address)
     {
-        if (JoinName.Of(address, workload) is not { } name)
+        if (JoinName.Parse(address, workload) is not { } name)
         {
             bool addressWillChange =
                 isColdStart && !workload.HostNetwork && set.Pods.Any(pod => pod.HasAddress(address));
@@ -65,13 +65,13 @@ internal sealed class JoinRules(
         bool isForServers =
             name.Service is not null
             && start.Services is not null
-            && (name.IsOwn || service is { SelectsServers: true });
+            && (name.BelongsToSet || service is { SelectsServers: true });
         if (isForServers && CheckService(service, name) is { } problem)
         {
             return problem;
         }
 
-        string alternativeAdvice = name.IsOwn
+        string alternativeAdvice = name.BelongsToSet
             ? "If the name is correct, check DNS."
             : "But if the servers are meant to join another cluster, check that cluster and DNS.";
         return unresolvedNames.Contains(name.Host)

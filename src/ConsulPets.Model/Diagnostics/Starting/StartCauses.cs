@@ -45,7 +45,7 @@ internal static partial class StartCauses
             select name.Value,
         ];
         var rules = new JoinRules(clues.Set, start, unresolvedNames, isColdStart: false);
-        string[] addresses = [.. pods.SelectMany(pod => clues.FindServer(pod)?.Joins ?? []).Distinct()];
+        string[] addresses = [.. pods.SelectMany(pod => clues.FindServer(pod)?.JoinAddresses ?? []).Distinct()];
 
         // A server that hangs reports no addresses, although it can have some.
         bool areAddressesKnown =

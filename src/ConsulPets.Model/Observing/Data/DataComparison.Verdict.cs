@@ -10,9 +10,9 @@ internal sealed partial record DataComparison
     {
         get
         {
-            foreach (string server in Compared)
+            foreach (string server in ComparedServers)
             {
-                IReadOnlyList<string> matchingServers = [.. Compared.Where(other => AreSame(server, other))];
+                IReadOnlyList<string> matchingServers = [.. ComparedServers.Where(other => AreSame(server, other))];
                 if (IsMajority(matchingServers.Count))
                 {
                     return matchingServers;
@@ -26,16 +26,17 @@ internal sealed partial record DataComparison
     /// <summary>
     /// Whether most servers hold the same data, and no other server has more. Then only the others can be wrong.
     /// </summary>
-    public bool HasWholeMajority => Majority is [var first, ..] && !Gaps.Any(gap => gap.Server == first);
+    public bool HasCompleteMajority => Majority is [var first, ..] && !Gaps.Any(gap => gap.Server == first);
 
     /// <summary>
     /// The servers that lack data. A server that has only assigned other virtual IP addresses is not among them.
     /// </summary>
-    public IReadOnlyList<string> Incomplete =>
+    public IReadOnlyList<string> IncompleteServers =>
         [.. Losses.Select(static gap => gap.Server).Distinct().Order(PodNameComparer.Instance)];
 
     /// <summary>The servers that are certainly right: they lack nothing, and cannot have missed a deletion.</summary>
-    public IEnumerable<string> Whole => Compared.Except(Incomplete).Where(server => !IsOutvoted(server));
+    public IEnumerable<string> CompleteServers =>
+        ComparedServers.Except(IncompleteServers).Where(server => !IsOutvoted(server));
 
     private IEnumerable<DataGap> Losses => Gaps.Where(static gap => gap.Item.Kind != DataItem.VirtualAddress);
 
@@ -52,7 +53,7 @@ internal sealed partial record DataComparison
     /// Returns whether a server lacks data that another server has. That is unknown for a server that was not compared.
     /// </summary>
     public bool IsBehind(string server, string other) =>
-        (Compared.Contains(other) || LacksMemory) && FindLostItems(server).Except(FindLostItems(other)).Any();
+        (ComparedServers.Contains(other) || LacksMemory) && FindLostItems(server).Except(FindLostItems(other)).Any();
 
     /// <summary>
     /// Returns a number that is lowest for the best successors: those with all that the leader has, and among them
@@ -71,7 +72,7 @@ internal sealed partial record DataComparison
             return 0;
         }
 
-        return Compared.Contains(server) && !Incomplete.Contains(server) ? 1 : 2;
+        return ComparedServers.Contains(server) && !IncompleteServers.Contains(server) ? 1 : 2;
     }
 
     /// <summary>
@@ -79,12 +80,12 @@ internal sealed partial record DataComparison
     /// </summary>
     public string Describe(string server)
     {
-        if (!Incomplete.Contains(server) && IsOutvoted(server))
+        if (!IncompleteServers.Contains(server) && IsOutvoted(server))
         {
             return $"{server} has what most servers lack: {DescribeItems(FindExtraItems(server))}";
         }
 
-        IEnumerable<DataGap> gaps = Incomplete.Contains(server) ? Losses : Gaps;
+        IEnumerable<DataGap> gaps = IncompleteServers.Contains(server) ? Losses : Gaps;
         IEnumerable<DataItem> items = gaps.Where(gap => gap.Server == server).Select(static gap => gap.Item);
         return $"{server} lacks the current version of {DescribeItems(items)}";
     }
@@ -102,7 +103,7 @@ internal sealed partial record DataComparison
         return Phrases.List([.. configEntries, .. otherItems]);
     }
 
-    private bool IsMajority(int serverCount) => serverCount * 2 > Compared.Count;
+    private bool IsMajority(int serverCount) => serverCount * 2 > ComparedServers.Count;
 
     private IEnumerable<DataItem> FindLostItems(string server) =>
         Losses.Where(gap => gap.Server == server).Select(static gap => gap.Item);
@@ -110,11 +111,11 @@ internal sealed partial record DataComparison
     private bool AreSame(string server, string other)
     {
         Dictionary<DataItem, DataVersion?> versionByItem = Gaps.Where(gap => gap.Server == server)
-            .ToDictionary(static gap => gap.Item, static gap => gap.Own);
+            .ToDictionary(static gap => gap.Item, static gap => gap.Actual);
         DataGap[] otherGaps = [.. Gaps.Where(gap => gap.Server == other)];
         return versionByItem.Count == otherGaps.Length
             && otherGaps.All(gap =>
-                versionByItem.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Own)
+                versionByItem.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Actual)
             );
     }
 
@@ -124,13 +125,13 @@ internal sealed partial record DataComparison
     // Returns the items that a server has, but most servers lack.
     private IEnumerable<DataItem> FindExtraItems(string server)
     {
-        if (!Compared.Contains(server))
+        if (!ComparedServers.Contains(server))
         {
             return [];
         }
 
         return Losses
-            .Where(gap => gap.Own is null && Compared.Contains(gap.Server))
+            .Where(gap => gap.Actual is null && ComparedServers.Contains(gap.Server))
             .GroupBy(static gap => gap.Item, static gap => gap.Server)
             .Where(serversWithoutItem => IsMajority(serversWithoutItem.Count()) && !serversWithoutItem.Contains(server))
             .Select(static serversWithoutItem => serversWithoutItem.Key);

@@ -6,10 +6,10 @@ internal sealed partial record DataComparison
     public const string Runbook = "docs/runbooks/different-data.md in the module folder";
 
     /// <summary>The servers that were compared since they last started.</summary>
-    public IReadOnlyCollection<string> Compared { get; init; } = [];
+    public IReadOnlyCollection<string> ComparedServers { get; init; } = [];
 
     /// <summary>The servers that report a guarded start.</summary>
-    public IReadOnlyCollection<string> Guarded { get; init; } = [];
+    public IReadOnlyCollection<string> GuardedServers { get; init; } = [];
 
     /// <summary>
     /// Whether the servers have mesh data, and clients were changing the catalog or the config entries at the first
@@ -18,13 +18,13 @@ internal sealed partial record DataComparison
     public bool MeshIsChanging { get; init; }
 
     /// <summary>Why the other healthy servers are not compared yet. Null if there are none.</summary>
-    public string? Waiting { get; init; }
+    public string? WaitReason { get; init; }
 
     /// <summary>
     /// Why the other servers cannot be compared, for example a missing permission or too little memory. Null if they
     /// can.
     /// </summary>
-    public string? Obstacle { get; init; }
+    public string? SkipReason { get; init; }
 
     /// <summary>
     /// Whether a server has too little free memory for the reads. The gaps then cover only the batches that were read.

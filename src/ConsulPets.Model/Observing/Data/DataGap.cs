@@ -1,18 +1,18 @@
 namespace ConsulPets.Observing;
 
 /// <summary>An item that a server lacks, or has in another version than a second server.</summary>
-/// <param name="Own">Null if the server lacks the item.</param>
+/// <param name="Actual">Null if the server lacks the item.</param>
 /// <remarks>
 /// The newer write is right, because several servers can drop the same write. The majority decides only between equal
 /// indexes.
 /// </remarks>
-internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, DataVersion Expected)
+internal sealed record DataGap(string Server, DataItem Item, DataVersion? Actual, DataVersion Expected)
 {
     /// <summary>
     /// Returns the gaps in one reading of all servers. A write during that reading looks like a gap too.
     /// </summary>
     /// <param name="leader">The server that is taken to be right if neither the index nor a majority decides.</param>
-    public static IReadOnlyList<DataGap> In(IReadOnlyList<ServerData> copies, string? leader)
+    public static IReadOnlyList<DataGap> FindAll(IReadOnlyList<ServerData> copies, string? leader)
     {
         ServerData[] orderedCopies =
         [
@@ -48,7 +48,7 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
     /// Returns what a server has certainly lost since an earlier reading. Only the index of the config entries shows
     /// that no client deleted one.
     /// </summary>
-    public static IReadOnlyList<DataGap> Since(ServerData earlier, ServerData later)
+    public static IReadOnlyList<DataGap> FindLostSince(ServerData earlier, ServerData later)
     {
         if (earlier.ConfigIndex is not { } earlierIndex || later.ConfigIndex is not { } laterIndex)
         {
@@ -61,7 +61,7 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
         }
 
         ServerData baseline = earlier with { Server = string.Empty };
-        IReadOnlyList<DataGap> gaps = In([baseline, later], leader: baseline.Server);
+        IReadOnlyList<DataGap> gaps = FindAll([baseline, later], leader: baseline.Server);
         return [.. gaps.Where(gap => gap.Server == later.Server && gap.Item.IsConfigEntry)];
     }
 
@@ -83,7 +83,7 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
         DataGap[] remainingGaps = [.. later.Where(gap => suspectedItems.Contains(gap.Item))];
         IReadOnlyList<DataGap> certainGaps =
         [
-            .. remainingGaps.Where(gap => gap.Own?.Index == gap.Expected.Index || earlierGaps.Contains(gap)),
+            .. remainingGaps.Where(gap => gap.Actual?.Index == gap.Expected.Index || earlierGaps.Contains(gap)),
         ];
         return (remainingGaps, certainGaps);
     }

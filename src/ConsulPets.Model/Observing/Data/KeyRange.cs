@@ -20,7 +20,7 @@ internal sealed record KeyRange(string Start, bool IsPrefix, int Count)
     /// contain that key.
     /// </summary>
     /// <param name="names">All names, in ordinal order.</param>
-    public static KeyRange? At(string[] names, int startIndex, int maxKeys)
+    public static KeyRange? FindLargest(string[] names, int startIndex, int maxKeys)
     {
         string name = names[startIndex];
         int minLength = Math.Max(GetExcludingLength(startIndex - 1), GetExcludingLength(startIndex + maxKeys));

@@ -42,18 +42,18 @@ internal readonly partial record struct DataItem(string Kind, string Name)
 }
 
 /// <param name="Index">The Raft index of the last change.</param>
-/// <param name="Content">
+/// <param name="ContentHash">
 /// A fingerprint of all fields. Another version of Consul can return other fields for the same item.
 /// </param>
-/// <param name="Computed">
+/// <param name="ComputedHash">
 /// A fingerprint of the fields that each server computes from its earlier data. Only these can differ after the same
 /// write, for example after one of several sources of an intention was changed.
 /// </param>
-internal readonly record struct DataVersion(long Index, int Content, int Computed = 0)
+internal readonly record struct DataVersion(long Index, int ContentHash, int ComputedHash = 0)
 {
     /// <summary>
     /// Returns whether two servers have the same item. Their indexes alone can differ (hashicorp/consul#7939).
     /// </summary>
     public bool IsSameAs(DataVersion other) =>
-        Computed == other.Computed && (Index == other.Index || Content == other.Content);
+        ComputedHash == other.ComputedHash && (Index == other.Index || ContentHash == other.ContentHash);
 }

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace ConsulPets.Observing;
 
 /// <summary>How a server gets a change, from the cheapest method to the most expensive one.</summary>
-internal enum ChangeWay
+internal enum UpdateMethod
 {
     /// <summary>The running server is not affected.</summary>
     Nothing,
@@ -22,14 +22,14 @@ internal enum ChangeWay
 /// write.
 /// </summary>
 /// <param name="Run">The command run that started the operation.</param>
-/// <param name="By">The command run that changed the Pod.</param>
-/// <param name="Ways">
+/// <param name="ChangedBy">The command run that changed the Pod.</param>
+/// <param name="Methods">
 /// What the change needs. If it is interrupted, the next change needs the same, because nobody knows how far it got.
 /// </param>
 internal sealed record InPlaceChange(
     string Run,
-    [property: JsonPropertyName("by")] string By,
-    [property: JsonPropertyName("ways")] IReadOnlyList<ChangeWay> Ways
+    [property: JsonPropertyName("by")] string ChangedBy,
+    [property: JsonPropertyName("ways")] IReadOnlyList<UpdateMethod> Methods
 )
 {
     public const string AnnotationName = "consulpets.io/changed-in-place";
@@ -41,13 +41,13 @@ internal sealed record InPlaceChange(
     public const string Revision = "changing";
 
     [JsonIgnore]
-    public ChangeWay Way => Ways.DefaultIfEmpty().Max();
+    public UpdateMethod Method => Methods.DefaultIfEmpty().Max();
 
     public bool IsComplete { get; init; }
 
     /// <summary>The revision of the Pod before the change.</summary>
     [JsonPropertyName("from")]
-    public string? From { get; init; }
+    public string? PreviousRevision { get; init; }
 
     public bool WasHealthy { get; init; }
 
@@ -62,5 +62,5 @@ internal sealed record InPlaceChange(
     /// The last change of the Pod's ConfigMaps that has taken effect. The time comes from the API server.
     /// </summary>
     [JsonPropertyName("filesOf")]
-    public DateTimeOffset? FilesOf { get; init; }
+    public DateTimeOffset? FilesChangedAt { get; init; }
 }

@@ -12,7 +12,7 @@ internal sealed record InPlaceRestart(string Run, DateTimeOffset Time, string Co
 {
     public const string AnnotationName = "consulpets.io/restarted-in-place";
 
-    public static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Returns whether the restart is recent. Another machine can have written the time, so it can lie in the future.

@@ -36,13 +36,13 @@ internal enum TurnPhase
 internal sealed record ServerTurn(
     string Server,
     string Pod,
-    [property: JsonPropertyName("way")] ChangeWay Way,
+    [property: JsonPropertyName("way")] UpdateMethod Method,
     TurnPhase Phase
 )
 {
     /// <summary>The revision of the Pod before the turn.</summary>
     [JsonPropertyName("from")]
-    public string? From { get; init; }
+    public string? PreviousRevision { get; init; }
 
     public bool WasHealthy { get; init; }
 
@@ -51,7 +51,8 @@ internal sealed record ServerTurn(
 
     /// <summary>Whether a restart in place has begun, and is not verified yet.</summary>
     [JsonIgnore]
-    public bool IsRestartingInPlace => Way == ChangeWay.Restart && Phase is > TurnPhase.Waiting and < TurnPhase.Done;
+    public bool IsRestartingInPlace =>
+        Method == UpdateMethod.Restart && Phase is > TurnPhase.Waiting and < TurnPhase.Done;
 }
 
 /// <summary>

@@ -20,13 +20,15 @@ internal sealed record DataSizes(long Heap, DataCounts Counts)
     /// <summary>
     /// A list without a metric, such as tokens or sessions. With its indexes, an item needs far more heap than JSON.
     /// </summary>
-    public long Uncounted => Math.Min(Heap / 20, 32 << 20);
+    public long UncountedList => Math.Min(Heap / 20, 32 << 20);
 
-    public long Nodes => Counts.Nodes is { } nodes ? nodes * 500 : Uncounted;
+    public long Nodes => Counts.Nodes is { } nodes ? nodes * 500 : UncountedList;
 
     /// <summary>All service instances with their checks.</summary>
     public long Catalog =>
-        Counts is { Instances: { } instances, Nodes: { } nodes } ? (instances * 1500) + (nodes * 800) : 2 * Uncounted;
+        Counts is { Instances: { } instances, Nodes: { } nodes }
+            ? (instances * 1500) + (nodes * 800)
+            : 2 * UncountedList;
 
     /// <summary>The instances of a node that has twice as many as the average.</summary>
     public long Node => Math.Min(Catalog, 2 * Catalog / Math.Max(Counts.Nodes ?? 10, 1));
@@ -37,5 +39,5 @@ internal sealed record DataSizes(long Heap, DataCounts Counts)
 
     // No first batch shows the size of these items, so they count as large if the heap is large enough for that.
     private long EstimateUnbatchedList(long? count, long usualItemBytes, long largeItemBytes) =>
-        count is { } items ? Math.Clamp(Uncounted, items * usualItemBytes, items * largeItemBytes) : Uncounted;
+        count is { } items ? Math.Clamp(UncountedList, items * usualItemBytes, items * largeItemBytes) : UncountedList;
 }

@@ -9,7 +9,7 @@ namespace ConsulPets.Observing;
 internal sealed partial record MemoryLimit(long Bytes)
 {
     /// <summary>The share of the limit from which a server is near it.</summary>
-    public const double Near = 0.85;
+    public const double NearLimitRatio = 0.85;
 
     /// <summary>The value of <c>GOMEMLIMIT</c>, at which Go collects garbage early. Null if it is not set.</summary>
     public long? Soft { get; init; }
@@ -18,9 +18,9 @@ internal sealed partial record MemoryLimit(long Bytes)
     public int GarbagePercent { get; init; } = 100;
 
     /// <param name="getVariable">Returns a variable of the container, or an empty text.</param>
-    public static MemoryLimit Of(long bytes, Func<string, string> getVariable)
+    public static MemoryLimit FromEnvironment(long bytes, Func<string, string> getVariable)
     {
-        var limit = new MemoryLimit(bytes) { Soft = SoftOf(getVariable("GOMEMLIMIT")) };
+        var limit = new MemoryLimit(bytes) { Soft = ParseSoftLimit(getVariable("GOMEMLIMIT")) };
         string percent = getVariable("GOGC") == "off" ? "-1" : getVariable("GOGC");
         if (!int.TryParse(percent, CultureInfo.InvariantCulture, out int number))
         {
@@ -34,7 +34,7 @@ internal sealed partial record MemoryLimit(long Bytes)
     }
 
     /// <summary>Returns the bytes for a value of <c>GOMEMLIMIT</c>. Null if it sets no limit.</summary>
-    public static long? SoftOf(string text)
+    public static long? ParseSoftLimit(string text)
     {
         if (GoSizePattern().Match(text) is not { Success: true } size)
         {
@@ -47,20 +47,25 @@ internal sealed partial record MemoryLimit(long Bytes)
     }
 
     /// <summary>Adds the soft limit with which a server has started.</summary>
-    public MemoryLimit With(ServerStart start) => this with { Soft = start.SoftLimit ?? Soft };
+    public MemoryLimit WithSoftLimit(ServerStart start) => this with { Soft = start.SoftLimit ?? Soft };
 
     /// <summary>
     /// Returns the memory of a server with a heap of this size. The rest is stacks, fragments, and the collector's own
     /// tables.
     /// </summary>
-    public static long Process(double heap) => (long)Math.Min((heap * 1.1) + (16 << 20), long.MaxValue / 4);
+    public static long EstimateProcessMemory(double heap) =>
+        (long)Math.Min((heap * 1.1) + (16 << 20), long.MaxValue / 4);
 
     /// <summary>Returns the memory that a server reaches after enough reads, however small each of them is.</summary>
     /// <param name="liveHeap">The heap without garbage.</param>
-    public long Peak(long liveHeap)
+    public long EstimatePeak(long liveHeap)
     {
         double heapWithGarbage = liveHeap * (1 + (GarbagePercent / 100.0));
-        return Math.Clamp(Soft ?? long.MaxValue, Process(liveHeap), Process(heapWithGarbage));
+        return Math.Clamp(
+            Soft ?? long.MaxValue,
+            EstimateProcessMemory(liveHeap),
+            EstimateProcessMemory(heapWithGarbage)
+        );
     }
 
     [GeneratedRegex("^(?<number>[0-9]{1,19})((?<unit>[KMGT]i)?B)?$")]

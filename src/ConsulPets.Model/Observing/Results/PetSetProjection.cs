@@ -11,7 +11,7 @@ internal static class PetSetProjection
         ObservedConsul? consul = observation.Consul;
         var matcher = new ServerMatcher(observation);
         RaftQuorum? quorum = consul?.Quorum;
-        (string status, string message) = PetSetHealth.Of(observation, matcher);
+        (string status, string message) = PetSetHealth.Evaluate(observation, matcher);
 
         return new ConsulPetSet
         {
@@ -26,7 +26,7 @@ internal static class PetSetProjection
             Image = workload.Image,
             Version = consul is null ? null : FindVersion(consul),
             Datacenter = consul?.Datacenter,
-            Leader = observation.LeaderName(),
+            Leader = observation.FindLeaderName(),
             Voters = quorum?.Voters,
             HealthyVoters = quorum?.HealthyVoters,
             FailureTolerance = quorum is null ? null : Math.Max(0, quorum.Tolerance),
@@ -45,7 +45,7 @@ internal static class PetSetProjection
     /// Returns the name of the leader's Pod, or else its name in Consul. On the host's network, Consul uses the name of
     /// the node.
     /// </summary>
-    public static string? LeaderName(this PetSetObservation observation)
+    public static string? FindLeaderName(this PetSetObservation observation)
     {
         if (observation.Consul is not { Leader: { } leader } consul)
         {
@@ -53,7 +53,7 @@ internal static class PetSetProjection
         }
 
         ObservedPod? leaderPod = observation.Pods.FirstOrDefault(pod =>
-            ServerMatcher.MemberFor(pod, consul.Members)?.NodeId == leader.Id
+            ServerMatcher.MatchMember(pod, consul.Members)?.NodeId == leader.Id
         );
         return leaderPod?.Name ?? leader.Name;
     }
@@ -93,7 +93,7 @@ internal static class PetSetProjection
             ObservedMember? lanMember = consul.Members.FirstOrDefault(candidate =>
                 candidate.Name == member.Name || (wan && candidate.NodeId == member.NodeId)
             );
-            return lanMember is null ? null : matcher.Pod(lanMember)?.Name;
+            return lanMember is null ? null : matcher.FindPod(lanMember)?.Name;
         }
     }
 
@@ -157,7 +157,7 @@ internal static class PetSetProjection
         string? FindPodName(ConsulRaftPeer peer)
         {
             ObservedMember? member = consul.Members.FirstOrDefault(member => member.NodeId == peer.NodeId);
-            return member is null ? null : matcher.Pod(member)?.Name;
+            return member is null ? null : matcher.FindPod(member)?.Name;
         }
     }
 
@@ -185,7 +185,7 @@ internal static class PetSetProjection
     private static ConsulPet ToPet(PetSetObservation observation, ServerMatcher matcher, ObservedPod pod)
     {
         ObservedWorkload workload = observation.Workload;
-        ObservedMember? member = matcher.Member(pod);
+        ObservedMember? member = matcher.FindMember(pod);
         return new ConsulPet
         {
             Name = pod.Name,
@@ -194,7 +194,7 @@ internal static class PetSetProjection
             Context = observation.Context,
             KubeConfig = observation.KubeConfig,
             Datacenter = observation.Consul?.Datacenter,
-            Ordinal = pod.OrdinalIn(workload),
+            Ordinal = pod.FindOrdinal(workload),
             Phase = pod.Phase,
             Status = pod.Problem?.Status ?? pod.Phase,
             Message = FindUnreadyReason(pod),
@@ -207,8 +207,8 @@ internal static class PetSetProjection
                 observation.Consul is null && pod.Running
                     ? "Unknown"
                     : (member?.Status ?? ConsulMemberStatus.None).ToString(),
-            RaftRole = matcher.Role(matcher.IdOf(pod)),
-            StableSince = matcher.Health(matcher.IdOf(pod))?.StableSince?.LocalDateTime,
+            RaftRole = matcher.GetRole(matcher.FindRaftId(pod)),
+            StableSince = matcher.FindHealth(matcher.FindRaftId(pod))?.StableSince?.LocalDateTime,
             Version = member?.Build,
             Image = pod.Image,
             Revision = pod.Revision,

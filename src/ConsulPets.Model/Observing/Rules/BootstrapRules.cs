@@ -32,7 +32,7 @@ internal static class BootstrapRules
             return false;
         }
 
-        bool isWorkloadNew = observation.Taken - workload.Created < InitialCreationPeriod;
+        bool isWorkloadNew = observation.ObservedAt - workload.Created < InitialCreationPeriod;
         return observation.Pods.Count > 0 || isWorkloadNew || HasOnlyNewClaims(observation);
     }
 
@@ -48,7 +48,9 @@ internal static class BootstrapRules
             return false;
         }
 
-        bool hasExtraClaims = set.Claims.Any(claim => claim.Ordinal is { } ordinal && !set.Workload.Wants(ordinal));
+        bool hasExtraClaims = set.Claims.Any(claim =>
+            claim.Ordinal is { } ordinal && !set.Workload.IncludesOrdinal(ordinal)
+        );
         bool allExpectThisSize = set.Servers.All(server => server.Member?.BootstrapExpect == replicas);
         if (hasExtraClaims || !allExpectThisSize || !JoinsOnlyItself(set))
         {
@@ -61,8 +63,8 @@ internal static class BootstrapRules
     /// <summary>Returns whether no address in <c>retry_join</c> can lead to another cluster.</summary>
     public static bool JoinsOnlyItself(PetSetObservation set) =>
         set
-            .Servers.SelectMany(static server => server.Joins)
-            .All(address => JoinName.Of(address, set.Workload) is { IsOwn: true });
+            .Servers.SelectMany(static server => server.JoinAddresses)
+            .All(address => JoinName.Parse(address, set.Workload) is { BelongsToSet: true });
 
     // Kubernetes creates the claims before it rejects the Pods, for example because of a quota.
     private static bool HasOnlyNewClaims(PetSetObservation observation) =>
@@ -78,5 +80,5 @@ internal static class BootstrapRules
     }
 
     private static bool LacksAnyInGossip(ObservedServer server, IReadOnlyList<ObservedServer> servers) =>
-        server.Alive is { } aliveIds && servers.Any(other => !aliveIds.Contains(other.NodeId));
+        server.AliveMemberIds is { } aliveIds && servers.Any(other => !aliveIds.Contains(other.NodeId));
 }

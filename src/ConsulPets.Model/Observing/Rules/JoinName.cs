@@ -6,11 +6,11 @@ namespace ConsulPets.Observing;
 /// <param name="Service">
 /// The Service in the set's namespace that it can mean. Null if it names another namespace.
 /// </param>
-/// <param name="IsOwn">Whether it means the set's headless Service, or a Pod of the set.</param>
-internal sealed record JoinName(string Host, string? Service, bool NamesPod, bool IsOwn)
+/// <param name="BelongsToSet">Whether it means the set's headless Service, or a Pod of the set.</param>
+internal sealed record JoinName(string Host, string? Service, bool NamesPod, bool BelongsToSet)
 {
     /// <returns>Null for an IP address, and for a query such as <c>provider=k8s</c>.</returns>
-    public static JoinName? Of(string address, ObservedWorkload workload)
+    public static JoinName? Parse(string address, ObservedWorkload workload)
     {
         if (address.Contains('=', StringComparison.Ordinal) || NetworkAddress.Parse(address) is not null)
         {
@@ -23,16 +23,16 @@ internal sealed record JoinName(string Host, string? Service, bool NamesPod, boo
         string[] serviceLabels = namesPod ? labels[1..] : labels;
         if (serviceLabels.Length == 0)
         {
-            return new JoinName(host, Service: null, namesPod, IsOwn: true);
+            return new JoinName(host, Service: null, namesPod, BelongsToSet: true);
         }
 
         bool namesOtherNamespace = serviceLabels.Length > 1 && serviceLabels[1] != workload.Namespace;
         if (namesOtherNamespace)
         {
-            return new JoinName(host, Service: null, namesPod, IsOwn: false);
+            return new JoinName(host, Service: null, namesPod, BelongsToSet: false);
         }
 
         string service = serviceLabels[0];
-        return new JoinName(host, service, namesPod, IsOwn: service == workload.ServiceName);
+        return new JoinName(host, service, namesPod, BelongsToSet: service == workload.ServiceName);
     }
 }

@@ -28,10 +28,10 @@ internal enum LeaderLoss
 internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Purpose, Suggestion Fix)
 {
     /// <summary>An election takes seconds. After this time, waiting does not help.</summary>
-    public static readonly TimeSpan LongestElection = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxElectionTime = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns whether each running server has had no leader for longer than an election takes.</summary>
-    public static bool HasLasted(PetSetObservation set)
+    public static bool IsElectionOverdue(PetSetObservation set)
     {
         if (set.Consul is not { HasLeader: false })
         {
@@ -45,12 +45,12 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
     /// <summary>Returns whether a server has run without a leader for longer than an election takes.</summary>
     public static bool LacksLeaderForLong(PetSetObservation set, ObservedPod pod)
     {
-        if (pod.RunningSince is not { } startTime || set.Taken - startTime < LongestElection)
+        if (pod.RunningSince is not { } startTime || set.ObservedAt - startTime < MaxElectionTime)
         {
             return false;
         }
 
-        if (pod is { Ready: false, ReadyChanged: { } unreadySince } && set.Taken - unreadySince >= LongestElection)
+        if (pod is { Ready: false, ReadyChanged: { } unreadySince } && set.ObservedAt - unreadySince >= MaxElectionTime)
         {
             return true;
         }
@@ -59,7 +59,7 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
         return set.Servers.Any(server => server.Pod == pod.Name && ReportsNoRecentLeader(server));
     }
 
-    public PlanRefusal Refusal(ObservedWorkload workload) =>
+    public PlanRefusal ToRefusal(ObservedWorkload workload) =>
         PlanRefusal.Suggest(
             workload,
             ErrorId.NoConsulLeader,
@@ -68,15 +68,15 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
         );
 
     /// <returns>Null if there is a leader, if the set is new, or if its servers were not asked.</returns>
-    public static LeaderDiagnosis? Of(PetSetObservation set)
+    public static LeaderDiagnosis? Diagnose(PetSetObservation set)
     {
         var survivors = new Survivors(set);
-        if (survivors.Newest is not { } newestServer)
+        if (survivors.NewestServer is not { } newestServer)
         {
             return null;
         }
 
-        if (survivors.Strangers.Count > 0)
+        if (survivors.ServersOfOtherCluster.Count > 0)
         {
             return DiagnoseTwoClusters(set, survivors, newestServer);
         }
@@ -88,13 +88,13 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
         }
 
         // One server of a new set stores the list of voters before the others. The servers without data vote for it.
-        bool isNewSet = newestServer.Log is { Term: 1, Index: 1 } && survivors.CanReturn.Count == 0;
-        if (isNewSet || survivors.Present >= survivors.Required)
+        bool isNewSet = newestServer.Log is { Term: 1, Index: 1 } && survivors.RecoverableServers.Count == 0;
+        if (isNewSet || survivors.RunningVoters >= survivors.RequiredVoters)
         {
             return DiagnoseElection(set, survivors, isNewSet);
         }
 
-        return survivors.CanReturn.Count > 0
+        return survivors.RecoverableServers.Count > 0
             ? DiagnoseStoppedServers(set.Workload, survivors)
             : DiagnoseLostMajority(survivors);
     }
@@ -106,7 +106,7 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
             return false;
         }
 
-        bool isLastContactOld = server.SinceLeader is { } elapsed && elapsed >= LongestElection;
+        bool isLastContactOld = server.TimeSinceLeaderContact is { } elapsed && elapsed >= MaxElectionTime;
         return !server.HasData || isLastContactOld;
     }
 
@@ -117,7 +117,7 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
     )
     {
         string detail =
-            $"The set consists of two clusters: {Phrases.List(survivors.Strangers)} and {newestServer.Pod} "
+            $"The set consists of two clusters: {Phrases.List(survivors.ServersOfOtherCluster)} and {newestServer.Pod} "
             + "have different data.";
         if (set.Servers.Count(static server => server.Member?.BootstrapExpect == 1) > 1)
         {
@@ -130,7 +130,7 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
 
     private static LeaderDiagnosis DiagnoseElection(PetSetObservation set, Survivors survivors, bool isNewSet)
     {
-        if (survivors.AreJoined && HasLasted(set))
+        if (survivors.AreJoined && IsElectionOverdue(set))
         {
             return new LeaderDiagnosis(
                 LeaderLoss.Election,
@@ -150,7 +150,7 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
             );
         }
 
-        string[] podNames = [.. survivors.WithData.Select(static server => server.Pod)];
+        string[] podNames = [.. survivors.ServersWithData.Select(static server => server.Pod)];
         return new LeaderDiagnosis(
             LeaderLoss.NotJoined,
             $"Enough servers are running, but they are not connected: {Phrases.List(podNames)}.",
@@ -162,8 +162,9 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
     private static LeaderDiagnosis DiagnoseStoppedServers(ObservedWorkload workload, Survivors survivors)
     {
         string voters = DescribeRunningVoters(survivors);
-        string detail = $"{voters} These servers can return with their data: {Phrases.List(survivors.CanReturn)}.";
-        if (survivors.SizeWithAll is { } size)
+        string detail =
+            $"{voters} These servers can return with their data: {Phrases.List(survivors.RecoverableServers)}.";
+        if (survivors.SizeForAllVoters is { } size)
         {
             return new LeaderDiagnosis(LeaderLoss.ServersCanReturn, detail, "start them", new Suggestion.Resize(size));
         }
@@ -175,8 +176,8 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
     private static LeaderDiagnosis DiagnoseLostMajority(Survivors survivors)
     {
         string lostServers =
-            survivors.Empty.Count > 0
-                ? $" These servers have lost their data: {Phrases.List(survivors.Empty)}."
+            survivors.EmptyServers.Count > 0
+                ? $" These servers have lost their data: {Phrases.List(survivors.EmptyServers)}."
                 : " The other servers no longer exist.";
         return new LeaderDiagnosis(
             LeaderLoss.MajorityLost,
@@ -188,12 +189,12 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
 
     private static string DescribeRunningVoters(Survivors survivors)
     {
-        bool isSingular = survivors.Present == 1 || survivors.Voters == 1;
+        bool isSingular = survivors.RunningVoters == 1 || survivors.Voters == 1;
         string verbPhrase = isSingular ? "is running with its" : "are running with their";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{survivors.Present} of {Phrases.Count(survivors.Voters, "voter")} {verbPhrase} data. "
-                + $"{Phrases.Required(survivors.Required)}."
+            $"{survivors.RunningVoters} of {Phrases.Count(survivors.Voters, "voter")} {verbPhrase} data. "
+                + $"{Phrases.Required(survivors.RequiredVoters)}."
         );
     }
 }

@@ -5,15 +5,15 @@ using static ConsulPets.Observing.SecurityFeature;
 namespace ConsulPets.Observing;
 
 /// <summary>A setting of Consul with which a security feature no longer protects the servers.</summary>
-/// <param name="From">The stage of the feature from which the setting has its safe value.</param>
-/// <param name="IsDefault">Whether Consul has the safe value if the setting is missing.</param>
+/// <param name="FirstStage">The stage of the feature from which the setting has its safe value.</param>
+/// <param name="IsSafeByDefault">Whether Consul has the safe value if the setting is missing.</param>
 /// <param name="Effect">The consequence, as a clause.</param>
 internal sealed record LostProtection(
     SecurityFeature Feature,
-    ProtectionStage From,
+    ProtectionStage FirstStage,
     string Setting,
-    string Safe,
-    bool IsDefault,
+    string SafeText,
+    bool IsSafeByDefault,
     string Effect
 )
 {
@@ -51,11 +51,12 @@ internal sealed record LostProtection(
         new(Gossip, Sent, "encrypt_verify_outgoing", "true", true, "gossip is sent without encryption"),
     ];
 
-    public JsonNode SafeValue => char.IsAsciiDigit(Safe[^1]) || Safe == "true" ? JsonNode.Parse(Safe)! : Safe;
+    public JsonNode SafeValue =>
+        char.IsAsciiDigit(SafeText[^1]) || SafeText == "true" ? JsonNode.Parse(SafeText)! : SafeText;
 
     /// <summary>Returns what a set had with one setup, and lacks with another.</summary>
     /// <param name="hasGossipKey">Whether the servers encrypt gossip. The key is not part of a setup.</param>
-    public static IEnumerable<LostProtection> Between(ServerSetup before, ServerSetup after, bool hasGossipKey)
+    public static IEnumerable<LostProtection> FindBetween(ServerSetup before, ServerSetup after, bool hasGossipKey)
     {
         foreach (LostProtection protection in All)
         {
@@ -80,7 +81,7 @@ internal sealed record LostProtection(
     /// Returns what a set had in an earlier revision, and lacks now. A set with a token has had ACLs, even if that
     /// revision is gone.
     /// </summary>
-    public static IEnumerable<LostProtection> Of(
+    public static IEnumerable<LostProtection> FindSinceRevisions(
         ObservedWorkload workload,
         IEnumerable<ServerSetup> previousSetups,
         ServerSetup currentSetup,
@@ -90,11 +91,11 @@ internal sealed record LostProtection(
         LostProtection aclEnabled = All[0];
         ServerSetup setupWithAcls = currentSetup.With(
             new SetupKey(SetupKey.Configuration, aclEnabled.Setting),
-            aclEnabled.Safe
+            aclEnabled.SafeText
         );
         return previousSetups
             .Append(setupWithAcls)
-            .SelectMany(previousSetup => Between(previousSetup, currentSetup, hasGossipKey))
+            .SelectMany(previousSetup => FindBetween(previousSetup, currentSetup, hasGossipKey))
             .Where(protection => protection.IsRequiredIn(currentSetup) && protection.AppliesTo(workload))
             .Distinct();
     }
@@ -110,10 +111,10 @@ internal sealed record LostProtection(
     private bool IsRequiredIn(ServerSetup setup)
     {
         ProtectionStage stage = setup.Stages?[Feature] ?? Required;
-        return setup.HasConfiguration && stage >= From;
+        return setup.HasConfiguration && stage >= FirstStage;
     }
 
-    private bool IsSafeIn(ServerSetup setup) => FindKey(setup) is { } key ? setup[key] == Safe : IsDefault;
+    private bool IsSafeIn(ServerSetup setup) => FindKey(setup) is { } key ? setup[key] == SafeText : IsSafeByDefault;
 
     private SetupKey? FindKey(ServerSetup setup) =>
         Setting

@@ -16,14 +16,14 @@ internal static class MergedClusters
     /// <summary>
     /// Returns whether servers are alive that are not Pods of the set. If not, no catalogs are compared.
     /// </summary>
-    public static bool HasOutsiders(IReadOnlyList<ObservedPod> pods, IReadOnlyList<ObservedMember> members) =>
+    public static bool HasExternalServers(IReadOnlyList<ObservedPod> pods, IReadOnlyList<ObservedMember> members) =>
         members.Any(member =>
             member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-            && !pods.Any(pod => pod.Name == member.Name || ServerMatcher.MemberFor(pod, members) == member)
+            && !pods.Any(pod => pod.Name == member.Name || ServerMatcher.MatchMember(pod, members) == member)
         );
 
     /// <param name="copies">The catalogs of healthy servers. One that is far behind differs too.</param>
-    public static Cause? Of(ObservedWorkload workload, IReadOnlyList<CatalogCopy> copies)
+    public static Cause? FindCause(ObservedWorkload workload, IReadOnlyList<CatalogCopy> copies)
     {
         CatalogCopy[] copiesOfSet = [.. copies.Where(copy => copy.Set == workload.FullName)];
         CatalogCopy[] differingCopies =

@@ -7,7 +7,7 @@ namespace ConsulPets.Observing;
 internal static class OtherServers
 {
     /// <summary>Returns the servers of other sets, or of virtual machines, in the set's datacenter.</summary>
-    public static IReadOnlyList<ObservedMember> InDatacenter(PetSetObservation set)
+    public static IReadOnlyList<ObservedMember> FindInDatacenter(PetSetObservation set)
     {
         var matcher = new ServerMatcher(set);
         return
@@ -15,14 +15,14 @@ internal static class OtherServers
             .. (set.Consul?.Members ?? []).Where(member =>
                 member.IsServer
                 && IsAliveOrFailed(member)
-                && matcher.Pod(member) is null
+                && matcher.FindPod(member) is null
                 && !IsFailedServerOfSet(member, set.Workload)
             ),
         ];
     }
 
     /// <summary>Returns the servers of other datacenters. The observation must include the WAN pool.</summary>
-    public static IReadOnlyList<ObservedMember> InOtherDatacenters(PetSetObservation set) =>
+    public static IReadOnlyList<ObservedMember> FindInOtherDatacenters(PetSetObservation set) =>
         [
             .. (set.Consul?.WanMembers ?? []).Where(member =>
                 member.Datacenter != set.Consul!.Datacenter && IsAliveOrFailed(member)

@@ -6,9 +6,9 @@ internal static class PetSetHealth
     /// <summary>
     /// A Pod can take this long to start, and a server to join. Consul needs a minute to refuse old data.
     /// </summary>
-    public static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(75);
+    public static readonly TimeSpan MaxStartTime = TimeSpan.FromSeconds(75);
 
-    public static (string Status, string Message) Of(PetSetObservation observation, ServerMatcher matcher)
+    public static (string Status, string Message) Evaluate(PetSetObservation observation, ServerMatcher matcher)
     {
         (string status, string symptoms) = EvaluateSymptoms(observation, matcher);
         if (observation.Cause is not { } cause)
@@ -30,7 +30,7 @@ internal static class PetSetHealth
             return EvaluateWithoutReplicas(observation.Workload);
         }
 
-        string podProblem = PodProblem(observation);
+        string podProblem = DescribePodProblem(observation);
         if (observation.Consul is not { HasLeader: true } consul)
         {
             return EvaluateWithoutLeader(observation, podProblem);
@@ -93,7 +93,7 @@ internal static class PetSetHealth
             return (PetSetStatus.Bootstrapping, JoinSentences(progress, podProblem));
         }
 
-        string leaderProblem = LeaderDiagnosis.Of(observation)?.Detail ?? DescribeLeaderProblem(consul.Quorum);
+        string leaderProblem = LeaderDiagnosis.Diagnose(observation)?.Detail ?? DescribeLeaderProblem(consul.Quorum);
         return (PetSetStatus.NoLeader, JoinSentences(leaderProblem, podProblem));
     }
 
@@ -141,7 +141,7 @@ internal static class PetSetHealth
     /// Returns a clause about the first Pod that cannot start, or about the number of ready Pods. Empty if all are
     /// ready.
     /// </summary>
-    public static string PodProblem(PetSetObservation observation)
+    public static string DescribePodProblem(PetSetObservation observation)
     {
         ObservedPod? failedPod = observation.Pods.FirstOrDefault(static pod =>
             pod is { Ready: false, PhaseDetail: not null }
@@ -163,25 +163,26 @@ internal static class PetSetHealth
     /// </summary>
     public static bool IsJoining(PetSetObservation observation, ObservedPod pod)
     {
-        bool hasFailingContainer = pod.Containers.Any(container => pod.IsFailing(container, observation.Taken));
+        bool hasFailingContainer = pod.Containers.Any(container => pod.IsFailing(container, observation.ObservedAt));
         if (pod.Deleting || pod.PhaseDetail is not null || hasFailingContainer)
         {
             return false;
         }
 
-        TimeSpan timeSinceStart = observation.Taken - (pod.RunningSince ?? pod.Started);
-        return pod.Ready || LacksOnlyVote(observation, pod) || timeSinceStart < LongestStart;
+        TimeSpan timeSinceStart = observation.ObservedAt - (pod.RunningSince ?? pod.Started);
+        return pod.Ready || LacksOnlyVote(observation, pod) || timeSinceStart < MaxStartTime;
     }
 
     /// <summary>Returns whether a server runs, but the contacted agent or the leader reports it as leaving.</summary>
     public static bool IsReportedAsLeaving(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher)
     {
-        if (pod is not { Running: true, Deleting: false } || matcher.Member(pod) is not { } member)
+        if (pod is not { Running: true, Deleting: false } || matcher.FindMember(pod) is not { } member)
         {
             return false;
         }
 
-        return member.Status == ConsulMemberStatus.Leaving || observation.Consul!.LeavingToLeader.Contains(member.Name);
+        return member.Status == ConsulMemberStatus.Leaving
+            || observation.Consul!.ReportedAsLeavingByLeader.Contains(member.Name);
     }
 
     /// <summary>Returns whether a Pod is not ready only because its healthy server has no vote.</summary>
@@ -197,12 +198,12 @@ internal static class PetSetHealth
             return false;
         }
 
-        string? nodeId = ServerMatcher.MemberFor(pod, consul.Members)?.NodeId;
-        return nodeId is not null && consul.IsHealthy(nodeId) && !consul.HasItsRole(nodeId);
+        string? nodeId = ServerMatcher.MatchMember(pod, consul.Members)?.NodeId;
+        return nodeId is not null && consul.IsHealthy(nodeId) && !consul.HasExpectedRole(nodeId);
     }
 
     /// <summary>Returns a clause about a Pod that is not ready.</summary>
-    public static string NotReady(ObservedPod pod) =>
+    public static string DescribeUnreadyPod(ObservedPod pod) =>
         pod switch
         {
             { PhaseDetail: { } detail } when detail != pod.Phase => $"{pod.Name} is not ready: {pod.Phase}: {detail}",
@@ -219,11 +220,11 @@ internal static class PetSetHealth
         }
 
         ObservedConsul consul = observation.Consul!;
-        ObservedPod[] nonVoters = [.. observation.Pods.Where(pod => !consul.HasItsRole(matcher.IdOf(pod)))];
+        ObservedPod[] nonVoters = [.. observation.Pods.Where(pod => !consul.HasExpectedRole(matcher.FindRaftId(pod)))];
         if (nonVoters.Length == 0)
         {
             ObservedPod? unhealthyPod = observation.Pods.FirstOrDefault(pod =>
-                !consul.IsHealthy(matcher.Member(pod)!.NodeId!)
+                !consul.IsHealthy(matcher.FindMember(pod)!.NodeId!)
             );
             return unhealthyPod is null ? string.Empty : $"{unhealthyPod.Name} is not healthy";
         }

@@ -3,14 +3,14 @@ namespace ConsulPets.Observing;
 /// <summary>Where the scheduler can place Pods. Ignores CPU and memory.</summary>
 internal static class PlacementRules
 {
-    public const string Hostname = "kubernetes.io/hostname";
-    public const string Zone = "topology.kubernetes.io/zone";
+    public const string HostnameLabel = "kubernetes.io/hostname";
+    public const string ZoneLabel = "topology.kubernetes.io/zone";
 
     /// <summary>Returns the zone of a node. Null if it has none, or if the node is unknown.</summary>
-    public static string? ZoneOf(string? nodeName, IEnumerable<ObservedNode> nodes) =>
-        nodes.FirstOrDefault(candidate => candidate.Name == nodeName)?.Labels.GetValueOrDefault(Zone);
+    public static string? FindZone(string? nodeName, IEnumerable<ObservedNode> nodes) =>
+        nodes.FirstOrDefault(candidate => candidate.Name == nodeName)?.Labels.GetValueOrDefault(ZoneLabel);
 
-    public static bool Suits(ObservedNode node, ObservedPlacement placement)
+    public static bool MatchesNode(ObservedNode node, ObservedPlacement placement)
     {
         bool matchesSelector = placement.NodeSelector.All(label =>
             node.Labels.GetValueOrDefault(label.Key) == label.Value
@@ -20,11 +20,11 @@ internal static class PlacementRules
         return matchesSelector && matchesAffinity && node.Taints.All(taint => AllowsPods(taint, placement));
     }
 
-    public static bool IsOpen(ObservedNode node, ObservedPlacement placement) =>
-        node is { Ready: true, Cordoned: false } && Suits(node, placement);
+    public static bool CanScheduleOn(ObservedNode node, ObservedPlacement placement) =>
+        node is { Ready: true, Cordoned: false } && MatchesNode(node, placement);
 
     /// <summary>Returns the number of different values of the rule's topology key.</summary>
-    public static int Places(SpreadingRule rule, IEnumerable<ObservedNode> nodes) =>
+    public static int CountTopologyDomains(SpreadingRule rule, IEnumerable<ObservedNode> nodes) =>
         nodes.Select(node => node.Labels.GetValueOrDefault(rule.TopologyKey)).OfType<string>().Distinct().Count();
 
     // Kubernetes adds these taints to nodes that are not ready or cordoned.

@@ -85,11 +85,13 @@ internal sealed class PodBoundData
     }
 
     /// <summary>Returns the result for the servers that belong to the present size of a set.</summary>
-    public static PodBoundData Of(PetSetObservation set)
+    public static PodBoundData FromObservation(PetSetObservation set)
     {
         ObservedPod[] desiredPods =
         [
-            .. set.Pods.Where(pod => pod.OrdinalIn(set.Workload) is not { } ordinal || set.Workload.Wants(ordinal)),
+            .. set.Pods.Where(pod =>
+                pod.FindOrdinal(set.Workload) is not { } ordinal || set.Workload.IncludesOrdinal(ordinal)
+            ),
         ];
         return new PodBoundData(desiredPods, set.Claims);
     }
@@ -98,7 +100,7 @@ internal sealed class PodBoundData
     /// Returns what makes the data last, in full sentences, and the next command for that. The command is null if none
     /// helps.
     /// </summary>
-    public (string Remedy, Suggestion? Fix) Cure(ObservedWorkload workload)
+    public (string Remedy, Suggestion? Fix) SuggestRemedy(ObservedWorkload workload)
     {
         const string Save = "Save a snapshot with Save-ConsulSnapshot.";
         if (podsOwningClaim.Length > 0)
@@ -145,9 +147,9 @@ internal sealed class PodBoundData
     }
 
     /// <param name="action">What would delete the Pods, for example <c>Suspending 'consul'</c>.</param>
-    public PlanRefusal Refusal(ObservedWorkload workload, string action)
+    public PlanRefusal ToRefusal(ObservedWorkload workload, string action)
     {
-        (string remedy, Suggestion? fix) = Cure(workload);
+        (string remedy, Suggestion? fix) = SuggestRemedy(workload);
         Advice advice = fix is null
             ? new Advice(remedy)
             : Advice.Run($"{remedy} When the snapshot is saved", fix.ToCommand(workload));

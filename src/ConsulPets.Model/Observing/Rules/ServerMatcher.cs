@@ -28,7 +28,7 @@ internal sealed class ServerMatcher
         members = consul?.Members ?? [];
         foreach (ObservedPod pod in observation.Pods)
         {
-            if (MemberFor(pod, members) is { } member)
+            if (MatchMember(pod, members) is { } member)
             {
                 memberByPod[pod.Name] = member;
                 podByMember[member.Name] = pod;
@@ -36,19 +36,21 @@ internal sealed class ServerMatcher
         }
     }
 
-    public ObservedMember? Member(ObservedPod pod) => memberByPod.GetValueOrDefault(RequireNotNull(pod).Name);
+    public ObservedMember? FindMember(ObservedPod pod) => memberByPod.GetValueOrDefault(RequireNotNull(pod).Name);
 
     /// <summary>
     /// Returns the ID under which Raft knows the server of a Pod. Null for a copy, because the ID is that of another
     /// server.
     /// </summary>
-    public string? IdOf(ObservedPod pod) => Member(pod) is { } member && !IsCopy(member) ? member.NodeId : null;
+    public string? FindRaftId(ObservedPod pod) =>
+        FindMember(pod) is { } member && !IsCopy(member) ? member.NodeId : null;
 
-    public ObservedPod? Pod(ObservedMember member) => podByMember.GetValueOrDefault(RequireNotNull(member).Name);
+    public ObservedPod? FindPod(ObservedMember member) => podByMember.GetValueOrDefault(RequireNotNull(member).Name);
 
-    public ObservedPeer? Peer(string? nodeId) => nodeId is null ? null : peerById.GetValueOrDefault(nodeId);
+    public ObservedPeer? FindPeer(string? nodeId) => nodeId is null ? null : peerById.GetValueOrDefault(nodeId);
 
-    public ObservedServerHealth? Health(string? nodeId) => nodeId is null ? null : healthById.GetValueOrDefault(nodeId);
+    public ObservedServerHealth? FindHealth(string? nodeId) =>
+        nodeId is null ? null : healthById.GetValueOrDefault(nodeId);
 
     /// <summary>
     /// Returns whether a server has the data and the node ID of another one, which is the server that Raft knows under
@@ -56,7 +58,7 @@ internal sealed class ServerMatcher
     /// </summary>
     public bool IsCopy(ObservedMember member)
     {
-        ObservedPeer? peer = Peer(RequireNotNull(member).NodeId);
+        ObservedPeer? peer = FindPeer(RequireNotNull(member).NodeId);
         if (peer is null || HasAddress(member, peer))
         {
             return false;
@@ -91,8 +93,8 @@ internal sealed class ServerMatcher
     }
 
     /// <summary>Returns a value of <see cref="RaftRole"/>.</summary>
-    public string Role(string? nodeId) =>
-        Peer(nodeId) switch
+    public string GetRole(string? nodeId) =>
+        FindPeer(nodeId) switch
         {
             null => RaftRole.None,
             { IsLeader: true } => RaftRole.Leader,
@@ -105,7 +107,7 @@ internal sealed class ServerMatcher
     /// address, in this order. Returns null for the member of the previous Pod, which gossip reports as alive for some
     /// seconds.
     /// </summary>
-    public static ObservedMember? MemberFor(ObservedPod pod, IReadOnlyList<ObservedMember> members)
+    public static ObservedMember? MatchMember(ObservedPod pod, IReadOnlyList<ObservedMember> members)
     {
         ObservedMember? match = null;
         if (pod.AgentNodeId is not null)

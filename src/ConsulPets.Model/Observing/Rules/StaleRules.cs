@@ -11,8 +11,11 @@ internal static class StaleRules
     private const string SingleObservation = "1 observation";
 
     /// <summary>Returns what looks stale in one observation. Proof needs a second one: <see cref="Confirm"/>.</summary>
-    /// <param name="own">The node IDs that are known to belong to the set.</param>
-    public static IReadOnlyList<StalePet> Find(PetSetObservation observation, IReadOnlyList<string>? own = null)
+    /// <param name="knownNodeIds">The node IDs that are known to belong to the set.</param>
+    public static IReadOnlyList<StalePet> Find(
+        PetSetObservation observation,
+        IReadOnlyList<string>? knownNodeIds = null
+    )
     {
         var staleEntries = new List<StalePet>();
         if (observation.Consul is not { FilteredByAcls: false } consul)
@@ -23,7 +26,7 @@ internal static class StaleRules
         var matcher = new ServerMatcher(observation);
         foreach (ObservedMember member in consul.Members)
         {
-            if (IsStale(member, observation, matcher) && BelongedToSet(member, observation, matcher, own))
+            if (IsStale(member, observation, matcher) && BelongedToSet(member, observation, matcher, knownNodeIds))
             {
                 staleEntries.Add(CreateEntry(observation, StalePetKind.Member, member, DescribeReason(member)));
             }
@@ -48,7 +51,7 @@ internal static class StaleRules
         }
 
         IReadOnlyList<StalePet> earlierEntries = Find(first, knownNodeIds);
-        double seconds = Math.Round((second.Taken - first.Taken).TotalSeconds);
+        double seconds = Math.Round((second.ObservedAt - first.ObservedAt).TotalSeconds);
         string evidence = FormattableString.Invariant($"2 observations, {seconds:0} s apart");
         return
         [
@@ -63,7 +66,7 @@ internal static class StaleRules
 
     private static bool IsStale(ObservedMember member, PetSetObservation observation, ServerMatcher matcher)
     {
-        if (!member.IsServer || !HasFailedOrLeft(member) || matcher.Pod(member) is not null)
+        if (!member.IsServer || !HasFailedOrLeft(member) || matcher.FindPod(member) is not null)
         {
             return false;
         }
@@ -106,7 +109,7 @@ internal static class StaleRules
             return false;
         }
 
-        IEnumerable<ObservedMember> membersOfSet = observation.Pods.Select(matcher.Member).OfType<ObservedMember>();
+        IEnumerable<ObservedMember> membersOfSet = observation.Pods.Select(matcher.FindMember).OfType<ObservedMember>();
         return !membersOfSet.Any(other => HaveSimilarAddresses(other, member));
     }
 
@@ -122,12 +125,12 @@ internal static class StaleRules
     private static bool SharesNamesWithOtherSet(PetSetObservation observation, ServerMatcher matcher) =>
         observation.Consul!.Members.Any(member =>
             member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-            && matcher.Pod(member) is null
+            && matcher.FindPod(member) is null
             && HasUnusedOrdinal(member.Name, observation.Workload)
         );
 
     private static bool HasUnusedOrdinal(string name, ObservedWorkload workload) =>
-        PodNaming.ParseOrdinal(name, workload.Name) is { } ordinal && !workload.Wants(ordinal);
+        PodNaming.ParseOrdinal(name, workload.Name) is { } ordinal && !workload.IncludesOrdinal(ordinal);
 
     private static bool IsUnusedName(string name, ObservedWorkload workload) =>
         workload.Kind switch
@@ -145,7 +148,7 @@ internal static class StaleRules
         ServerMatcher matcher
     )
     {
-        bool hasUnidentifiedPod = observation.Pods.Any(pod => pod.Running && matcher.Member(pod) is null);
+        bool hasUnidentifiedPod = observation.Pods.Any(pod => pod.Running && matcher.FindMember(pod) is null);
         if (consul.Leader is null || consul.PeersAreStale || hasUnidentifiedPod)
         {
             yield break;
@@ -156,7 +159,7 @@ internal static class StaleRules
             bool isInUse =
                 peer.IsLeader
                 || consul.Members.Any(member => member.NodeId == peer.Id)
-                || matcher.Health(peer.Id) is { Healthy: true }
+                || matcher.FindHealth(peer.Id) is { Healthy: true }
                 || observation.Pods.Any(pod => pod.AgentNodeId == peer.Id);
             if (isInUse)
             {
@@ -224,7 +227,7 @@ internal static class StaleRules
 
         foreach (ObservedClaim claim in observation.Claims)
         {
-            if (claim.Ordinal is not { } ordinal || claim.Deleting || workload.Wants(ordinal))
+            if (claim.Ordinal is not { } ordinal || claim.Deleting || workload.IncludesOrdinal(ordinal))
             {
                 continue;
             }
@@ -244,7 +247,7 @@ internal static class StaleRules
     }
 
     private static bool NeedsOldVolumes(ObservedWorkload workload) =>
-        workload is { Replicas: 0 } or { Repaired: not null } or { HasOperation: true, Operation: null }
+        workload is { Replicas: 0 } or { RepairSurvivor: not null } or { HasOperation: true, Operation: null }
         || workload.Operation is { Kind: OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume };
 
     // Raft finds the name of a peer by its address, which another server can have now. Gossip knows it by ID.
@@ -258,7 +261,7 @@ internal static class StaleRules
         foreach (ObservedPeer peer in consul.Peers!)
         {
             bool hasPod = observation.Pods.Any(pod =>
-                pod.AgentNodeId == peer.Id || matcher.Member(pod)?.NodeId == peer.Id
+                pod.AgentNodeId == peer.Id || matcher.FindMember(pod)?.NodeId == peer.Id
             );
             if (hasPod)
             {

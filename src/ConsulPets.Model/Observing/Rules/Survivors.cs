@@ -11,7 +11,7 @@ internal sealed class Survivors
     public Survivors(PetSetObservation set)
     {
         // A repaired server has the same log as before, but fewer peers.
-        WithData =
+        ServersWithData =
         [
             .. set
                 .Servers.Where(static server => server.HasData)
@@ -19,15 +19,15 @@ internal sealed class Survivors
                 .ThenBy(static server => server.Peers)
                 .ThenBy(static server => server.Member is { IsReadReplica: true } ? ReadReplicaRank : VoterRank),
         ];
-        Empty = [.. set.Servers.Where(static server => !server.HasData).Select(static server => server.Pod)];
+        EmptyServers = [.. set.Servers.Where(static server => !server.HasData).Select(static server => server.Pod)];
         voters =
         [
-            .. WithData.Where(server =>
-                server.NodeId is null || Newest!.Voters.Count == 0 || Newest.Voters.Contains(server.NodeId)
+            .. ServersWithData.Where(server =>
+                server.NodeId is null || NewestServer!.Voters.Count == 0 || NewestServer.Voters.Contains(server.NodeId)
             ),
         ];
-        SizeWithAll = FindSizeForAllVoters(set);
-        CanReturn =
+        SizeForAllVoters = FindSizeForAllVoters(set);
+        RecoverableServers =
         [
             .. FindRecoverableServers(set)
                 .Except(set.LostServers, StringComparer.OrdinalIgnoreCase)
@@ -36,30 +36,30 @@ internal sealed class Survivors
     }
 
     /// <summary>The servers with data, those with the newest log first.</summary>
-    public IReadOnlyList<ObservedServer> WithData { get; }
+    public IReadOnlyList<ObservedServer> ServersWithData { get; }
 
-    public IReadOnlyList<string> Empty { get; }
+    public IReadOnlyList<string> EmptyServers { get; }
 
     /// <summary>
     /// The servers that do not respond but can have data. Those outside the set have the name of the member or, if it
     /// is unknown, the node ID.
     /// </summary>
-    public IReadOnlyList<string> CanReturn { get; }
+    public IReadOnlyList<string> RecoverableServers { get; }
 
     /// <summary>
     /// The size that starts the voters that were scaled away, on their volumes. Null if there are none, so that a
     /// larger set does not help.
     /// </summary>
-    public int? SizeWithAll { get; }
+    public int? SizeForAllVoters { get; }
 
-    public ObservedServer? Newest => WithData.Count > 0 ? WithData[0] : null;
+    public ObservedServer? NewestServer => ServersWithData.Count > 0 ? ServersWithData[0] : null;
 
     /// <summary>The number of voters before the loss.</summary>
     public int Voters
     {
         get
         {
-            if (Newest is not { } server)
+            if (NewestServer is not { } server)
             {
                 return 0;
             }
@@ -68,10 +68,10 @@ internal sealed class Survivors
         }
     }
 
-    public int Required => RaftQuorum.Majority(Voters);
+    public int RequiredVoters => RaftQuorum.Majority(Voters);
 
     /// <summary>The voters that respond and have data.</summary>
-    public int Present => voters.Length;
+    public int RunningVoters => voters.Length;
 
     /// <summary>
     /// Whether a majority of the voters is in one gossip pool. Without the permission to read gossip, they are assumed
@@ -83,30 +83,32 @@ internal sealed class Survivors
     /// The servers with data of another cluster: a Raft configuration changes one server at a time, so two of one
     /// cluster overlap.
     /// </summary>
-    public IReadOnlyList<string> Strangers =>
+    public IReadOnlyList<string> ServersOfOtherCluster =>
         [
-            .. WithData
+            .. ServersWithData
                 .Where(server =>
-                    server.Voters.Count > 0 && Newest!.Voters.Count > 0 && !server.Voters.Intersect(Newest.Voters).Any()
+                    server.Voters.Count > 0
+                    && NewestServer!.Voters.Count > 0
+                    && !server.Voters.Intersect(NewestServer.Voters).Any()
                 )
                 .Select(static server => server.Pod),
         ];
 
     private bool SeesMajorityInGossip(ObservedServer server)
     {
-        if (server.Alive is not { } aliveIds)
+        if (server.AliveMemberIds is not { } aliveIds)
         {
             return true;
         }
 
         int aliveVoters = voters.Count(voter => voter.NodeId is null || aliveIds.Contains(voter.NodeId));
-        return aliveVoters >= Required;
+        return aliveVoters >= RequiredVoters;
     }
 
     private int? FindSizeForAllVoters(PetSetObservation set)
     {
         ObservedWorkload workload = set.Workload;
-        if (Newest is null || workload is not { Kind: PetSetKind.StatefulSet, Replicas: > 0 })
+        if (NewestServer is null || workload is not { Kind: PetSetKind.StatefulSet, Replicas: > 0 })
         {
             return null;
         }
@@ -118,8 +120,10 @@ internal sealed class Survivors
             .. FindMissingVoterIds().Select(id => workload.HostNetwork ? null : FindMemberName(id)),
         ];
         int unnamedVoters =
-            Newest.Voters.Count > 0 ? missingNames.Count(static name => name is null) : Voters - WithData.Count;
-        int podsWithoutKnownData = set.Pods.Count(pod => WithData.All(server => server.Pod != pod.Name));
+            NewestServer.Voters.Count > 0
+                ? missingNames.Count(static name => name is null)
+                : Voters - ServersWithData.Count;
+        int podsWithoutKnownData = set.Pods.Count(pod => ServersWithData.All(server => server.Pod != pod.Name));
         bool hasUnnamedVoterWithoutPod = unnamedVoters > podsWithoutKnownData;
         int sizeInOperation = Math.Max(workload.Operation?.FromReplicas ?? 0, workload.Operation?.TargetReplicas ?? 0);
         int largestKnownSize = Math.Max(Voters, sizeInOperation);
@@ -140,7 +144,7 @@ internal sealed class Survivors
 
         // Servers that left Raft while the set was scaled down belong to the set too. Gossip still knows them.
         IEnumerable<int> memberIndexes = unusedVolumeIndexes.Where(index =>
-            Newest.Members.Any(member => member.Name == GetPodName(index))
+            NewestServer.Members.Any(member => member.Name == GetPodName(index))
         );
         return memberIndexes.Concat(voterIndexes).Max() + 1;
 
@@ -168,7 +172,7 @@ internal sealed class Survivors
         string[] serverNames = [.. podsWithVolume.Union(FindServersWithOnlyVolume(set)).Union(votersOutsideSet)];
 
         int lostVolumes = unresponsivePods.Count(pod => HasLostVolume(set, pod));
-        int explainedVoters = serverNames.Length + Empty.Count + lostVolumes;
+        int explainedVoters = serverNames.Length + EmptyServers.Count + lostVolumes;
         if (missingIds.Length <= explainedVoters)
         {
             return serverNames;
@@ -184,10 +188,10 @@ internal sealed class Survivors
         foreach (int ordinal in set.Claims.Select(static claim => claim.Ordinal).OfType<int>())
         {
             bool hasVolume = set.Claims.Any(claim => claim.Ordinal == ordinal && HasVolume(claim));
-            bool hasPod = set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal);
+            bool hasPod = set.Pods.Any(pod => pod.FindOrdinal(workload) == ordinal);
 
             // A smaller set keeps the volumes of the servers that it removed from Raft.
-            bool canBeVoter = workload.Wants(ordinal) || Voters > workload.Replicas;
+            bool canBeVoter = workload.IncludesOrdinal(ordinal) || Voters > workload.Replicas;
             if (hasVolume && !hasPod && canBeVoter)
             {
                 yield return FormattableString.Invariant($"{workload.Name}-{ordinal}");
@@ -197,12 +201,12 @@ internal sealed class Survivors
 
     private string[] FindMissingVoterIds()
     {
-        IEnumerable<string> idsWithData = WithData.Select(static server => server.NodeId ?? string.Empty);
-        return Newest is null ? [] : [.. Newest.Voters.Except(idsWithData)];
+        IEnumerable<string> idsWithData = ServersWithData.Select(static server => server.NodeId ?? string.Empty);
+        return NewestServer is null ? [] : [.. NewestServer.Voters.Except(idsWithData)];
     }
 
     private string? FindMemberName(string nodeId) =>
-        Newest!.Members.FirstOrDefault(member => member.NodeId == nodeId)?.Name;
+        NewestServer!.Members.FirstOrDefault(member => member.NodeId == nodeId)?.Name;
 
     // A claim without a volume was just created. On a lost node, Kubernetes does not complete the deletion of a claim.
     private static bool HasVolume(ObservedClaim claim) =>
@@ -210,7 +214,7 @@ internal sealed class Survivors
 
     private static bool HasLostVolume(PetSetObservation set, ObservedPod pod)
     {
-        if (pod.OrdinalIn(set.Workload) is not { } ordinal)
+        if (pod.FindOrdinal(set.Workload) is not { } ordinal)
         {
             return false;
         }

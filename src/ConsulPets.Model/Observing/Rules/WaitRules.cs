@@ -20,8 +20,8 @@ public enum WaitCondition
 
 /// <summary>Whether a condition is met.</summary>
 /// <param name="Missing">What is missing, or empty.</param>
-/// <param name="OnlyConsul">Whether only Consul is missing. Consul sends no events, so it must be polled.</param>
-internal sealed record WaitVerdict(bool IsMet, string Missing, bool OnlyConsul);
+/// <param name="NeedsPolling">Whether only Consul is missing. Consul sends no events, so it must be polled.</param>
+internal sealed record WaitVerdict(bool IsMet, string Missing, bool NeedsPolling);
 
 /// <summary>Decides whether a wait is over.</summary>
 internal static class WaitRules
@@ -30,12 +30,12 @@ internal static class WaitRules
     /// How long a disruption budget can take to count a server that has returned. By default, a probe runs every 10
     /// seconds.
     /// </summary>
-    public static readonly TimeSpan LongestBudgetLag = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan MaxBudgetLag = TimeSpan.FromSeconds(20);
 
     /// <summary>How long a wait lasts before it looks for a cause without a sign of one.</summary>
-    public static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan DiagnosisDelay = TimeSpan.FromSeconds(30);
 
-    public static WaitVerdict Judge(WaitCondition condition, PetSetObservation observation)
+    public static WaitVerdict Evaluate(WaitCondition condition, PetSetObservation observation)
     {
         string problem = DescribeUnmetCondition(condition, observation);
         bool isAnyPodRunning = observation.Pods.Any(static pod => pod.Running);
@@ -47,7 +47,7 @@ internal static class WaitRules
     /// half a minute.
     /// </summary>
     public static bool LooksStuck(PetSetObservation set) =>
-        set.Pods.Any(pod => !pod.Deleting && IsPodStuck(pod, set.Taken));
+        set.Pods.Any(pod => !pod.Deleting && IsPodStuck(pod, set.ObservedAt));
 
     /// <summary>
     /// Returns whether the controller has processed the set without creating all its Pods, for example because
@@ -79,10 +79,10 @@ internal static class WaitRules
     /// Returns an answer of the servers that hides their state, and that waiting does not change: they deny the token,
     /// or their certificate is not trusted. A missing token does not count, because a job can still create it.
     /// </summary>
-    public static PlanRefusal? FinalAnswer(PetSetObservation set)
+    public static PlanRefusal? FindPermanentAccessError(PetSetObservation set)
     {
         bool haveAllStarted = set.Pods.All(pod =>
-            pod.RunningSince is { } startTime && set.Taken - startTime >= PetSetHealth.LongestStart
+            pod.RunningSince is { } startTime && set.ObservedAt - startTime >= PetSetHealth.MaxStartTime
         );
         if (PetSetHealth.IsUpdating(set) || !haveAllStarted)
         {
@@ -115,7 +115,7 @@ internal static class WaitRules
     /// Returns the problem and its remedy if gossip reports a working server as leaving, which can last forever. Null
     /// otherwise.
     /// </summary>
-    public static (string Problem, Advice Remedy)? Leaving(PetSetObservation set)
+    public static (string Problem, Advice Remedy)? FindLeavingServer(PetSetObservation set)
     {
         if (!OnlyGossipCanLag(set))
         {
@@ -140,7 +140,7 @@ internal static class WaitRules
     /// Decides whether a server has restarted: a new Pod is ready, and its server is a healthy voter.
     /// </summary>
     /// <param name="previousUid">The UID of the deleted Pod.</param>
-    public static WaitVerdict JudgeRestart(string server, string previousUid, PetSetObservation observation)
+    public static WaitVerdict EvaluateRestart(string server, string previousUid, PetSetObservation observation)
     {
         ObservedPod? pod = observation.Pods.FirstOrDefault(candidate => candidate.Name == server);
         string problem = DescribePendingRestart(server, pod, previousUid, observation);
@@ -160,7 +160,7 @@ internal static class WaitRules
     {
         if (
             observation.Consul is not { FilteredByAcls: false, IsDenied: false, Peers: { } peers } consul
-            || LeaderDiagnosis.HasLasted(observation)
+            || LeaderDiagnosis.IsElectionOverdue(observation)
         )
         {
             return false;
@@ -171,7 +171,7 @@ internal static class WaitRules
         [
             .. observation
                 .Pods.Where(static pod => pod is { Running: true, Deleting: false })
-                .Select(matcher.Member)
+                .Select(matcher.FindMember)
                 .Where(static member => member?.Status == ConsulMemberStatus.Alive)
                 .Select(static member => member!.NodeId),
         ];
@@ -180,7 +180,7 @@ internal static class WaitRules
         if (consul is { Leader: not null, PeersAreStale: false, Health: not null })
         {
             return runningVoters.Any(voter =>
-                !consul.IsHealthy(voter.Id) || matcher.Health(voter.Id) is { Voter: false }
+                !consul.IsHealthy(voter.Id) || matcher.FindHealth(voter.Id) is { Voter: false }
             );
         }
 
@@ -188,7 +188,7 @@ internal static class WaitRules
     }
 
     /// <summary>Returns whether the reason for a refusal can pass within seconds, without help.</summary>
-    public static bool CanPassSoon(PlanRefusal? refusal, PetSetObservation observation) =>
+    public static bool IsTransientRefusal(PlanRefusal? refusal, PetSetObservation observation) =>
         refusal?.ErrorId
             is ErrorId.QuorumWouldBeLost
                 or ErrorId.NoConsulLeader
@@ -208,13 +208,13 @@ internal static class WaitRules
         foreach (ObservedPod pod in observation.Pods.Where(static pod => pod is { Running: true, Deleting: false }))
         {
             bool hasJustChanged =
-                pod.ReadyChanged is { } changeTime && observation.Taken - changeTime < LongestBudgetLag;
+                pod.ReadyChanged is { } changeTime && observation.ObservedAt - changeTime < MaxBudgetLag;
             if (pod.Ready && !hasJustChanged)
             {
                 continue;
             }
 
-            string? nodeId = matcher.Member(pod)?.NodeId;
+            string? nodeId = matcher.FindMember(pod)?.NodeId;
             if (nodeId is not null && observation.Consul!.IsHealthy(nodeId))
             {
                 return true;
@@ -236,7 +236,7 @@ internal static class WaitRules
             return false;
         }
 
-        return now - unreadySince > LongestSilence && now - startTime > LongestSilence;
+        return now - unreadySince > DiagnosisDelay && now - startTime > DiagnosisDelay;
     }
 
     private static string DescribePendingRestart(
@@ -303,14 +303,14 @@ internal static class WaitRules
                 + $"run {new Suggestion.Resume().ToCommandText(observation.Workload)})";
         }
 
-        LeaderDiagnosis? diagnosis = LeaderDiagnosis.Of(observation);
+        LeaderDiagnosis? diagnosis = LeaderDiagnosis.Diagnose(observation);
         if (diagnosis is not null && !CanWaitingHelp(diagnosis))
         {
             return "there is no leader. "
-                + $"{diagnosis.Detail} {diagnosis.Refusal(observation.Workload).RecommendedAction}";
+                + $"{diagnosis.Detail} {diagnosis.ToRefusal(observation.Workload).RecommendedAction}";
         }
 
-        string podProblem = PetSetHealth.PodProblem(observation);
+        string podProblem = PetSetHealth.DescribePodProblem(observation);
         string consulProblem = observation.Consul is null
             ? observation.ConsulProblem ?? "Consul is starting"
             : "Raft has no leader yet";
@@ -358,10 +358,10 @@ internal static class WaitRules
     {
         if (!pod.Ready && !PetSetHealth.LacksOnlyVote(observation, pod))
         {
-            return PetSetHealth.NotReady(pod);
+            return PetSetHealth.DescribeUnreadyPod(pod);
         }
 
-        if (matcher.Member(pod) is not { } member)
+        if (matcher.FindMember(pod) is not { } member)
         {
             return $"{pod.Name} is not in gossip yet";
         }
@@ -372,8 +372,9 @@ internal static class WaitRules
         }
 
         // Autopilot updates its report every 2 s, so it can lag behind Raft.
-        bool lacksVoteInAutopilot = matcher.Health(member.NodeId) is { Voter: false } && !observation.NeedsNoVote(pod);
-        if (!observation.Consul!.HasItsRole(member.NodeId) || lacksVoteInAutopilot)
+        bool lacksVoteInAutopilot =
+            matcher.FindHealth(member.NodeId) is { Voter: false } && !observation.NeedsNoVote(pod);
+        if (!observation.Consul!.HasExpectedRole(member.NodeId) || lacksVoteInAutopilot)
         {
             string suffix = PetSetHealth.IsJoining(observation, pod) ? " yet" : string.Empty;
             return $"{pod.Name} is not a voter{suffix}";

@@ -9,7 +9,7 @@ internal static class BlockedEndpoints
         IEnumerable<ObservedPod> pods
     )
     {
-        var baseline = view.Observation.State?.Blocked?.ToDictionary() ?? [];
+        var baseline = view.Observation.State?.BlockedEndpoints?.ToDictionary() ?? [];
         foreach (ObservedPod pod in pods)
         {
             if (FindBlockedEndpoints(view, pod) is { } blockedEndpoints)
@@ -47,7 +47,7 @@ internal static class BlockedEndpoints
         }
 
         // The answer can still be from the process that is stopping.
-        return pod.Restarted?.Container == pod.ContainerId
+        return pod.LastInPlaceRestart?.Container == pod.ContainerId
             ? Blocker.Wait(OperationGate.Serving, $"{pod.Name} has not restarted yet")
             : ServingFailure.Stop(
                 view,
@@ -58,6 +58,6 @@ internal static class BlockedEndpoints
 
     private static IReadOnlyList<string>? FindBlockedEndpoints(OperationView view, ObservedPod pod) =>
         view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: not ReadResult.Silent } reads
-            ? reads.Blocked
+            ? reads.BlockedEndpoints
             : null;
 }

@@ -11,7 +11,7 @@ internal static class EmptyReturn
         + "the image, or the storage.";
 
     /// <summary>Returns what identifies the data of each server, for an operation that starts.</summary>
-    public static IReadOnlyList<KeptData>? Record(OperationView view)
+    public static IReadOnlyList<DataBaseline>? Record(OperationView view)
     {
         if (view.Operation.Kind is not (OperationKind.Restart or OperationKind.Update or OperationKind.Undo))
         {
@@ -24,8 +24,8 @@ internal static class EmptyReturn
             where pod is { Running: true, HasTemporaryFolder: false } && view.IsHealthyInRole(pod)
             join claim in view.Set.Claims on pod.DataClaim equals claim.Name
             let nodeId = view.Workload.ChoosesNodeId ? null : view.IdOf(pod)
-            let lastIndex = view.IsOnlyServer ? view.Matcher.Health(view.IdOf(pod))?.LastIndex : null
-            select new KeptData(pod.Name, claim.Uid, nodeId, lastIndex),
+            let lastIndex = view.IsOnlyServer ? view.Matcher.FindHealth(view.IdOf(pod))?.LastIndex : null
+            select new DataBaseline(pod.Name, claim.Uid, nodeId, lastIndex),
         ];
     }
 
@@ -59,7 +59,7 @@ internal static class EmptyReturn
     /// <summary>Returns the servers that have lost their data in the set's current operation.</summary>
     public static string[] EmptiedServers(OperationView view)
     {
-        IReadOnlyList<KeptData> baselines = view.Observation.State?.Kept ?? [];
+        IReadOnlyList<DataBaseline> baselines = view.Observation.State?.DataBaselines ?? [];
         return [.. view.Pets.Where(IsWiped).Select(pod => pod.Name)];
 
         bool IsWiped(ObservedPod pod) =>
@@ -124,7 +124,7 @@ internal static class EmptyReturn
         return view.Operation.Waivers.Harm && !hasLostOnlyCopy;
     }
 
-    private static bool HasLostData(OperationView view, ObservedPod pod, KeptData baseline)
+    private static bool HasLostData(OperationView view, ObservedPod pod, DataBaseline baseline)
     {
         bool hasSameVolume = view.Set.Claims.Any(claim => claim.Uid == baseline.Claim && claim.Name == pod.DataClaim);
         if (!hasSameVolume || !pod.Running || !view.TurnOf(pod).HasChange)
@@ -141,7 +141,7 @@ internal static class EmptyReturn
 
         // Consul keeps its node ID in the data folder.
         bool hasOtherId = !view.Workload.ChoosesNodeId && baseline.NodeId is not null && nodeId != baseline.NodeId;
-        long lastIndex = view.Matcher.Health(nodeId)?.LastIndex ?? 0;
+        long lastIndex = view.Matcher.FindHealth(nodeId)?.LastIndex ?? 0;
         bool hasShorterLog = baseline.Index is { } previousIndex && lastIndex > 0 && lastIndex < previousIndex;
         return hasOtherId || hasShorterLog || HasRunWipingCommand(view, pod);
     }
@@ -154,7 +154,7 @@ internal static class EmptyReturn
         }
 
         // A restart in place starts only Consul's container again.
-        ChangeWay requiredMethod = container == pod.Container ? ChangeWay.Restart : ChangeWay.NewPod;
-        return view.TurnOf(pod).Way >= requiredMethod && TurnProgress.HasRestarted(view, pod);
+        UpdateMethod requiredMethod = container == pod.Container ? UpdateMethod.Restart : UpdateMethod.NewPod;
+        return view.TurnOf(pod).Method >= requiredMethod && TurnProgress.HasRestarted(view, pod);
     }
 }

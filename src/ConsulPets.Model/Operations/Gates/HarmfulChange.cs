@@ -76,7 +76,7 @@ internal static class HarmfulChange
 
         if (workload.Release is not null && IsFromTool(workload, operation))
         {
-            string? pause = workload.IsOfChart ? " and with server.updatePartition=99" : null;
+            string? pause = workload.IsFromChart ? " and with server.updatePartition=99" : null;
             return Advice.Run(
                 $"To roll back, upgrade the Helm release with its previous values{pause}. After that",
                 update
@@ -116,10 +116,12 @@ internal static class HarmfulChange
         IEnumerable<HarmedServer> newlyHarmedServers =
             from pod in view.Pets
             let turn = view.TurnOf(pod)
-            where replacedState.Purpose == RunPurpose.Command && turn is { WasHealthy: true, Way: < ChangeWay.Restart }
+            where
+                replacedState.Purpose == RunPurpose.Command
+                && turn is { WasHealthy: true, Method: < UpdateMethod.Restart }
             where turn.Phase != TurnPhase.Done || !view.IsHealthy(pod) || pod.Name == view.Operation.TakesBackFrom
             select new HarmedServer(pod.Uid, template);
-        return [.. replacedState.Harmed.Union(newlyHarmedServers)];
+        return [.. replacedState.HarmedServers.Union(newlyHarmedServers)];
     }
 
     /// <summary>Returns whether the change of this operation has harmed a server in an earlier attempt.</summary>
@@ -131,7 +133,7 @@ internal static class HarmfulChange
         }
 
         var server = new HarmedServer(pod.Uid, view.State.TemplateHash!);
-        return view.State.Harmed.Contains(server) || EarlierState.IsHarmed(view.State, view.Set, pod);
+        return view.State.HarmedServers.Contains(server) || LegacyState.IsHarmed(view.State, view.Set, pod);
     }
 
     private static bool IsFromTool(ObservedWorkload workload, OperationRequest operation) =>
@@ -148,7 +150,7 @@ internal static class HarmfulChange
             return null;
         }
 
-        if (view.Pets.Any(pod => view.TurnOf(pod) is { HasChange: true, Way: >= ChangeWay.Restart }))
+        if (view.Pets.Any(pod => view.TurnOf(pod) is { HasChange: true, Method: >= UpdateMethod.Restart }))
         {
             return null;
         }
@@ -156,7 +158,7 @@ internal static class HarmfulChange
         string?[] previousRevisions =
         [
             .. from pod in view.Pets
-            let revision = view.IsPending(pod) ? pod.CompleteRevision : view.TurnOf(pod).From
+            let revision = view.IsPending(pod) ? pod.CompleteRevision : view.TurnOf(pod).PreviousRevision
             group pod by revision into podsWithRevision
             orderby podsWithRevision.Count() descending
             select podsWithRevision.Key,

@@ -18,7 +18,7 @@ internal static class HealthGates
         }
 
         bool lacksPermission = refusal.ErrorId is ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied;
-        return lacksPermission && !UnknownToken.CanBeLearned(view.Set)
+        return lacksPermission && !UnknownToken.CanStillReplicate(view.Set)
             ? Blocker.Refuse(refusal)
             : Blocker.Wait(OperationGate.KnownState, refusal.Message);
     }
@@ -47,7 +47,7 @@ internal static class HealthGates
         foreach (string name in servers)
         {
             string previousUid = previousPods.FirstOrDefault(pod => pod.Name == name)?.Uid ?? string.Empty;
-            var verdict = WaitRules.JudgeRestart(name, previousUid, view.Set);
+            var verdict = WaitRules.EvaluateRestart(name, previousUid, view.Set);
             if (!verdict.IsMet)
             {
                 return verdict.Missing is { } reason ? Blocker.Wait(OperationGate.Pods, reason) : null;
@@ -78,7 +78,7 @@ internal static class HealthGates
             if (!isReady)
             {
                 bool lacksVote = PetSetHealth.LacksOnlyVote(view.Set, pod);
-                string reason = lacksVote ? $"{pod.Name} is not a voter yet" : PetSetHealth.NotReady(pod);
+                string reason = lacksVote ? $"{pod.Name} is not a voter yet" : PetSetHealth.DescribeUnreadyPod(pod);
                 return Blocker.Wait(OperationGate.Pods, reason);
             }
         }
@@ -146,12 +146,12 @@ internal static class HealthGates
 
         string? FindProblem(ObservedPod pod)
         {
-            if (view.Matcher.Member(pod) is not { Status: ConsulMemberStatus.Alive } member)
+            if (view.Matcher.FindMember(pod) is not { Status: ConsulMemberStatus.Alive } member)
             {
                 return "is not alive in gossip";
             }
 
-            if (!view.Consul!.HasItsRole(member.NodeId))
+            if (!view.Consul!.HasExpectedRole(member.NodeId))
             {
                 return PetSetHealth.IsJoining(view.Set, pod) ? "is not a voter yet" : "is not a voter";
             }
@@ -170,7 +170,7 @@ internal static class HealthGates
             int voters = pods.Count(pod =>
                 pod is { Ready: true, Running: true }
                 && view.NeighborId(pod) is { } id
-                && view.Consul!.HasItsRole(id)
+                && view.Consul!.HasExpectedRole(id)
                 && view.Consul.IsHealthy(id)
             );
             if (voters < workload.Replicas)
@@ -239,12 +239,12 @@ internal static class HealthGates
 
         foreach ((string name, string? id) in servers)
         {
-            if (view.Matcher.Health(id)?.StableSince is not { } stableSince)
+            if (view.Matcher.FindHealth(id)?.StableSince is not { } stableSince)
             {
                 return Blocker.Wait(OperationGate.Stable, $"Autopilot did not report how long {name} has been healthy");
             }
 
-            TimeSpan stableTime = view.Set.Taken - stableSince;
+            TimeSpan stableTime = view.Set.ObservedAt - stableSince;
             if (stableTime < requiredTime && !InPlaceReturn.IsStable(view, id!))
             {
                 double seconds = Math.Max(0, stableTime.TotalSeconds);

@@ -54,26 +54,27 @@ internal static class InPlaceReturn
         bool SeesAllVoters(ObservedServer server) =>
             peers
                 .Where(static peer => peer.IsVoter)
-                .All(voter => server.Alive is not null && server.Alive.Contains(voter.Id));
+                .All(voter => server.AliveMemberIds is not null && server.AliveMemberIds.Contains(voter.Id));
     }
 
     /// <summary>Returns a server whose new container runs after a restart in place, but does not respond yet.</summary>
     public static ObservedPod? Loading(OperationObservation observation) =>
         observation.Set.Pods.FirstOrDefault(pod =>
-            pod.WasSignaledLately(observation.Set.Taken)
-            && pod.Restarted!.Container != pod.ContainerId
+            pod.WasSignaledRecently(observation.Set.ObservedAt)
+            && pod.LastInPlaceRestart!.Container != pod.ContainerId
             && observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent }
         );
 
     /// <summary>Returns whether a server can be back from its restart in place at any moment.</summary>
     public static bool IsExpected(OperationObservation observation)
     {
-        DateTimeOffset currentTime = observation.Set.Taken;
+        DateTimeOffset currentTime = observation.Set.ObservedAt;
         foreach (ObservedPod pod in observation.Set.Pods)
         {
-            bool hasJustRestarted = pod.Restarted is { } restart && restart.IsWithin(SurelyNoticed, currentTime);
+            bool hasJustRestarted =
+                pod.LastInPlaceRestart is { } restart && restart.IsWithin(SurelyNoticed, currentTime);
             bool isInService = pod.Ready && !pod.IsOutsideService;
-            bool isStarting = pod.WasSignaledLately(currentTime) && pod.Running && !isInService;
+            bool isStarting = pod.WasSignaledRecently(currentTime) && pod.Running && !isInService;
             if (hasJustRestarted || isStarting)
             {
                 return true;
@@ -89,7 +90,7 @@ internal static class InPlaceReturn
     /// </summary>
     public static bool IsVerified(OperationView view, ObservedPod pod)
     {
-        bool hasNewContainer = pod.Restarted!.Container != pod.ContainerId;
+        bool hasNewContainer = pod.LastInPlaceRestart!.Container != pod.ContainerId;
         bool answersReads = view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Answered };
         if (!hasNewContainer || !answersReads || !view.Observation.Following.Contains(pod.Name))
         {
@@ -97,7 +98,7 @@ internal static class InPlaceReturn
         }
 
         DataComparison? data = view.Observation.Data;
-        return data is null || (data.Compared.Contains(pod.Name) && !data.Differs(pod.Name));
+        return data is null || (data.ComparedServers.Contains(pod.Name) && !data.Differs(pod.Name));
     }
 
     /// <summary>Waits until all servers that restart in place are back.</summary>
@@ -120,7 +121,7 @@ internal static class InPlaceReturn
     public static ObservedPod? AheadOfProbe(OperationView view)
     {
         bool probeWorks = view.Pets.Any(pod =>
-            pod.Ready && view.TurnOf(pod) is { HasChange: true, Way: ChangeWay.Restart }
+            pod.Ready && view.TurnOf(pod) is { HasChange: true, Method: UpdateMethod.Restart }
         );
         if (!probeWorks)
         {
@@ -129,7 +130,7 @@ internal static class InPlaceReturn
 
         return view.Pets.FirstOrDefault(pod =>
             pod is { Ready: false, Running: true }
-            && pod.WasSignaledLately(view.Set.Taken)
+            && pod.WasSignaledRecently(view.Set.ObservedAt)
             && view.Observation.Following.Contains(pod.Name)
         );
     }
@@ -140,7 +141,7 @@ internal static class InPlaceReturn
     /// </summary>
     public static bool IsStable(OperationView view, string id)
     {
-        if (!view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken)))
+        if (!view.Pets.Any(pod => pod.WasSignaledRecently(view.Set.ObservedAt)))
         {
             return false;
         }
@@ -156,14 +157,14 @@ internal static class InPlaceReturn
             return true;
         }
 
-        bool hasRestartedOnce = server.Restarted is { } restart && server.Restarts == restart.Restarts + 1;
-        return hasRestartedOnce && server.WasSignaledLately(view.Set.Taken);
+        bool hasRestartedOnce = server.LastInPlaceRestart is { } restart && server.Restarts == restart.Restarts + 1;
+        return hasRestartedOnce && server.WasSignaledRecently(view.Set.ObservedAt);
     }
 
     private static bool IsStableSinceElection(OperationView view, string id)
     {
-        DateTimeOffset? serverStableSince = view.Matcher.Health(id)?.StableSince;
-        DateTimeOffset? leaderStableSince = view.Matcher.Health(view.Consul?.Leader?.Id)?.StableSince;
+        DateTimeOffset? serverStableSince = view.Matcher.FindHealth(id)?.StableSince;
+        DateTimeOffset? leaderStableSince = view.Matcher.FindHealth(view.Consul?.Leader?.Id)?.StableSince;
         if (serverStableSince is null || leaderStableSince is null)
         {
             return false;
@@ -176,17 +177,17 @@ internal static class InPlaceReturn
     // Another name for the same image can look the same for a minute, because the kubelet can report the previous name.
     private static bool IsRestarting(OperationView view, ObservedPod pod)
     {
-        if (pod.Restarted is not { } restart)
+        if (pod.LastInPlaceRestart is not { } restart)
         {
             return false;
         }
 
         bool runsPreviousContainerOrImage = restart.Container == pod.ContainerId || restart.Image == pod.StartedImage;
-        if (pod.Running && pod.WasSignaledLately(view.Set.Taken) && runsPreviousContainerOrImage)
+        if (pod.Running && pod.WasSignaledRecently(view.Set.ObservedAt) && runsPreviousContainerOrImage)
         {
             return true;
         }
 
-        return restart.IsWithin(SurelyNoticed, view.Set.Taken) && !view.Observation.Following.Contains(pod.Name);
+        return restart.IsWithin(SurelyNoticed, view.Set.ObservedAt) && !view.Observation.Following.Contains(pod.Name);
     }
 }

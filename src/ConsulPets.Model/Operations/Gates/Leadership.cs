@@ -49,7 +49,7 @@ internal static class Leadership
             return false;
         }
 
-        IEnumerable<string?> builds = view.Pets.Select(pod => view.Matcher.Member(pod)?.Build);
+        IEnumerable<string?> builds = view.Pets.Select(pod => view.Matcher.FindMember(pod)?.Build);
         return builds.Where(static build => !string.IsNullOrEmpty(build)).Distinct().Count() <= 1;
     }
 
@@ -115,7 +115,7 @@ internal static class Leadership
                 pod.Name != stoppingPod?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod)
             )
             .OrderBy(view.Place);
-        if (view.Observation.Data is not { Incomplete.Count: > 0 } data)
+        if (view.Observation.Data is not { IncompleteServers.Count: > 0 } data)
         {
             return voters;
         }

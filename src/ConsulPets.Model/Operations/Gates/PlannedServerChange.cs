@@ -40,7 +40,7 @@ internal sealed class PlannedServerChange
             IEnumerable<string> pendingServers = view
                 .Set.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting)
                 .Select(static pod => pod.Name);
-            Restarted = [.. view.State.Pets!.Except(pendingServers, StringComparer.OrdinalIgnoreCase)];
+            Restarted = [.. view.State.NamedServers!.Except(pendingServers, StringComparer.OrdinalIgnoreCase)];
         }
     }
 

@@ -99,12 +99,12 @@ internal static class QuorumGates
     // A server that Autopilot reports as unhealthy can still vote. Only one that is known not to be a voter cannot.
     private static bool IsKnownNonVoter(OperationView view, ObservedPod server)
     {
-        ObservedMember? member = view.Matcher.Member(server);
+        ObservedMember? member = view.Matcher.FindMember(server);
         if (member?.NodeId is null || view.Consul?.Peers is null)
         {
             return false;
         }
 
-        return view.Matcher.Peer(member.NodeId) is not { IsVoter: true } || view.Matcher.IsCopy(member);
+        return view.Matcher.FindPeer(member.NodeId) is not { IsVoter: true } || view.Matcher.IsCopy(member);
     }
 }

@@ -23,7 +23,7 @@ internal static class RunningUpdateGates
             return null;
         }
 
-        bool hasPartialChange = pod.Changed is { IsComplete: false, Way: < ChangeWay.Restart };
+        bool hasPartialChange = pod.LastInPlaceChange is { IsComplete: false, Method: < UpdateMethod.Restart };
         if (!hasPartialChange && !HarmfulChange.HasHarmed(view, pod))
         {
             return null;
@@ -40,7 +40,7 @@ internal static class RunningUpdateGates
     private static Blocker? CheckResize(OperationView view, ObservedPod pod)
     {
         ServerUpdate? update = view.UpdateOf(pod);
-        if (update is null || !update.Has(ChangeWay.Resources))
+        if (update is null || !update.Has(UpdateMethod.Resources))
         {
             return null;
         }
@@ -60,7 +60,7 @@ internal static class RunningUpdateGates
         ObservedPod[] activePods = [.. view.Pets.Where(static pod => !pod.Deleting)];
         bool isStarting =
             activePods.Length < view.Workload.Replicas
-            || activePods.Any(pod => view.TurnOf(pod) is { HasChange: true, Way: >= ChangeWay.Restart });
+            || activePods.Any(pod => view.TurnOf(pod) is { HasChange: true, Method: >= UpdateMethod.Restart });
         return isStarting && !activePods.Any(pod => !view.IsPending(pod) && pod.Ready)
             ? Blocker.Wait(OperationGate.PartialChange, "no server is ready with the change yet")
             : null;
@@ -81,19 +81,19 @@ internal static class RunningUpdateGates
 
     private static bool WasKilledAtNewLimit(OperationView view, ObservedPod pod)
     {
-        if (pod.Changed is not { LimitsMemory: true } || pod.ResourcesChanged is not { } resizeTime)
+        if (pod.LastInPlaceChange is not { LimitsMemory: true } || pod.ResourcesChanged is not { } resizeTime)
         {
             return false;
         }
 
-        bool wasHealthyBeforeChange = view.TurnOf(pod).WasHealthy && pod.Changed.Run == view.State.Run;
+        bool wasHealthyBeforeChange = view.TurnOf(pod).WasHealthy && pod.LastInPlaceChange.Run == view.State.Run;
         if (!wasHealthyBeforeChange && !HarmfulChange.HasHarmed(view, pod))
         {
             return false;
         }
 
         return pod.Containers.Any(container =>
-            container.Name == pod.Container && container.WasKilledAfter(resizeTime.AddSeconds(-1))
+            container.Name == pod.Container && container.WasOomKilledAfter(resizeTime.AddSeconds(-1))
         );
     }
 
@@ -120,7 +120,7 @@ internal static class RunningUpdateGates
 
             if (OperationView.IsStuck(pod) && !view.Operation.UnhealthyFirst)
             {
-                return Blocker.Wait(OperationGate.Pods, $"{PetSetHealth.NotReady(pod)} {OverrideHint}");
+                return Blocker.Wait(OperationGate.Pods, $"{PetSetHealth.DescribeUnreadyPod(pod)} {OverrideHint}");
             }
         }
 

@@ -40,7 +40,7 @@ internal static class SameData
             return null;
         }
 
-        if (data.Waiting is { } reason)
+        if (data.WaitReason is { } reason)
         {
             return Blocker.Wait(OperationGate.Data, $"comparing the data of the servers: {reason}");
         }
@@ -63,7 +63,7 @@ internal static class SameData
         {
             string evidence = data.Differs(suspect.Name)
                 ? data.Describe(suspect.Name)
-                : $"the data of {suspect.Name} cannot be verified: {data.Obstacle}";
+                : $"the data of {suspect.Name} cannot be verified: {data.SkipReason}";
             return new Blocker.DataInDoubt(suspect, evidence);
         }
 
@@ -88,7 +88,7 @@ internal static class SameData
         if (savesSnapshot && view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod)) is { } leader)
         {
             string setName = view.Workload.Name;
-            Advice advice = data.Whole.FirstOrDefault() is { } completeServer
+            Advice advice = data.CompleteServers.FirstOrDefault() is { } completeServer
                 ? Advice.Run(
                     "Choose a leader that has all data, and then retry. To do that",
                     $"Move-ConsulLeader {setName} -To {completeServer}"
@@ -104,7 +104,7 @@ internal static class SameData
             );
         }
 
-        string? reason = data.Obstacle ?? data.Waiting;
+        string? reason = data.SkipReason ?? data.WaitReason;
         return reason is not null
             ? new RolloutFinding { Notes = [$"The data of the servers was not compared: {reason}."] }
             : RolloutFinding.None;
@@ -112,7 +112,7 @@ internal static class SameData
 
     /// <summary>Returns the warning for a run that ends although a server lacks data. Null if none does.</summary>
     public static string? Warning(OperationObservation observation) =>
-        observation.Data is { Incomplete: [var server, ..] } data
+        observation.Data is { IncompleteServers: [var server, ..] } data
             ? $"{data.Describe(server)}. Its answers can be wrong. See {Runbook}."
             : null;
 
@@ -137,11 +137,11 @@ internal static class SameData
     // It suggests deleting the server's data only if two other servers agree.
     private static PlanRefusal CreateRefusal(OperationView view, DataComparison data, ObservedPod pod)
     {
-        if (!data.Compared.Contains(pod.Name))
+        if (!data.ComparedServers.Contains(pod.Name))
         {
             return new PlanRefusal(
                 ErrorId.ServerDataDiffers,
-                $"{data.Describe(pod.Name)}, unless its restart has helped. That is unknown: {data.Obstacle}.",
+                $"{data.Describe(pod.Name)}, unless its restart has helped. That is unknown: {data.SkipReason}.",
                 Advice.Run(
                     "Fix the reported problem. Then, to compare the data",
                     $"Test-ConsulPetSet {view.Workload.Name} -Deep"
@@ -150,12 +150,12 @@ internal static class SameData
         }
 
         string message = $"{data.Describe(pod.Name)}. A restart has not brought the data back.";
-        if (data.Compared.Count == 1)
+        if (data.ComparedServers.Count == 1)
         {
             return new PlanRefusal(ErrorId.ServerDataDiffers, message, StillInLogAdvice);
         }
 
-        if (data.Incomplete.Count > 1 || data.Compared.Count < 3)
+        if (data.IncompleteServers.Count > 1 || data.ComparedServers.Count < 3)
         {
             return new PlanRefusal(
                 ErrorId.ServerDataDiffers,
@@ -221,18 +221,19 @@ internal static class SameData
     )
     {
         ServerTurn turn = view.TurnOf(pod);
-        bool isUnverifiable = data.Obstacle is not null && !data.Compared.Contains(pod.Name) && !data.Differs(pod.Name);
+        bool isUnverifiable =
+            data.SkipReason is not null && !data.ComparedServers.Contains(pod.Name) && !data.Differs(pod.Name);
         if (isUnverifiable)
         {
-            bool hasUnsafeNewPod = turn.Way == ChangeWay.NewPod && data.LacksMemory && NewPodsStayPeers(view);
-            bool couldDropWrites = turn.Way == ChangeWay.Restart || hasUnsafeNewPod;
+            bool hasUnsafeNewPod = turn.Method == UpdateMethod.NewPod && data.LacksMemory && NewPodsStayPeers(view);
+            bool couldDropWrites = turn.Method == UpdateMethod.Restart || hasUnsafeNewPod;
             return TurnProgress.HasRestarted(view, pod)
                 && couldDropWrites
                 && !view.IsOnlyServer
                 && !view.IsGuarded(pod);
         }
 
-        if (turn is { HasChange: true, Way: >= ChangeWay.Restart })
+        if (turn is { HasChange: true, Method: >= UpdateMethod.Restart })
         {
             return data.Differs(pod.Name);
         }
@@ -268,7 +269,7 @@ internal static class SameData
             return null;
         }
 
-        bool hasAllData = data.Compared.Except(data.Incomplete).Contains(nextPod.Name);
+        bool hasAllData = data.ComparedServers.Except(data.IncompleteServers).Contains(nextPod.Name);
         if (!hasAllData)
         {
             return null;

@@ -101,7 +101,7 @@ internal static class ServingGate
         }
 
         TimeSpan timeout = isThrottled ? ThrottlingTimeout : ServingFailure.LongestErrors;
-        if (reads.Lasting < timeout)
+        if (reads.Duration < timeout)
         {
             return HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{pod.Name} does not serve ({reads.Message})");
         }

@@ -63,7 +63,7 @@ internal static class TurnGates
         }
 
         bool isHealthy = view.IsHealthyInRole(pod);
-        if (pod.HangsInShutdown(view.Set.Taken) && (!pod.Ready || !isHealthy))
+        if (pod.HangsInShutdown(view.Set.ObservedAt) && (!pod.Ready || !isHealthy))
         {
             return true;
         }
@@ -92,6 +92,6 @@ internal static class TurnGates
     private static bool IsUnhealthyForLong(OperationView view, ObservedPod pod) =>
         !pod.Deleting
         && !view.IsLeader(pod)
-        && view.Matcher.Health(view.IdOf(pod)) is { Healthy: false, StableSince: { } unhealthySince }
-        && view.Set.Taken - unhealthySince >= UnhealthyForLong;
+        && view.Matcher.FindHealth(view.IdOf(pod)) is { Healthy: false, StableSince: { } unhealthySince }
+        && view.Set.ObservedAt - unhealthySince >= UnhealthyForLong;
 }

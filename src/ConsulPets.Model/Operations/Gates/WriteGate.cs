@@ -18,7 +18,8 @@ internal static class WriteGate
             return false;
         }
 
-        bool isStopping = pod.WasSignaledLately(view.Set.Taken) && pod.Restarted!.Container == pod.ContainerId;
+        bool isStopping =
+            pod.WasSignaledRecently(view.Set.ObservedAt) && pod.LastInPlaceRestart!.Container == pod.ContainerId;
         ObservedReads? reads = view.Observation.Reads?.GetValueOrDefault(pod.Uid);
         return !isStopping && reads is not { Result: ReadResult.Silent or ReadResult.Failed };
     }
@@ -31,18 +32,18 @@ internal static class WriteGate
         IEnumerable<ObservedPod> pods
     )
     {
-        var baseline = view.Observation.State?.Writable?.ToDictionary() ?? [];
+        var baseline = view.Observation.State?.WritableEndpoints?.ToDictionary() ?? [];
         foreach (ObservedPod pod in pods)
         {
             // A server in the middle of a change no longer shows what worked before.
-            if (pod.Changed is { IsComplete: false } || TrialOf(view, pod) is not { } probe)
+            if (pod.LastInPlaceChange is { IsComplete: false } || TrialOf(view, pod) is not { } probe)
             {
                 continue;
             }
 
             if (probe.Writes.All(static write => write.Result != WriteResult.Silent))
             {
-                IEnumerable<TriedWrite> acceptedWrites = probe.Writes.Where(static write =>
+                IEnumerable<ProbedWrite> acceptedWrites = probe.Writes.Where(static write =>
                     write.Result == WriteResult.Works
                 );
                 baseline.TryAdd(view.NameOf(pod), [.. acceptedWrites.Select(static write => write.Endpoint)]);
@@ -85,7 +86,7 @@ internal static class WriteGate
             .FirstOrDefault(static blocker => blocker is not null);
     }
 
-    public static WriteTrial? TrialOf(OperationView view, ObservedPod pod) =>
+    public static WriteProbeResult? TrialOf(OperationView view, ObservedPod pod) =>
         view.Observation.WriteTrials?.GetValueOrDefault(pod.Uid);
 
     private static Blocker? CheckServer(OperationView view, ObservedPod pod)
@@ -116,20 +117,20 @@ internal static class WriteGate
             return null;
         }
 
-        return failure.Result == WriteResult.Failed && probe.Lasting >= ServingFailure.LongestErrors
+        return failure.Result == WriteResult.Failed && probe.Duration >= ServingFailure.LongestErrors
             ? ServingFailure.Stop(view, pod, failure.Message, "writes")
             : HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{waitReason} ({failure.Message})");
     }
 
     private static bool AwaitsSettings(OperationView view, ObservedPod pod) =>
         TrialOf(view, pod) is { LacksSettings: true } probe
-        && probe.Lasting < SettingsTimeout
+        && probe.Duration < SettingsTimeout
         && GetRequiredWrites(view, pod).Length < GetRequiredEndpoints(view, pod).Count;
 
     private static string? DescribeRefusal(OperationView view, ObservedPod pod)
     {
-        TriedWrite[] requiredWrites = GetRequiredWrites(view, pod);
-        TriedWrite[] refusedWrites = [.. requiredWrites.Where(static write => write.Result == WriteResult.Refused)];
+        ProbedWrite[] requiredWrites = GetRequiredWrites(view, pod);
+        ProbedWrite[] refusedWrites = [.. requiredWrites.Where(static write => write.Result == WriteResult.Refused)];
         if (refusedWrites.Length > 0)
         {
             string message = refusedWrites[0].Message;
@@ -144,7 +145,7 @@ internal static class WriteGate
         return requiredWrites.Length > 0 && !view.IsOnlyServer ? TrialOf(view, pod)!.Lockout : null;
     }
 
-    private static TriedWrite? FindTransientFailure(OperationView view, ObservedPod pod)
+    private static ProbedWrite? FindTransientFailure(OperationView view, ObservedPod pod)
     {
         // A server forwards its writes, so they cannot work before those of the leader do.
         if (view.Pets.FirstOrDefault(view.IsLeader) is { } leader && leader.Uid != pod.Uid)
@@ -159,7 +160,7 @@ internal static class WriteGate
         return GetRequiredWrites(view, pod).FirstOrDefault(static write => write.CanRecover);
     }
 
-    private static TriedWrite[] GetRequiredWrites(OperationView view, ObservedPod pod)
+    private static ProbedWrite[] GetRequiredWrites(OperationView view, ObservedPod pod)
     {
         if (TrialOf(view, pod) is not { } probe)
         {

@@ -55,7 +55,7 @@ internal static class ProtectionAdvice
         return ProtectionPlanner.Unsupported(
             workload,
             $"its configuration comes from {workload.Tool ?? "a manifest"}",
-            workload.IsOfChart
+            workload.IsFromChart
                 ? "For each step, set the values, run 'helm upgrade' with server.updatePartition=99, "
                     + "and roll it out with Update-ConsulPetSet. Skip features that are already on. "
                     + "If the chart runs client agents, set client.extraConfig too. "

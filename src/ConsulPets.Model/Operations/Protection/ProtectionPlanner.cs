@@ -47,7 +47,7 @@ internal static class ProtectionPlanner
             return rollouts;
         }
 
-        bool isTemplateWritten = state.Written.TemplateHash == state.TemplateHash;
+        bool isTemplateWritten = state.WrittenShape.TemplateHash == state.TemplateHash;
         bool isInterrupted = isTemplateWritten || rollouts.Count == 0 || HasOutdatedPod(observation.Set);
         return isInterrupted ? [observation.Stages, .. rollouts] : rollouts;
     }
@@ -66,7 +66,7 @@ internal static class ProtectionPlanner
         }
 
         IReadOnlyList<ProtectionStages> rollouts = Rollouts(request, observation);
-        if (rollouts.Count == 0 && observation.Stages.Pending.Count == 0)
+        if (rollouts.Count == 0 && observation.Stages.PendingFeatures.Count == 0)
         {
             return null;
         }
@@ -99,14 +99,14 @@ internal static class ProtectionPlanner
             return null;
         }
 
-        bool isInterrupted = workload.Protecting is not null || FindProtectionOperation(workload) is not null;
+        bool isInterrupted = workload.PendingProtection is not null || FindProtectionOperation(workload) is not null;
         return new PlanRefusal(
             ErrorId.ProtectionNotSupported,
             $"Cannot roll back '{workload.Name}' across a change of Protect-ConsulPetSet, "
                 + "because its servers could lose contact with each other.",
             isInterrupted
                 ? "To complete the interrupted command, run: "
-                    + $"{new Suggestion.Protect(ProtectionGoal.Of(workload)).ToCommandText(workload)}"
+                    + $"{new Suggestion.Protect(ProtectionGoal.Create(workload)).ToCommandText(workload)}"
                 : "To change an image or a setting, use Update-ConsulPetSet."
         );
     }
@@ -118,7 +118,7 @@ internal static class ProtectionPlanner
         ProtectionStages stages = observation.Stages;
         foreach (ProtectionStages nextStages in Rollouts(request, observation))
         {
-            if (stages.AddedBy(nextStages).IsAny)
+            if (stages.GetAddedFeatures(nextStages).HasAnyFeature)
             {
                 yield return new("store new secrets for", set, "before any server uses them");
             }
@@ -185,13 +185,13 @@ internal static class ProtectionPlanner
     {
         (ObservedWorkload workload, ProtectionStages stages) = (observation.Set.Workload, observation.Stages);
         SecurityFeature[] addedFeatures = [.. request.Features.Where(feature => stages[feature] == Off)];
-        if (request.Enforce && addedFeatures.Length > 0 && stages.Pending.Count > 0)
+        if (request.Enforce && addedFeatures.Length > 0 && stages.PendingFeatures.Count > 0)
         {
             return Unsupported(
                 workload,
                 $"-Enforce would also require {ProtectionStages.Describe(addedFeatures)}, which clients cannot use yet",
                 $"To add features, omit -Enforce. To preview enforcing only the features that are already on, run: "
-                    + workload.Scope.FormatCommand($"{stages.Command(workload.Name)} -Enforce -WhatIf")
+                    + workload.Scope.FormatCommand($"{stages.ToCommand(workload.Name)} -Enforce -WhatIf")
             );
         }
 
@@ -217,7 +217,7 @@ internal static class ProtectionPlanner
     {
         ObservedWorkload workload = set.Workload;
         bool hasUnreadableOperation = workload.HasOperation && workload.Operation is null;
-        if (workload.Restore is not null || workload.Repaired is not null || hasUnreadableOperation)
+        if (workload.Restore is not null || workload.RepairSurvivor is not null || hasUnreadableOperation)
         {
             return new PlanRefusal(
                 ErrorId.OperationInProgress,
@@ -252,11 +252,11 @@ internal static class ProtectionPlanner
         }
 
         IEnumerable<ObservedMember> aliveMembers = OtherServers
-            .InDatacenter(set)
+            .FindInDatacenter(set)
             .Where(static member => member.Status == ConsulMemberStatus.Alive);
         string[] otherServers =
         [
-            .. aliveMembers.Concat(OtherServers.InOtherDatacenters(set)).Select(static member => member.Name),
+            .. aliveMembers.Concat(OtherServers.FindInOtherDatacenters(set)).Select(static member => member.Name),
         ];
         if (otherServers.Length > 0)
         {

@@ -17,7 +17,7 @@ internal static class Dependents
             select DescribeJoinDependency(set, otherSet.Workload);
         string[] secondaries =
             wan is not null && wan.Primary == wan.Datacenter
-                ? [.. wan.Others.Where(name => wan.StatusOf(name) != WanStatus.Left)]
+                ? [.. wan.OtherDatacenters.Where(name => wan.GetStatus(name) != WanStatus.Left)]
                 : [];
         string primaryNote =
             $"'{set.Name}' has servers of the primary datacenter. "
@@ -29,7 +29,7 @@ internal static class Dependents
     private static string DescribeJoinDependency(ObservedWorkload set, ObservedWorkload otherSet)
     {
         string settings = $"{{\"retry_join\":[\"{otherSet.ServiceName ?? otherSet.Name}\"]}}";
-        string action = otherSet is { IsOurs: true, Tool: null }
+        string action = otherSet is { IsCreatedByModule: true, Tool: null }
             ? "To change that first, run: "
                 + $"{new Suggestion.Change($" -ServerConfig {settings}").ToCommandText(otherSet)}"
             : "Change the setting 'retry_join' of these servers first.";

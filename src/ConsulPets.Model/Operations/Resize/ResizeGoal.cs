@@ -108,6 +108,8 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
             return null;
         }
 
-        return LeaderDiagnosis.Of(view.Set)?.Fix is Suggestion.Resize resize ? Math.Min(resize.Replicas, target) : null;
+        return LeaderDiagnosis.Diagnose(view.Set)?.Fix is Suggestion.Resize resize
+            ? Math.Min(resize.Replicas, target)
+            : null;
     }
 }

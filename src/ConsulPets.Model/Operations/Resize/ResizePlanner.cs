@@ -82,13 +82,16 @@ internal static class ResizePlanner
             return null;
         }
 
-        if (!HasBoundClaim(view, ordinal) || LeaderDiagnosis.Of(view.Set) is not { Loss: LeaderLoss.ServersCanReturn })
+        if (
+            !HasBoundClaim(view, ordinal)
+            || LeaderDiagnosis.Diagnose(view.Set) is not { Loss: LeaderLoss.ServersCanReturn }
+        )
         {
             return null;
         }
 
         var survivors = new Survivors(view.Set);
-        if (survivors.Voters != 2 || !survivors.CanReturn.Contains(stoppedServer))
+        if (survivors.Voters != 2 || !survivors.RecoverableServers.Contains(stoppedServer))
         {
             return null;
         }
@@ -132,7 +135,7 @@ internal static class ResizePlanner
     {
         if (
             claim is not { Ordinal: { } ordinal, Deleting: false }
-            || view.Workload.Wants(ordinal)
+            || view.Workload.IncludesOrdinal(ordinal)
             || view.Set.Pods.Any(pod => pod.Claims.Contains(claim.Name))
         )
         {

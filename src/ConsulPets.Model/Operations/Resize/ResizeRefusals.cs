@@ -153,7 +153,7 @@ internal static class ResizeRefusals
 
         IEnumerable<int> addedOrdinals = Enumerable
             .Range(view.Workload.FirstOrdinal, goal.Target)
-            .Where(ordinal => !view.Workload.Wants(ordinal));
+            .Where(ordinal => !view.Workload.IncludesOrdinal(ordinal));
         return addedOrdinals.All(ordinal =>
             view.Set.Claims.Any(claim => claim.Ordinal == ordinal && claim is { Phase: "Bound", Deleting: false })
         );
@@ -170,7 +170,7 @@ internal static class ResizeRefusals
         int? bootstrapExpect = bootstrap.Fixed;
         if (bootstrapExpect is null && bootstrap.Configured.Count == 0)
         {
-            bootstrapExpect = view.Pets.Select(view.Matcher.Member).Min(FindBootstrapExpect);
+            bootstrapExpect = view.Pets.Select(view.Matcher.FindMember).Min(FindBootstrapExpect);
         }
 
         int servers = view.ServersWith(goal.Target);
@@ -209,11 +209,11 @@ internal static class ResizeRefusals
     )
     {
         IEnumerable<ObservedNode> usableNodes = nodes.Where(node =>
-            PlacementRules.IsOpen(node, placement) || set.Pods.Any(pod => pod.Node == node.Name)
+            PlacementRules.CanScheduleOn(node, placement) || set.Pods.Any(pod => pod.Node == node.Name)
         );
         foreach (var rule in placement.Rules)
         {
-            int domainCount = PlacementRules.Places(rule, usableNodes);
+            int domainCount = PlacementRules.CountTopologyDomains(rule, usableNodes);
             if (rule.Form == SpreadingForm.Required && domainCount < size)
             {
                 return new PlanRefusal(

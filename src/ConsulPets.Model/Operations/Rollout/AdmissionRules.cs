@@ -56,7 +56,7 @@ internal static class AdmissionRules
         }
 
         bool isHealthy = view.Pets.Count(view.IsHealthy) == view.Workload.Replicas && !ServerRestart.IsRepair(view);
-        bool hasLastCopy = view.IsOnlyServer && PodBoundData.Of(view.Set).Pods.Count > 0;
+        bool hasLastCopy = view.IsOnlyServer && PodBoundData.FromObservation(view.Set).Pods.Count > 0;
         bool canRestart = view.Workload.Replicas is not (0 or 2) && !hasLastCopy;
         bool isIdle = view.Observation.State is null;
         return isHealthy && canRestart && isIdle && !view.Operation.Waivers.ForeignChanges;

@@ -85,7 +85,7 @@ internal static class CanaryPlanner
             StoppedAfter = canary,
             StoppedBy = view.Operation.Run,
             ContinuedBy = null,
-            Borrowed = view.State.Borrowed with { CleanupDeadServers = false },
+            OriginalSettings = view.State.OriginalSettings with { CleanupDeadServers = false },
         };
         return view.Write(OperationStepKind.AnnotateOperation, $"pause after {canary} in", pausedState);
     }

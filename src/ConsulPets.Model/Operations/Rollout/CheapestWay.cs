@@ -29,17 +29,17 @@ internal static class CheapestWay
     // Settings that not even a restart applies to a cluster that has data, and what does.
     private static readonly (
         string Paths,
-        ChangeWay Method,
+        UpdateMethod Method,
         string Explanation,
         Func<string, ShellCommand> Command
     )[] BootstrapOnlySettings =
     [
-        ("autopilot", ChangeWay.Nothing, "Consul uses its own copy in Raft. To change that copy", static set =>
+        ("autopilot", UpdateMethod.Nothing, "Consul uses its own copy in Raft. To change that copy", static set =>
             ShellCommand.Create($"Set-ConsulAutopilot {set}")
         ),
         (
             "connect.ca_provider connect.ca_config",
-            ChangeWay.Nothing,
+            UpdateMethod.Nothing,
             "once the service mesh is on, Consul uses its own copy in Raft. To change that copy",
             static set =>
                 ShellCommand.Create(
@@ -48,14 +48,14 @@ internal static class CheapestWay
         ),
         (
             "config_entries.bootstrap",
-            ChangeWay.Restart,
+            UpdateMethod.Restart,
             "Consul only creates the entries that do not exist. To change an existing entry",
             static set =>
                 ShellCommand.Create($"Invoke-ConsulApi config {set} -Method Put -Body (Get-Content entry.json -Raw)")
         ),
         (
             "raft_logstore.backend",
-            ChangeWay.Restart,
+            UpdateMethod.Restart,
             "servers do not convert their existing Raft log. To convert a server, use Reset-ConsulPet, "
                 + "which deletes its data and copies the log from the other servers. To list the servers",
             static set => ShellCommand.Create($"Get-ConsulPet -PetSet {set}")
@@ -66,20 +66,20 @@ internal static class CheapestWay
     public static ServerNeed For(SetupDifference difference, Version? version) =>
         difference.Key switch
         {
-            var key when key == SetupKey.Image => new(ChangeWay.Restart, "the image changes", IsImage: true),
-            { Group: SetupKey.InitImage } => new(ChangeWay.Nothing, "init containers run only in a new Pod"),
+            var key when key == SetupKey.Image => new(UpdateMethod.Restart, "the image changes", IsImage: true),
+            { Group: SetupKey.InitImage } => new(UpdateMethod.Nothing, "init containers run only in a new Pod"),
             { Group: SetupKey.Configuration } key => GetSettingRequirement(key, version),
-            { Group: SetupKey.ConfigMap } key => new(ChangeWay.Restart, $"the {key} changes"),
+            { Group: SetupKey.ConfigMap } key => new(UpdateMethod.Restart, $"the {key} changes"),
             {
                 Group: SetupKey.Resources,
                 Name: "requests.cpu" or "requests.memory" or "limits.cpu" or "limits.memory"
             } key => difference.After is null
-                ? new(ChangeWay.NewPod, $"Kubernetes cannot remove {key.Name} from a running Pod")
-                : new(ChangeWay.Resources, "Kubernetes can resize a running Pod"),
+                ? new(UpdateMethod.NewPod, $"Kubernetes cannot remove {key.Name} from a running Pod")
+                : new(UpdateMethod.Resources, "Kubernetes can resize a running Pod"),
             { Group: SetupKey.OtherField } key when key.Name.EndsWith(".configMap.name", StringComparison.Ordinal) =>
-                new(ChangeWay.NewPod, "its Pod cannot switch to another ConfigMap"),
-            var key when IsOwn(key) => new(ChangeWay.Nothing, "only an annotation changes"),
-            var key => new(ChangeWay.NewPod, $"the {key} changes"),
+                new(UpdateMethod.NewPod, "its Pod cannot switch to another ConfigMap"),
+            var key when IsOwn(key) => new(UpdateMethod.Nothing, "only an annotation changes"),
+            var key => new(UpdateMethod.NewPod, $"the {key} changes"),
         };
 
     /// <summary>
@@ -88,7 +88,7 @@ internal static class CheapestWay
     /// </summary>
     public static ServerUpdate Available(OperationView view, ObservedPod pod, ServerUpdate update)
     {
-        bool reloadsOrRestarts = update.Has(ChangeWay.Reload) || update.Has(ChangeWay.Restart);
+        bool reloadsOrRestarts = update.Has(UpdateMethod.Reload) || update.Has(UpdateMethod.Restart);
         foreach (StepOutcome outcome in view.Observation.Outcomes)
         {
             if (FailedSteps.FallbackFor(view, outcome) is not { } fallback)
@@ -110,12 +110,12 @@ internal static class CheapestWay
         }
         if (limitsMemory && view.Operation.NeedsLowerSoftLimit && !view.IsOnlyServer)
         {
-            update = update.With(ChangeWay.Restart, "Go gets its lower soft memory limit only at a start");
+            update = update.With(UpdateMethod.Restart, "Go gets its lower soft memory limit only at a start");
         }
 
-        string? restartObstacle = update.Way == ChangeWay.Restart ? update.RestartObstacle : null;
+        string? restartObstacle = update.Way == UpdateMethod.Restart ? update.RestartObstacle : null;
         string? obstacle = update.PodObstacle ?? restartObstacle;
-        return obstacle is null ? update : update.With(ChangeWay.NewPod, obstacle);
+        return obstacle is null ? update : update.With(UpdateMethod.NewPod, obstacle);
     }
 
     /// <summary>Returns whether a value is an annotation that no other program reads.</summary>
@@ -151,7 +151,7 @@ internal static class CheapestWay
 
         // If a step is repeated, the Pod already has the lower limit, so only its annotation shows the change.
         bool wasLowered =
-            pod.Changed is { IsComplete: false, LimitsMemory: true } change
+            pod.LastInPlaceChange is { IsComplete: false, LimitsMemory: true } change
             && change.Run == view.Observation.State?.Run;
         return update.LimitsMemory || (wasLowered && OperationContinuation.Continues(view.Operation, view.Observation));
     }
@@ -160,22 +160,22 @@ internal static class CheapestWay
     {
         if (Contains(ShutdownSettings, key))
         {
-            return new(ChangeWay.NewPod, $"'{key.Name}' decides how the server stops");
+            return new(UpdateMethod.NewPod, $"'{key.Name}' decides how the server stops");
         }
 
-        if (BootstrapOnlySettings.Any(row => row.Method == ChangeWay.Nothing && Contains(row.Paths, key)))
+        if (BootstrapOnlySettings.Any(row => row.Method == UpdateMethod.Nothing && Contains(row.Paths, key)))
         {
-            return new(ChangeWay.Nothing, $"only a new cluster reads '{key.Name}'");
+            return new(UpdateMethod.Nothing, $"only a new cluster reads '{key.Name}'");
         }
 
         bool canReload = ReloadableSettings.Any(row => Contains(row.Paths, key) && IsAtLeast(row.Since));
         if (!canReload)
         {
-            return new ServerNeed(ChangeWay.Restart, $"'{key.Name}' needs a restart");
+            return new ServerNeed(UpdateMethod.Restart, $"'{key.Name}' needs a restart");
         }
 
         TimeSpan delay = Contains(DelayedSettings, key) ? Later : TimeSpan.Zero;
-        return new ServerNeed(ChangeWay.Reload, $"Consul can reload '{key.Name}'") { Delay = delay };
+        return new ServerNeed(UpdateMethod.Reload, $"Consul can reload '{key.Name}'") { Delay = delay };
 
         bool IsAtLeast(Version? minimum) => minimum is null || (version is not null && version >= minimum);
     }

@@ -3,7 +3,7 @@ namespace ConsulPets.Operations;
 /// <summary>The update method that replaces one that has failed.</summary>
 /// <param name="Reason">Completes "because".</param>
 /// <param name="Server">The server that takes it. Null for all that would reload or restart.</param>
-internal sealed record Fallback(ChangeWay Way, string Reason, string? Server = null)
+internal sealed record Fallback(UpdateMethod Way, string Reason, string? Server = null)
 {
     /// <summary>
     /// Whether something is wrong. A missing permission must not stop a script that used to get new Pods.
@@ -17,7 +17,7 @@ internal sealed record Fallback(ChangeWay Way, string Reason, string? Server = n
             return $"{Server} gets a new Pod, because {Reason}.";
         }
 
-        string action = Way == ChangeWay.NewPod ? "get new Pods" : "restart";
+        string action = Way == UpdateMethod.NewPod ? "get new Pods" : "restart";
         return $"The remaining servers {action}, because {Reason}.";
     }
 }
@@ -78,12 +78,12 @@ internal static class FailedSteps
         if (step.Kind == OperationStepKind.RestartInPlace)
         {
             // The signal can have arrived, and a repetition would stop the server again.
-            return new Fallback(ChangeWay.NewPod, reason) { IsWarning = true };
+            return new Fallback(UpdateMethod.NewPod, reason) { IsWarning = true };
         }
 
         if (step.Kind == OperationStepKind.PauseCleanup && IsObstacle(error))
         {
-            return new Fallback(ChangeWay.NewPod, reason);
+            return new Fallback(UpdateMethod.NewPod, reason);
         }
 
         if (!LeavesServerRunning(step))
@@ -93,11 +93,11 @@ internal static class FailedSteps
 
         if (error is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed)
         {
-            return new Fallback(ChangeWay.Restart, reason);
+            return new Fallback(UpdateMethod.Restart, reason);
         }
 
         bool needsNewPod = IsObstacle(error) || error is ErrorId.MemoryLimitTooLow or ErrorId.ChangeRejected;
-        return needsNewPod ? new Fallback(ChangeWay.NewPod, reason, step.Target) : null;
+        return needsNewPod ? new Fallback(UpdateMethod.NewPod, reason, step.Target) : null;
     }
 
     /// <summary>Ends a rollout whose change Consul or the kubelet has rejected.</summary>

@@ -46,8 +46,8 @@ internal sealed record LostLabels(
 
         // The differences leave this label out.
         if (
-            nextLabels.GetValueOrDefault(ServiceLabel.Name) != ServiceLabel.Inside
-            && view.Set.Pods.Any(static pod => pod.IsLabeledInside is not null)
+            nextLabels.GetValueOrDefault(ServiceLabel.Name) != ServiceLabel.ServingValue
+            && view.Set.Pods.Any(static pod => pod.HasServingLabel is not null)
         )
         {
             names.Add(ServiceLabel.Name);

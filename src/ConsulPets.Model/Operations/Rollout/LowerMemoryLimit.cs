@@ -20,7 +20,7 @@ internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> 
     /// </summary>
     public bool NeedsRestart(PetSetObservation set) =>
         !IsAmple
-        && Loads.Any(load => load.Start.SoftLimit is { } softLimit && softLimit > MemoryLimit.Near * Bytes)
+        && Loads.Any(load => load.Start.SoftLimit is { } softLimit && softLimit > MemoryLimit.NearLimitRatio * Bytes)
         && set.Pods.All(static pod => pod.MemoryLimit?.Soft is null);
 
     /// <summary>Refuses a limit with which a server is sure to be killed.</summary>

@@ -32,7 +32,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
 
         // With OnDelete, Kubernetes does not record that a rollout is complete. The command's pause has replaced that
         // strategy.
-        bool wasOnDelete = workload.IsOnDelete || workload.Operation is { Borrowed.OnDelete: true };
+        bool wasOnDelete = workload.IsOnDelete || workload.Operation is { OriginalSettings.OnDelete: true };
         bool waitsForPod = !wasOnDelete && set.Pods.Count(static pod => pod.Ready) < workload.Replicas;
         bool hasOutdatedPod = set.Pods.Any(pod => pod.Revision != currentRevision);
         bool areAllStuck = set.Pods.Count > 0 && set.Pods.All(OperationView.IsStuck);
@@ -61,7 +61,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
             && completedRevision.Number < storedRevision.Number
             && !HasReturned(storedRevision);
         bool isSkipped = pods.Any(pod =>
-            pod.Changed is null
+            pod.LastInPlaceChange is null
             && pod.RunningSince is { } startTime
             && startTime < storedRevision.Created
             && pod.Revision != storedRevision.Revision.PodRevision

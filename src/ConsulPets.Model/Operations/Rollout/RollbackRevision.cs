@@ -52,7 +52,7 @@ internal static class RollbackRevision
         if (
             state is { Kind: OperationKind.Update }
             && state.TemplateHash != templateHash
-            && state.Written.TemplateHash == templateHash
+            && state.WrittenShape.TemplateHash == templateHash
         )
         {
             return (null, null);

@@ -26,7 +26,7 @@ internal sealed record RolloutChange(
     public IReadOnlyList<SetupDifference> Differences =>
         [
             .. from server in Servers
-            from difference in SetupDifference.Between(server.Value, Next)
+            from difference in SetupDifference.FindBetween(server.Value, Next)
             group server.Key by difference into affectedServers
             let displayRank = affectedServers.Key.Key == SetupKey.Image ? 0 : 1
             orderby displayRank
@@ -99,7 +99,7 @@ internal sealed record RolloutChange(
             // The present servers keep what they run. A new one is compared with the server that is furthest behind.
             ServerSetup oldestSetup = Servers
                 .Values.DefaultIfEmpty(Next)
-                .MaxBy(setup => SetupDifference.Between(setup, Next).Count())!;
+                .MaxBy(setup => SetupDifference.FindBetween(setup, Next).Count())!;
             int firstOrdinal = view.Workload.FirstOrdinal;
             return this with
             {
@@ -203,7 +203,7 @@ internal sealed record RolloutChange(
     {
         bool hasGossipKey = view.Workload.Credentials.GossipKey is not null;
         IEnumerable<string> protectionWarnings = Servers
-            .Values.SelectMany(setup => LostProtection.Between(setup, Next, hasGossipKey))
+            .Values.SelectMany(setup => LostProtection.FindBetween(setup, Next, hasGossipKey))
             .Select(static loss => $"After this change, {loss.Effect}.");
         IEnumerable<string> changeWarnings = FindUnrequestedChanges(view)
             .Select(difference => $"This command also rolls out a waiting change: {FormatDifference(difference)}.");
@@ -228,7 +228,9 @@ internal sealed record RolloutChange(
         bool continues =
             Named.Count == 0
             || OperationContinuation.Continues(operation, view.Observation)
-            || (unrequestedChanges.Length < pendingChanges.Length && !SetupDifference.Between(Template, Next).Any());
+            || (
+                unrequestedChanges.Length < pendingChanges.Length && !SetupDifference.FindBetween(Template, Next).Any()
+            );
         return operation.Kind == OperationKind.Undo || (operation.Kind == OperationKind.Update && continues)
             ? []
             : unrequestedChanges;

@@ -11,16 +11,19 @@ internal static class RolloutPlanner
             return OperationDecision.Do(migration);
         }
 
-        if (state.TemplateHash is { } template && state.Written.TemplateHash != template)
+        if (state.TemplateHash is { } template && state.WrittenShape.TemplateHash != template)
         {
             // With OnDelete, the controller never records a completed rollout. Until it has done so, a Pod below the
             // partition gets a much older template.
-            if (state.Borrowed.OnDelete && HealthGates.ControllerIsCurrent(view) is { } blocker)
+            if (state.OriginalSettings.OnDelete && HealthGates.ControllerIsCurrent(view) is { } blocker)
             {
                 return blocker.ToDecision(view);
             }
 
-            OperationState nextState = state with { Written = state.Written with { TemplateHash = template } };
+            OperationState nextState = state with
+            {
+                WrittenShape = state.WrittenShape with { TemplateHash = template },
+            };
             return view.Write(OperationStepKind.WriteTemplate, "write the Pod template of", nextState);
         }
 
@@ -45,12 +48,12 @@ internal static class RolloutPlanner
             );
         }
 
-        if (state.Window is { } server)
+        if (state.OnDeleteServer is { } server)
         {
             return PodReplacement.ReplaceWithOnDelete(view, server);
         }
 
-        if (state.Pets is { } servers)
+        if (state.NamedServers is { } servers)
         {
             return ServerRestart.Decide(view, servers);
         }
@@ -86,7 +89,7 @@ internal static class RolloutPlanner
     /// </summary>
     public static OperationDecision? LowerPartition(OperationView view)
     {
-        WorkloadShape writtenShape = view.State.Written;
+        WorkloadShape writtenShape = view.State.WrittenShape;
         if (
             !view.IsStatefulSet
             || view.State.TemplateHash is null
@@ -103,14 +106,14 @@ internal static class RolloutPlanner
                 .Pets.Where(pod => view.Place(pod) < writtenShape.Partition)
                 .TakeWhile(pod => !pod.Deleting && !view.IsPending(pod)),
         ];
-        if (updatedPods.LastOrDefault(pod => view.TurnOf(pod).Way != ChangeWay.NewPod) is not { } lowestPod)
+        if (updatedPods.LastOrDefault(pod => view.TurnOf(pod).Method != UpdateMethod.NewPod) is not { } lowestPod)
         {
             return null;
         }
 
         // A server that was only reloaded or resized can return with the previous template, until it has proven the new
         // one.
-        if (view.TurnOf(lowestPod).Way != ChangeWay.Restart && ServingGate.Check(view) is not null)
+        if (view.TurnOf(lowestPod).Method != UpdateMethod.Restart && ServingGate.Check(view) is not null)
         {
             return null;
         }

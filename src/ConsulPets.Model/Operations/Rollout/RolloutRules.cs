@@ -22,7 +22,7 @@ internal static class RolloutRules
             }
         }
 
-        if (cause is { NeedsOwner: true })
+        if (cause is { NeedsRevertAtSource: true })
         {
             notes.Add(
                 "A rollback restores only the Pod template, and does not correct the source of the "
@@ -67,7 +67,7 @@ internal static class RolloutRules
     {
         if (
             view.Operation.Purpose == RunPurpose.Protection
-            || view.Observation is not { State: null, Set.Workload.Protecting: { } goal }
+            || view.Observation is not { State: null, Set.Workload.PendingProtection: { } goal }
         )
         {
             return RolloutFinding.None;
@@ -155,7 +155,7 @@ internal static class RolloutRules
     /// <summary>Returns whether Pods that keep running get settings that an update has just put together.</summary>
     public static bool SendsNewSettings(OperationView view) =>
         view.Operation.Kind == OperationKind.Update
-        && view.Pets.Any(pod => view.UpdateOf(pod) is { NeedsFiles: true, Way: < ChangeWay.NewPod });
+        && view.Pets.Any(pod => view.UpdateOf(pod) is { NeedsFiles: true, Way: < UpdateMethod.NewPod });
 
     // An init container can issue the certificate, so that a restart is the only way to renew it.
     private static RolloutFinding CreateExpiredFinding(OperationView view, PlanRefusal refusal, Waivers waivers)

@@ -40,9 +40,9 @@ internal static class ServerRestart
 
         OperationState state = InitialState.Create(view, view.Observation.Shape) with
         {
-            Pets = servers,
+            NamedServers = servers,
             InitialServers = [],
-            Replaced = FindOperationToResume(view, servers),
+            ReplacedOperation = FindOperationToResume(view, servers),
         };
         return RecordOperation(view, state, namedPods);
     }
@@ -102,7 +102,7 @@ internal static class ServerRestart
             return null;
         }
 
-        return $"A {Describe(operation.Kind)} does not fix this: {cause.Detail} {cause.AdviceFor(workload)}";
+        return $"A {Describe(operation.Kind)} does not fix this: {cause.Detail} {cause.CreateAdvice(workload)}";
     }
 
     /// <summary>Returns whether a reset repairs servers that another operation can be waiting for.</summary>
@@ -124,7 +124,7 @@ internal static class ServerRestart
             .. FindPods(view, servers)
                 .Where(pod =>
                     (OperationView.IsStuck(pod) || HasNotJoined(view, pod))
-                    && view.Set.Taken - pod.Created >= StartTimeout
+                    && view.Set.ObservedAt - pod.Created >= StartTimeout
                 ),
         ];
         if (view.State.Run != view.Operation.Run && stuckPods.Except(pendingPods).Any())
@@ -168,12 +168,12 @@ internal static class ServerRestart
         bool hasAllClaims = state.InitialClaims.All(uid =>
             view.Set.Claims.Any(claim => claim.Uid == uid && !claim.Deleting)
         );
-        if (state.Pets is null || !hasAllPods || !hasAllClaims)
+        if (state.NamedServers is null || !hasAllPods || !hasAllClaims)
         {
             return null;
         }
 
-        return view.Release($"The {Describe(state.Kind)} of {string.Join(", ", state.Pets)} is canceled.").Step;
+        return view.Release($"The {Describe(state.Kind)} of {string.Join(", ", state.NamedServers)} is canceled.").Step;
     }
 
     // Returns the unfinished operation that can continue after this one.
@@ -186,10 +186,10 @@ internal static class ServerRestart
 
         if (OperationContinuation.Continues(view.Operation, view.Observation))
         {
-            return state.Replaced;
+            return state.ReplacedOperation;
         }
 
-        bool coversAllItsServers = state.Pets is not null && state.Pets.All(servers.Contains);
+        bool coversAllItsServers = state.NamedServers is not null && state.NamedServers.All(servers.Contains);
         return coversAllItsServers ? null : state;
     }
 
@@ -297,9 +297,9 @@ internal static class ServerRestart
         }
 
         bool isJoining =
-            view.Matcher.Member(pod) is { Status: ConsulMemberStatus.Alive } member
-            && !view.Consul!.HasItsRole(member.NodeId)
-            && view.Set.Taken - pod.Created < JoinTimeout;
+            view.Matcher.FindMember(pod) is { Status: ConsulMemberStatus.Alive } member
+            && !view.Consul!.HasExpectedRole(member.NodeId)
+            && view.Set.ObservedAt - pod.Created < JoinTimeout;
         return isJoining && !view.Operation.Waivers.Limits
             ? new PlanRefusal(
                 ErrorId.PetIsJoining,

@@ -2,7 +2,7 @@ namespace ConsulPets.Operations;
 
 /// <summary>What one difference requires of a server.</summary>
 /// <param name="Reason">Completes "because".</param>
-internal sealed record ServerNeed(ChangeWay Way, string Reason, bool IsImage = false)
+internal sealed record ServerNeed(UpdateMethod Way, string Reason, bool IsImage = false)
 {
     /// <inheritdoc cref="OperationStep.Delay"/>
     public TimeSpan Delay { get; init; }
@@ -12,7 +12,7 @@ internal sealed record ServerNeed(ChangeWay Way, string Reason, bool IsImage = f
 internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
 {
     /// <summary>The cheapest update method that meets all requirements.</summary>
-    public ChangeWay Way => Needs.Select(static requirement => requirement.Way).DefaultIfEmpty().Max();
+    public UpdateMethod Way => Needs.Select(static requirement => requirement.Way).DefaultIfEmpty().Max();
 
     public string Reason =>
         Needs.FirstOrDefault(requirement => requirement.Way == Way)?.Reason ?? "it already runs this revision";
@@ -31,11 +31,15 @@ internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
     /// <summary>Why the Pod cannot change at all while it runs. Null if a dry run has succeeded.</summary>
     public string? PodObstacle { get; init; }
 
-    public static ServerUpdate Of(ChangeWay method, string reason) => new([new(method, reason)]);
+    public static ServerUpdate Of(UpdateMethod method, string reason) => new([new(method, reason)]);
 
-    public bool Has(ChangeWay method) => Needs.Any(requirement => requirement.Way == method);
+    public bool Has(UpdateMethod method) => Needs.Any(requirement => requirement.Way == method);
 
-    public ServerUpdate With(ChangeWay method, string reason) => this with { Needs = [.. Needs, new(method, reason)] };
+    public ServerUpdate With(UpdateMethod method, string reason) =>
+        this with
+        {
+            Needs = [.. Needs, new(method, reason)],
+        };
 
     /// <summary>Adds what an interrupted change of the Pod needed, because nobody knows how far it got.</summary>
     public ServerUpdate After(InPlaceChange? previousChange)
@@ -46,9 +50,9 @@ internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
         }
 
         List<ServerNeed> requirements = [.. Needs];
-        foreach (ChangeWay method in previousChange.Ways)
+        foreach (UpdateMethod method in previousChange.Methods)
         {
-            TimeSpan delay = method == ChangeWay.Reload ? CheapestWay.Later : TimeSpan.Zero;
+            TimeSpan delay = method == UpdateMethod.Reload ? CheapestWay.Later : TimeSpan.Zero;
             requirements.Add(new ServerNeed(method, "an earlier change was interrupted") { Delay = delay });
         }
 

@@ -35,10 +35,10 @@ internal static class ServingBaseline
             pod.Ready
             && !recordedServers.Contains(view.NameOf(pod))
             && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent } reads
-            && reads.Lasting < RetryDelay
+            && reads.Duration < RetryDelay
         );
         IReadOnlyDictionary<string, IReadOnlyList<string>>? writableEndpoints = WriteGate.Record(view, outdatedPods);
-        bool addsWritable = (writableEndpoints?.Count ?? 0) > (view.State.Writable?.Count ?? 0);
+        bool addsWritable = (writableEndpoints?.Count ?? 0) > (view.State.WritableEndpoints?.Count ?? 0);
         if (newServers.Length == 0 && !addsWritable)
         {
             return slowPod is null
@@ -49,8 +49,8 @@ internal static class ServingBaseline
         OperationState state = view.State with
         {
             MustServe = [.. recordedServers, .. newServers],
-            Blocked = BlockedEndpoints.Record(view, outdatedPods),
-            Writable = writableEndpoints,
+            BlockedEndpoints = BlockedEndpoints.Record(view, outdatedPods),
+            WritableEndpoints = writableEndpoints,
         };
         return view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", state);
     }

@@ -41,7 +41,7 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
     {
         IReadOnlyList<string> servers = StoragePlanner.ToReplace(desiredSettings, storage.Volumes);
         IReadOnlyList<string>? unfinishedServers = observation.State is { Kind: OperationKind.Reset } state
-            ? state.Pets
+            ? state.NamedServers
             : null;
         OperationRequest firstReset = For(reset, canary, unfinishedServers ?? servers);
         bool checksAgain = unfinishedServers is not null && canary is null;

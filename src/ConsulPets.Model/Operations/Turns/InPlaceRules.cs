@@ -35,7 +35,7 @@ internal static class InPlaceRules
             return "its container does not run";
         }
 
-        if (pod.Restarted?.Container == pod.ContainerId)
+        if (pod.LastInPlaceRestart?.Container == pod.ContainerId)
         {
             return "Consul did not stop on SIGINT";
         }
@@ -46,7 +46,7 @@ internal static class InPlaceRules
             return "it has not responded";
         }
 
-        if (update.Way == ChangeWay.NewPod)
+        if (update.Way == UpdateMethod.NewPod)
         {
             return update.Reason;
         }
@@ -56,7 +56,7 @@ internal static class InPlaceRules
             return "it is not a healthy voter";
         }
 
-        bool stoppedRecently = pod.LastStopped is { } stopTime && view.Set.Taken - stopTime < BackOffReset;
+        bool stoppedRecently = pod.LastStopped is { } stopTime && view.Set.ObservedAt - stopTime < BackOffReset;
         bool wouldBackOff = pod.Restarts >= MaxRestarts && stoppedRecently && !update.ChangesImage;
         return wouldBackOff ? "the kubelet would delay another restart" : null;
     }
@@ -88,7 +88,7 @@ internal static class InPlaceRules
         view.Observation.Data switch
         {
             { LacksMemory: true } => "the servers lack the memory to compare their data",
-            { Obstacle: { } problem } => $"its data cannot be verified after a restart in place ({problem})",
+            { SkipReason: { } problem } => $"its data cannot be verified after a restart in place ({problem})",
             { MeshIsChanging: true } when pod.KeepsData && view.Observation.LeavesOnTerminate == true =>
                 "the service mesh is changing, and the server has no start guard",
             _ => null,

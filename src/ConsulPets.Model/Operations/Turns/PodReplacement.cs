@@ -32,7 +32,7 @@ internal static class PodReplacement
         {
             return new OperationStep(OperationStepKind.SetOnDelete, pod.Name, "prepare to replace")
             {
-                State = state.WithOnDelete() with { Window = pod.Name },
+                State = state.WithOnDelete() with { OnDeleteServer = pod.Name },
             };
         }
 
@@ -66,13 +66,16 @@ internal static class PodReplacement
     /// <summary>Returns the outdated Pod at or above the partition, which the controller replaces next.</summary>
     public static ObservedPod? Ordered(OperationView view)
     {
-        bool usesPartition = view.IsStatefulSet && view.State is { TemplateHash: not null, Written.OnDelete: false };
+        bool usesPartition =
+            view.IsStatefulSet && view.State is { TemplateHash: not null, WrittenShape.OnDelete: false };
         if (!usesPartition)
         {
             return null;
         }
 
-        return view.Pets.FirstOrDefault(pod => view.IsPending(pod) && view.Place(pod) >= view.State.Written.Partition);
+        return view.Pets.FirstOrDefault(pod =>
+            view.IsPending(pod) && view.Place(pod) >= view.State.WrittenShape.Partition
+        );
     }
 
     public static OperationDecision WaitForOrder(OperationView view, ObservedPod pod)
@@ -92,7 +95,7 @@ internal static class PodReplacement
         // previous Pod, whose vote the gates have seen already.
         bool isControllerWaiting =
             OperationView.IsStuck(pod)
-            || pod.HangsInShutdown(view.Set.Taken)
+            || pod.HangsInShutdown(view.Set.ObservedAt)
             || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true };
         return isControllerWaiting
             ? Delete(view, pod)
@@ -135,10 +138,10 @@ internal static class PodReplacement
     private static OperationDecision Pause(OperationView view, OperationStepKind kind, string reason)
     {
         int partition = view.Pets.Where(view.IsPending).Select(pod => view.Place(pod) + 1).DefaultIfEmpty(0).Max();
-        OperationState state = view.State.WithPartition(partition) with { Window = null };
+        OperationState state = view.State.WithPartition(partition) with { OnDeleteServer = null };
         return view.Write(kind, $"pause the rollout ({reason}) of", state, partition);
     }
 
     private static OperationDecision Delete(OperationView view, ObservedPod pod) =>
-        TurnSteps.Enter(view, pod, ChangeWay.NewPod, TurnPhase.Applying, view.Delete(pod, "replace").Step!);
+        TurnSteps.Enter(view, pod, UpdateMethod.NewPod, TurnPhase.Applying, view.Delete(pod, "replace").Step!);
 }

@@ -17,7 +17,7 @@ internal static class RunningUpdate
 
         bool changesAnyServer = updates.Any(static update => update.Needs.Count > 0);
         bool isInProgress = view.Observation.State is { StopsNoServer: true };
-        bool needsRestart = updates.Any(static update => update.Way >= ChangeWay.Restart);
+        bool needsRestart = updates.Any(static update => update.Way >= UpdateMethod.Restart);
         return (changesAnyServer || isInProgress) && !needsRestart;
     }
 
@@ -30,7 +30,7 @@ internal static class RunningUpdate
         }
 
         ServerUpdate? update = view.UpdateOf(pod);
-        if (update is null || update.Way >= ChangeWay.Restart || pod.HangsInShutdown(view.Set.Taken))
+        if (update is null || update.Way >= UpdateMethod.Restart || pod.HangsInShutdown(view.Set.ObservedAt))
         {
             return false;
         }

@@ -125,12 +125,12 @@ internal static class ServerOrder
     private static bool MustFinishFirst(OperationView view, ObservedPod pod)
     {
         bool isChanging =
-            view.TurnOf(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod };
+            view.TurnOf(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Method: < UpdateMethod.NewPod };
         bool willPause = view.Operation.Canary || view.Operation.StopAfter is not null;
         bool becameUnhealthy = !view.IsHealthy(pod) && HarmfulChange.HasHarmed(view, pod);
         bool isHarmed = becameUnhealthy || (!willPause && ServingGate.HasStoppedServing(view, pod));
         bool restartsLast =
-            !view.CanTransfer && view.IsLeader(pod) && view.UpdateOf(pod) is { Way: >= ChangeWay.Restart };
+            !view.CanTransfer && view.IsLeader(pod) && view.UpdateOf(pod) is { Way: >= UpdateMethod.Restart };
         return view.Guards(OperationGate.PartialChange) && (isChanging || isHarmed) && !restartsLast;
     }
 }

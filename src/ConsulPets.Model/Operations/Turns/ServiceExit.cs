@@ -36,7 +36,7 @@ internal static class ServiceExit
         ObservedPod[] servingPods =
         [
             .. view.Pets.Where(other =>
-                other.Name != pod.Name && other is { Ready: true, IsLabeledInside: true or null }
+                other.Name != pod.Name && other is { Ready: true, HasServingLabel: true or null }
             ),
         ];
         ObservedPod? remainingPod = servingPods.FirstOrDefault(view.IsLeader) ?? servingPods.FirstOrDefault();
@@ -49,7 +49,7 @@ internal static class ServiceExit
         return new OperationStep(OperationStepKind.LeaveService, pod.Name, "stop new connections to")
         {
             Uid = pod.Uid,
-            OnlyServer = ServiceLabel.IsOnAll(view.Workload, view.Set.Pods) ? null : remainingPod.Name,
+            OnlyServer = ServiceLabel.IsOnAllRevisions(view.Workload, view.Set.Pods) ? null : remainingPod.Name,
         };
     }
 
@@ -57,7 +57,7 @@ internal static class ServiceExit
     public static OperationDecision? Wait(OperationView view, ObservedPod pod)
     {
         DateTimeOffset? leaveTime = view.Written(OperationStepKind.LeaveService, pod);
-        if (leaveTime is null || view.Set.Taken - leaveTime.Value >= PropagationDelay)
+        if (leaveTime is null || view.Set.ObservedAt - leaveTime.Value >= PropagationDelay)
         {
             return null;
         }
@@ -111,7 +111,7 @@ internal static class ServiceExit
 
         if (services.Others.Count > 0)
         {
-            string remedy = ServiceLabel.IsOnAll(set.Workload, set.Pods)
+            string remedy = ServiceLabel.IsOnAllRevisions(set.Workload, set.Pods)
                 ? $"To avoid that, add '{ServiceLabel.Name}: \"true\"' to the selector."
                 : "No selector can leave out a single server of this set. "
                     + "New Pods take longer, but avoid these failures.";

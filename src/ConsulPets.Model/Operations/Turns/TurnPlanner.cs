@@ -79,7 +79,9 @@ internal sealed class TurnPlanner
     private OperationDecision Leave()
     {
         OperationStep step = FindLeavingStep()!;
-        return ChooseMethod() == ChangeWay.Restart ? RecordPhase(TurnPhase.Leaving, step) : OperationDecision.Do(step);
+        return ChooseMethod() == UpdateMethod.Restart
+            ? RecordPhase(TurnPhase.Leaving, step)
+            : OperationDecision.Do(step);
     }
 
     private OperationDecision Prepare()
@@ -91,8 +93,8 @@ internal sealed class TurnPlanner
     private OperationDecision Apply() =>
         ChooseMethod() switch
         {
-            ChangeWay.NewPod => RecordPhase(TurnPhase.Applying, PodReplacement.Step(view, pod)),
-            ChangeWay.Restart => RestartInPlace(),
+            UpdateMethod.NewPod => RecordPhase(TurnPhase.Applying, PodReplacement.Step(view, pod)),
+            UpdateMethod.Restart => RestartInPlace(),
             _ => RecordPhase(TurnPhase.Applying, TurnSteps.UpdateRunning(view, pod)),
         };
 
@@ -108,7 +110,7 @@ internal sealed class TurnPlanner
         return RecordPhase(TurnPhase.Applying, step);
     }
 
-    private ChangeWay ChooseMethod()
+    private UpdateMethod ChooseMethod()
     {
         if (RunningUpdate.IsEnoughFor(view, pod))
         {
@@ -117,7 +119,7 @@ internal sealed class TurnPlanner
 
         bool canRestartInPlace =
             view.Operation.InPlace && InPlaceRules.Obstacle(view, pod, willTransfer: transfer is not null) is null;
-        return canRestartInPlace ? ChangeWay.Restart : ChangeWay.NewPod;
+        return canRestartInPlace ? UpdateMethod.Restart : UpdateMethod.NewPod;
     }
 
     // Returns a write that must precede the first change of the server.
@@ -140,7 +142,7 @@ internal sealed class TurnPlanner
 
     private OperationStep? FindLeavingStep()
     {
-        if (ChooseMethod() != ChangeWay.Restart)
+        if (ChooseMethod() != UpdateMethod.Restart)
         {
             return transfer;
         }
@@ -153,13 +155,13 @@ internal sealed class TurnPlanner
     {
         // Only the run that has waited for the files knows that they have arrived.
         bool isPrepared = view.Written(OperationStepKind.PrepareRestart, pod) is not null;
-        if (isPrepared || ChooseMethod() != ChangeWay.Restart)
+        if (isPrepared || ChooseMethod() != UpdateMethod.Restart)
         {
             return false;
         }
 
         ServerUpdate update = view.UpdateOf(pod)!;
-        return update.NeedsFiles || update.Has(ChangeWay.Resources);
+        return update.NeedsFiles || update.Has(UpdateMethod.Resources);
     }
 
     private OperationDecision RecordPhase(TurnPhase phase, OperationStep step) =>

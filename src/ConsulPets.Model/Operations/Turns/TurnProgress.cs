@@ -9,15 +9,15 @@ internal static class TurnProgress
     public static ServerTurn Confirm(OperationView view, OperationState state, ObservedPod pod)
     {
         ServerTurn turn = state.Turns.FirstOrDefault(storedTurn => storedTurn.Pod == pod.Uid)
-            ?? EarlierState.Turn(state, pod, view.NameOf(pod))
-            ?? new ServerTurn(view.NameOf(pod), pod.Uid, ChangeWay.NewPod, TurnPhase.Waiting);
-        ChangeWay? appliedMethod = FindMethodAppliedInPlace(view, state, pod);
+            ?? LegacyState.FindTurn(state, pod, view.NameOf(pod))
+            ?? new ServerTurn(view.NameOf(pod), pod.Uid, UpdateMethod.NewPod, TurnPhase.Waiting);
+        UpdateMethod? appliedMethod = FindMethodAppliedInPlace(view, state, pod);
         if (LacksChange(view, state, pod, appliedMethod))
         {
             return ConfirmPendingTurn(turn, pod);
         }
 
-        turn = turn with { Way = appliedMethod ?? ChangeWay.NewPod };
+        turn = turn with { Method = appliedMethod ?? UpdateMethod.NewPod };
         if (!IsAffected(view, state, pod))
         {
             return turn with { Phase = TurnPhase.Skipped };
@@ -29,7 +29,8 @@ internal static class TurnProgress
         }
 
         bool isDone =
-            turn.Phase == TurnPhase.Done || (turn.Way == ChangeWay.Restart && InPlaceReturn.IsVerified(view, pod));
+            turn.Phase == TurnPhase.Done
+            || (turn.Method == UpdateMethod.Restart && InPlaceReturn.IsVerified(view, pod));
         return turn with { Phase = isDone ? TurnPhase.Done : TurnPhase.Verifying };
     }
 
@@ -58,50 +59,59 @@ internal static class TurnProgress
     {
         ServerTurn turn = view.TurnOf(pod);
         IReadOnlyList<string> existingPods = view.State.ExistingPods ?? [];
-        bool hasNewPod = turn.Way == ChangeWay.NewPod && !existingPods.Contains(pod.Uid);
-        return turn.HasChange && (hasNewPod || turn.Way == ChangeWay.Restart);
+        bool hasNewPod = turn.Method == UpdateMethod.NewPod && !existingPods.Contains(pod.Uid);
+        return turn.HasChange && (hasNewPod || turn.Method == UpdateMethod.Restart);
     }
 
     private static ServerTurn ConfirmPendingTurn(ServerTurn turn, ObservedPod pod)
     {
         // A failed step or a replaced operation can have left a part of a change.
-        bool isChangingInPlace = turn is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod };
-        if (pod.Changed is { IsComplete: false } partialChange && !isChangingInPlace)
+        bool isChangingInPlace =
+            turn is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Method: < UpdateMethod.NewPod };
+        if (pod.LastInPlaceChange is { IsComplete: false } partialChange && !isChangingInPlace)
         {
-            ChangeWay method = turn.Phase == TurnPhase.Leaving ? turn.Way : partialChange.Way;
-            return turn with { Way = method, Phase = TurnPhase.Preparing };
+            UpdateMethod method = turn.Phase == TurnPhase.Leaving ? turn.Method : partialChange.Method;
+            return turn with { Method = method, Phase = TurnPhase.Preparing };
         }
 
         return turn.Phase < TurnPhase.Verifying ? turn : turn with { Phase = TurnPhase.Waiting };
     }
 
     // The last request of a change inside a Pod writes one of these annotations.
-    private static ChangeWay? FindMethodAppliedInPlace(OperationView view, OperationState state, ObservedPod pod)
+    private static UpdateMethod? FindMethodAppliedInPlace(OperationView view, OperationState state, ObservedPod pod)
     {
-        if (pod.Restarted is { } restart && restart.Run == state.Run && state.Pets is null)
+        if (pod.LastInPlaceRestart is { } restart && restart.Run == state.Run && state.NamedServers is null)
         {
             bool hasNewContainer = restart.Container != pod.ContainerId;
-            if (hasNewContainer || pod.WasSignaledLately(view.Set.Taken))
+            if (hasNewContainer || pod.WasSignaledRecently(view.Set.ObservedAt))
             {
-                return ChangeWay.Restart;
+                return UpdateMethod.Restart;
             }
         }
 
-        if (pod.Changed is not { } change || change.Run != state.Run)
+        if (pod.LastInPlaceChange is not { } change || change.Run != state.Run)
         {
             return null;
         }
 
-        return change.IsComplete && change.Way < ChangeWay.Restart ? change.Way : null;
+        return change.IsComplete && change.Method < UpdateMethod.Restart ? change.Method : null;
     }
 
-    private static bool LacksChange(OperationView view, OperationState state, ObservedPod pod, ChangeWay? appliedMethod)
+    private static bool LacksChange(
+        OperationView view,
+        OperationState state,
+        ObservedPod pod,
+        UpdateMethod? appliedMethod
+    )
     {
         if (view.IsStatefulSet && state.TemplateHash is not null)
         {
-            bool wasChangedByThisRun = pod.Changed is { IsComplete: true } change && change.By == view.Operation.Run;
+            bool wasChangedByThisRun =
+                pod.LastInPlaceChange is { IsComplete: true } change && change.ChangedBy == view.Operation.Run;
             bool lacksSettings = view.Operation.OutdatedSettings.Contains(pod.Uid) && !wasChangedByThisRun;
-            return pod.Revision != view.Workload.UpdateRevision || lacksSettings || pod.HangsInShutdown(view.Set.Taken);
+            return pod.Revision != view.Workload.UpdateRevision
+                || lacksSettings
+                || pod.HangsInShutdown(view.Set.ObservedAt);
         }
 
         // Kubernetes can replace a Pod before a reset deletes its claim. The claim then stays as long as this Pod has a
@@ -118,6 +128,6 @@ internal static class TurnProgress
         {
             OperationKind.Suspend => false,
             OperationKind.Resize or OperationKind.Resume => view.Place(pod) >= state.FromReplicas,
-            _ => state.Pets is null || state.Pets.Contains(pod.Name, StringComparer.OrdinalIgnoreCase),
+            _ => state.NamedServers is null || state.NamedServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase),
         };
 }

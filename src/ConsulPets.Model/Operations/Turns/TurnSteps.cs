@@ -10,14 +10,14 @@ internal static class TurnSteps
     public static OperationDecision Enter(
         OperationView view,
         ObservedPod pod,
-        ChangeWay method,
+        UpdateMethod method,
         TurnPhase phase,
         OperationStep step
     )
     {
         var turn = new ServerTurn(view.NameOf(pod), pod.Uid, method, phase)
         {
-            From = pod.CompleteRevision,
+            PreviousRevision = pod.CompleteRevision,
             WasHealthy = WasHealthy(view, pod),
         };
         bool isRecorded = step.State is null && view.Observation.State!.Turns is [.., var lastTurn] && lastTurn == turn;
@@ -42,13 +42,13 @@ internal static class TurnSteps
     public static OperationStep Inside(OperationView view, ObservedPod pod, OperationStepKind kind, string action)
     {
         ServerUpdate update = view.UpdateOf(pod)!;
-        ChangeWay[] methods = [.. update.Needs.Select(static need => need.Way).Distinct()];
+        UpdateMethod[] methods = [.. update.Needs.Select(static need => need.Way).Distinct()];
         var change = new InPlaceChange(view.State.Run, view.Operation.Run, methods)
         {
-            From = pod.CompleteRevision,
+            PreviousRevision = pod.CompleteRevision,
             WasHealthy = WasHealthy(view, pod),
             LimitsMemory = update.LimitsMemory,
-            FilesOf = pod.Changed?.FilesOf,
+            FilesChangedAt = pod.LastInPlaceChange?.FilesChangedAt,
         };
         return new OperationStep(kind, pod.Name, action) { Uid = pod.Uid, Change = change };
     }
@@ -56,7 +56,7 @@ internal static class TurnSteps
     public static OperationStep UpdateRunning(OperationView view, ObservedPod pod)
     {
         ServerUpdate update = view.UpdateOf(pod)!;
-        string action = (update.Has(ChangeWay.Resources), update.Has(ChangeWay.Reload)) switch
+        string action = (update.Has(UpdateMethod.Resources), update.Has(UpdateMethod.Reload)) switch
         {
             (true, true) => "resize and reload",
             (true, false) => "resize",

@@ -84,7 +84,7 @@ internal sealed record VersionChange(
 
     private static ConsulBuild? FindRunningBuild(ServerMatcher matcher, ObservedPod pod)
     {
-        if (pod.Running && matcher.Member(pod) is { Status: ConsulMemberStatus.Alive } member)
+        if (pod.Running && matcher.FindMember(pod) is { Status: ConsulMemberStatus.Alive } member)
         {
             return BuildOf(pod.Image, member.Build);
         }

@@ -192,7 +192,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         if (ServerStart.RunsScripts(specification.ServerConfigJson))
         {
             specification = specification with { HasGuard = false };
-            Remark(ServerStart.NotWithScripts);
+            Remark(ServerStart.ScriptsNotice);
         }
 
         (IReadOnlyList<string> warnings, IReadOnlyList<string> remarks) = PetSetManifest.Check(specification);

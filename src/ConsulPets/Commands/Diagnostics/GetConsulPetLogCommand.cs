@@ -128,7 +128,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Severity > level);
 
     private static bool IsExpectedServer(string name, ObservedWorkload set) =>
-        Kubernetes.PodNaming.ParseOrdinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
+        Kubernetes.PodNaming.ParseOrdinal(name, set.Name) is { } ordinal && set.IncludesOrdinal(ordinal);
 
     // If no pet set has the name, the user might mean a server.
     private async Task<(ObservedWorkload Set, string? Server)> ResolveSetOrServerAsync(
@@ -161,7 +161,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
     // replaced still counts.
     private async Task<bool> CheckNamesAsync(ClusterConnection cluster, ObservedWorkload set, NamePatterns names)
     {
-        IEnumerable<ObservedPod> pods = await cluster.Observer.PodsAsync(set, StopToken);
+        IEnumerable<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(set, StopToken);
         string[] podNames = [.. pods.Select(static pod => pod.Name)];
         string[] unknownNames = [.. names.Missing(podNames).Where(name => !IsExpectedServer(name, set))];
         foreach (string name in unknownNames)

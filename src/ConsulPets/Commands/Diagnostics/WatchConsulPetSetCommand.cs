@@ -98,7 +98,7 @@ public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
 
     private async Task<bool> ShowAsync(LiveScreen? screen, ConsulPetSetState state, PetSetObservation observation)
     {
-        WaitVerdict? verdict = IsBound(nameof(For)) ? WaitRules.Judge(For, observation) : null;
+        WaitVerdict? verdict = IsBound(nameof(For)) ? WaitRules.Evaluate(For, observation) : null;
         bool isMet = verdict is { IsMet: true };
         if (screen is not null)
         {

@@ -90,7 +90,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             $"All servers of {workload.FullName} trust both CAs. Copy both certificates to the clients, "
             + $"from the entry '{bundle.Key}' of the {bundle.Kind} '{bundle.Name}'.";
         bool hasFoundMeshPods = observation.Mesh is { Pods.Count: > 0 };
-        if (workload.Credentials.IsCAOfChart && !hasFoundMeshPods)
+        if (workload.Credentials.IsCAFromChart && !hasFoundMeshPods)
         {
             text += " Restart the Deployments of the Helm release with 'kubectl rollout restart'.";
         }

@@ -36,7 +36,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         var export = PetSetExport.Create(objects, IncludeSecret);
         if (GitOps)
         {
-            IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(set, StopToken);
+            IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(set, StopToken);
             export = export.ForGitOps(set, objects, pods);
         }
         foreach (string note in export.PlainSecrets)

@@ -44,7 +44,7 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
         {
             row = row with
             {
-                Leader = observation.LeaderName(),
+                Leader = observation.FindLeaderName(),
                 PetSet = observation.Workload.Name,
                 Namespace = observation.Workload.Namespace,
                 Context = observation.Context,
@@ -53,7 +53,7 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
         }
 
         datacenters.Add((row, serverIds));
-        foreach (string name in wan.Others)
+        foreach (string name in wan.OtherDatacenters)
         {
             string?[] remoteServerIds = GetServerIds(name, wan.Members);
             if (!datacenters.Any(entry => entry.Servers.Intersect(remoteServerIds).Any()))
@@ -83,7 +83,7 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
     {
         try
         {
-            return wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded
+            return wan.GetStatus(name) is WanStatus.Connected or WanStatus.Degraded
                 ? await agent.ReadDatacenterAsync(name, wan, StopToken)
                 : null;
         }

@@ -22,7 +22,7 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
     [Parameter]
     public SwitchParameter Wan { get; set; }
 
-    private protected override ConsulQuestions Questions() => new(Wan);
+    private protected override ConsulReadOptions Questions() => new(Wan);
 
     private protected override async Task ProcessAsync(
         ConsulClient agent,

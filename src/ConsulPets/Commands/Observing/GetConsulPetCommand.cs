@@ -83,7 +83,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         string[] setNames = [.. workloads.Select(static set => set.Name)];
         if (names.Missing(setNames).FirstOrDefault() is { } missingName)
         {
-            throw await cluster.Observer.MissingAsync(null, missingName, StopToken);
+            throw await cluster.Observer.ExplainMissingSetAsync(null, missingName, StopToken);
         }
 
         if (PetSet is null && workloads.Count == 0)

@@ -44,7 +44,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
             Task<PetSetObservation>[] observations =
             [
                 .. batch.Select(set =>
-                    cluster.Observer.ObserveAsync(set, new ConsulQuestions(ToleratesRefusal: true), StopToken)
+                    cluster.Observer.ObserveAsync(set, new ConsulReadOptions(ToleratesRefusal: true), StopToken)
                 ),
             ];
             foreach (Task<PetSetObservation> observation in observations)
@@ -56,7 +56,11 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         string[] setNames = [.. sets.Select(static set => set.Name)];
         foreach (string missingName in names.Missing(setNames))
         {
-            ConsulPetsException error = await cluster.Observer.MissingAsync(namespaceName, missingName, StopToken);
+            ConsulPetsException error = await cluster.Observer.ExplainMissingSetAsync(
+                namespaceName,
+                missingName,
+                StopToken
+            );
             await WriteErrorAsync(error);
         }
 
@@ -77,7 +81,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         );
         if (observation.ConsulRefusal is { } refusal)
         {
-            string action = WithheldToken.Of(observation) ?? refusal.Advice.Format(Location);
+            string action = WithheldToken.FindExplanation(observation) ?? refusal.Advice.Format(Location);
             await WarnAsync($"{observation.Workload.FullName}: {refusal.Message} {action}");
         }
     }

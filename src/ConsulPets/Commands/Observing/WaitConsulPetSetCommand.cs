@@ -61,7 +61,7 @@ public sealed class WaitConsulPetSetCommand : OnePetSetCmdlet
                 observation is { Consul: null, Workload.Replicas: not 0 }
                 && !WaitRules.LacksPods(observation)
                 && !observation.Pods.Any(static pod => pod.Ready || pod.PhaseDetail is not null);
-            return WaitRules.Judge(condition, observation);
+            return WaitRules.Evaluate(condition, observation);
         }
     }
 }

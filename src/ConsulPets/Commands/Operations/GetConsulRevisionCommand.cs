@@ -12,7 +12,7 @@ public sealed class GetConsulRevisionCommand : PetSetListCmdlet
     private protected override async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         var reader = new RevisionReader(cluster, set);
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(set, StopToken);
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(set, StopToken);
         IReadOnlyList<ConsulRevision> revisions = await reader.ListAsync(pods, StopToken);
         await WriteAllAsync(revisions);
     }

@@ -74,15 +74,17 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         if (set.Workload.Protection is { } stages)
         {
             string nextStep = Advice
-                .Run("When all clients are ready", $"{stages.Command(workload.Name)} -Enforce")
+                .Run("When all clients are ready", $"{stages.ToCommand(workload.Name)} -Enforce")
                 .Format(workload.Scope);
             IEnumerable<string> clientNotes = await new PlainClientReader(cluster, set).DescribeAsync(StopToken);
             string details = Indent([.. clientNotes, nextStep]);
-            await WarnAsync($"{target} does not enforce {ProtectionStages.Describe(stages.Pending)} yet.{details}");
+            await WarnAsync(
+                $"{target} does not enforce {ProtectionStages.Describe(stages.PendingFeatures)} yet.{details}"
+            );
         }
 
         bool isPending =
-            set.Workload.Protection is { } protection && protection.Pending.Intersect(request.Features).Any();
+            set.Workload.Protection is { } protection && protection.PendingFeatures.Intersect(request.Features).Any();
         string result = isPending ? $"{target} accepts {features}." : $"{target} requires {features}.";
         await FinishAsync(cluster, workload, steps.Count == 0 ? $"Nothing to do: {result}" : result);
 

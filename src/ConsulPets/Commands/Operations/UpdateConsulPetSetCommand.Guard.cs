@@ -31,10 +31,10 @@ public sealed partial class UpdateConsulPetSetCommand
     {
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(
             workload,
-            new ConsulQuestions(EveryServer: true),
+            new ConsulReadOptions(EveryServer: true),
             StopToken
         );
-        if (GuardRules.Failure(set, ServerStart.UnguardedIn(set)) is { } failure)
+        if (GuardRules.Failure(set, ServerStart.FindUnguardedServers(set)) is { } failure)
         {
             await WarnAsync(failure);
         }

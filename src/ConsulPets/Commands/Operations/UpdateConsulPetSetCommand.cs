@@ -176,7 +176,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             await WarnAsync(warning);
         }
 
-        if (ServerConfiguration.SecretsIn(json) is [var secret, ..])
+        if (ServerConfiguration.FindSecrets(json) is [var secret, ..])
         {
             Remark(
                 $"-ServerConfig contains {secret}. Everyone who can read the ConfigMaps of the namespace can read it."
@@ -229,7 +229,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         var probe = new ProbePreparer(cluster, workload);
         PetSetObservation set = await cluster.Observer.ObserveAsync(
             workload,
-            new ConsulQuestions(ToleratesRefusal: true),
+            new ConsulReadOptions(ToleratesRefusal: true),
             StopToken
         );
         if (await probe.AccessAsync(set, StopToken) == ProbeAccess.Denied)

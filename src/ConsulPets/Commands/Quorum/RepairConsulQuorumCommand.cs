@@ -58,7 +58,7 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             result = $"Repaired {target}.";
             if (
                 observation.Repaired is not null
-                || LeaderDiagnosis.Of(observation.Set)?.Loss == LeaderLoss.MajorityLost
+                || LeaderDiagnosis.Diagnose(observation.Set)?.Loss == LeaderLoss.MajorityLost
             )
             {
                 result = CatalogRules.WithLostTokens(result, observation.Set);

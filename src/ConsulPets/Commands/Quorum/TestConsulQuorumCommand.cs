@@ -116,7 +116,7 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
             StopToken
         );
         ILookup<string, string> nodesByZone = nodes.ToLookup(
-            static node => node.Text("metadata", "labels", PlacementRules.Zone),
+            static node => node.Text("metadata", "labels", PlacementRules.ZoneLabel),
             static node => node.Name(),
             StringComparer.OrdinalIgnoreCase
         );
@@ -126,7 +126,7 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
             throw new ConsulPetsException(
                 ErrorId.NodeNotFound,
                 $"The cluster has no node in the zone '{unknownZone}'.",
-                Advice.Run("To list the zones", $"kubectl get nodes --label-columns {PlacementRules.Zone}"),
+                Advice.Run("To list the zones", $"kubectl get nodes --label-columns {PlacementRules.ZoneLabel}"),
                 unknownZone
             );
         }

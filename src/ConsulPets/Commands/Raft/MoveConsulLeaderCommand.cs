@@ -25,7 +25,7 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
         var mover = new LeaderMover(Show(cluster, $"Transferring leadership of {set.FullName}"));
         (PetSetObservation observation, LeaderTransfer transfer) = await mover.PlanAsync(set, To, StopToken);
         transfer.Plan.Refusal?.Throw(To ?? set.Name);
-        await new MergeReader(cluster).RefuseAsync(observation, StopToken);
+        await new MergeReader(cluster).EnsureNotMergedAsync(observation, StopToken);
         if (transfer.Warning is { } warning)
         {
             await WarnAsync(warning);

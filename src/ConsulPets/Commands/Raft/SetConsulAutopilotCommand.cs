@@ -65,7 +65,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
         plan.Refusal?.Throw(configurator.Target);
         if (observation is not null)
         {
-            await new MergeReader(Cluster!).RefuseAsync(observation, StopToken);
+            await new MergeReader(Cluster!).EnsureNotMergedAsync(observation, StopToken);
         }
         if (plan.Steps.Count == 0)
         {

@@ -172,7 +172,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
             plan += $"\n  The backup is from the series {series}.";
         }
         plan += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
-        sessions = isResuming ? [] : await cluster.SessionsAsync(set, StopToken) ?? [];
+        sessions = isResuming ? [] : await cluster.ReadSessionsAsync(set, StopToken) ?? [];
         mesh = new RestoredMesh(cluster, set);
         IReadOnlyList<string> meshNotes = isResuming ? [] : await mesh.PlanAsync(request, StopToken);
         string?[] notes =
@@ -287,8 +287,8 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         string? sessionNote = null;
         if (sessions.Count > 0)
         {
-            IReadOnlyList<ObservedSession>? currentSessions = await cluster.SessionsAsync(set, StopToken);
-            sessionNote = ObservedSession.Ended(sessions, currentSessions);
+            IReadOnlyList<ObservedSession>? currentSessions = await cluster.ReadSessionsAsync(set, StopToken);
+            sessionNote = ObservedSession.DescribeEnded(sessions, currentSessions);
         }
 
         string?[] sentences = [$"Restored '{request.File}' into {target}.", versionNote, sessionNote];

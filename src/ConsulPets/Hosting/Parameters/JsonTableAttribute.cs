@@ -20,12 +20,12 @@ public sealed class JsonTableAttribute : ArgumentTransformationAttribute
 
         try
         {
-            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), ServerConfigText.Tolerant);
+            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), ServerConfigText.LenientOptions);
             return FromJson(document.RootElement) as Hashtable ?? inputData;
         }
         catch (JsonException exception)
         {
-            string position = ServerConfigText.PositionOf(exception);
+            string position = ServerConfigText.DescribePosition(exception);
             throw new ArgumentTransformationMetadataException(
                 $"The text is not valid JSON at {position}. Specify a hashtable or a JSON object.",
                 exception

@@ -8,39 +8,39 @@ namespace ConsulPets.Observing;
 /// <param name="Names">
 /// All nodes, in random order, so that large nodes with similar names are in different batches.
 /// </param>
-/// <param name="Expected">The estimated bytes of the whole catalog.</param>
+/// <param name="ExpectedBytes">The estimated bytes of the whole catalog.</param>
 /// <remarks>
 /// A request for each node would create less garbage, but needs thousands of round trips for a fleet of client agents.
 /// </remarks>
-internal sealed record NodePieces(string[] Names, long Expected)
+internal sealed record NodeBatches(string[] Names, long ExpectedBytes)
 {
-    public const long FirstPiece = 512 << 10;
+    public const long FirstBatchBytes = 512 << 10;
 
     // An ingress accepts a URL of about 8 kB.
     private const int MaxFilterLength = 6000;
 
     /// <summary>The number of nodes in the batches so far.</summary>
-    public int Done { get; private init; }
+    public int ReadCount { get; private init; }
 
     private long ReceivedBytes { get; init; }
 
-    private long BytesPerNode => Math.Max(Expected / Names.Length, ReceivedBytes / Math.Max(Done, 1)) + 1;
+    private long BytesPerNode => Math.Max(ExpectedBytes / Names.Length, ReceivedBytes / Math.Max(ReadCount, 1)) + 1;
 
     /// <summary>Returns the filter that selects nodes, in Consul's language.</summary>
-    public static string Filter(IEnumerable<string> nodes) =>
+    public static string CreateFilter(IEnumerable<string> nodes) =>
         $"Node matches `^({string.Join('|', nodes.Select(EscapeForRegex))})$`";
 
     /// <summary>Returns the nodes of the next batch.</summary>
-    public IReadOnlyList<string> Next()
+    public IReadOnlyList<string> GetNextBatch()
     {
-        long maxNodes = (Done == 0 ? FirstPiece : ReadSize.Piece) / BytesPerNode;
+        long maxNodes = (ReadCount == 0 ? FirstBatchBytes : ReadSize.BatchBytes) / BytesPerNode;
         var nodes = new List<string>();
         int filterLength = 0;
         do
         {
-            nodes.Add(Names[Done + nodes.Count]);
+            nodes.Add(Names[ReadCount + nodes.Count]);
             filterLength += Uri.EscapeDataString($"{EscapeForRegex(nodes[^1])}|").Length;
-        } while (nodes.Count < maxNodes && filterLength < MaxFilterLength && Done + nodes.Count < Names.Length);
+        } while (nodes.Count < maxNodes && filterLength < MaxFilterLength && ReadCount + nodes.Count < Names.Length);
 
         return nodes;
     }
@@ -49,14 +49,14 @@ internal sealed record NodePieces(string[] Names, long Expected)
     /// Returns the most that the next nodes can cost. One node can have all remaining instances, as that of catalog
     /// sync does.
     /// </summary>
-    public ReadSize SizeOf(int nodes) =>
-        new(Math.Max(Expected - ReceivedBytes, nodes * BytesPerNode), Scanned: Expected / 2);
+    public ReadSize EstimateSize(int nodes) =>
+        new(Math.Max(ExpectedBytes - ReceivedBytes, nodes * BytesPerNode), ScannedBytes: ExpectedBytes / 2);
 
     /// <param name="bytes">The size of the response for these nodes.</param>
-    public NodePieces After(int nodes, long bytes) =>
+    public NodeBatches Advance(int nodes, long bytes) =>
         this with
         {
-            Done = Done + nodes,
+            ReadCount = ReadCount + nodes,
             ReceivedBytes = ReceivedBytes + bytes,
         };
 

@@ -11,7 +11,7 @@ namespace ConsulPets.Observing;
 /// <param name="ToleratesRefusal">
 /// Whether to continue without the parts that the account or the token is not allowed to read.
 /// </param>
-internal readonly record struct ConsulQuestions(
+internal readonly record struct ConsulReadOptions(
     bool Wan = false,
     bool EveryAgent = false,
     bool Leader = false,

@@ -7,10 +7,10 @@ namespace ConsulPets.Engine.Observing;
 /// Finds a command in a Pod template that deletes Raft's data from a claim at each start. One that can depend on a
 /// condition does not count.
 /// </summary>
-internal static partial class EmptyingCommand
+internal static partial class DataWipeDetector
 {
     /// <summary>Returns the name of the container with that command. Null if there is none.</summary>
-    public static string? ContainerIn(JsonElement spec)
+    public static string? FindWipingContainer(JsonElement spec)
     {
         JsonElement server = ConsulContainer.Find(spec);
         JsonElement[] candidates =
@@ -24,7 +24,7 @@ internal static partial class EmptyingCommand
             return null;
         }
 
-        string dataFolder = DataFolder.Of(server, []) ?? PetSetVolumes.DataFolder;
+        string dataFolder = DataFolder.Find(server, []) ?? PetSetVolumes.DataFolder;
         if (FindInVolume(server, $"{dataFolder.TrimEnd('/')}/raft") is not { } raft)
         {
             return null;
@@ -85,7 +85,7 @@ internal static partial class EmptyingCommand
     // Containers can mount the same volume at different paths.
     private static (string Volume, string Path)? FindInVolume(JsonElement container, string path)
     {
-        if (DataFolder.Mount(container, path) is not { } mount)
+        if (DataFolder.FindMount(container, path) is not { } mount)
         {
             return null;
         }

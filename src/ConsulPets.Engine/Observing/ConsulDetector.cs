@@ -7,10 +7,10 @@ namespace ConsulPets.Engine.Observing;
 /// The signs by which a container or a label shows that Consul runs. The name of the image is only one of them, because
 /// registries rename images, and a typing mistake must not hide a set.
 /// </summary>
-internal static partial class ConsulSigns
+internal static partial class ConsulDetector
 {
     /// <summary>The points that prove that Consul runs.</summary>
-    public const int Proof = 2;
+    public const int ConclusiveScore = 2;
 
     /// <summary>The port for requests between servers. Old Helm charts declare it for clients too.</summary>
     public const int ServerPort = 8300;
@@ -31,11 +31,11 @@ internal static partial class ConsulSigns
     ];
 
     // One point is only a hint. Nomad, for example, also starts with "agent -server".
-    private static readonly (int Points, Func<JsonElement, bool> Applies)[] Indicators =
+    private static readonly (int Score, Func<JsonElement, bool> Applies)[] Indicators =
     [
-        (Proof, static container => ImageReference.Parse(container.Text("image")).IsConsul),
-        (Proof, static container => ProgramRegex().IsMatch(container.CommandLine())),
-        (Proof, static container =>
+        (ConclusiveScore, static container => ImageReference.Parse(container.Text("image")).IsConsul),
+        (ConclusiveScore, static container => ProgramRegex().IsMatch(container.CommandLine())),
+        (ConclusiveScore, static container =>
             container.Items("env").Any(static variable => Variables.Contains(variable.Text("name")))
         ),
         (1, static container => NameRegex().IsMatch(ImageReference.Parse(container.Text("image")).Name)),
@@ -55,15 +55,15 @@ internal static partial class ConsulSigns
     ];
 
     /// <summary>Returns how clearly a container shows that it runs Consul.</summary>
-    public static int Points(JsonElement container) =>
-        Indicators.Where(indicator => indicator.Applies(container)).Sum(static indicator => indicator.Points);
+    public static int Score(JsonElement container) =>
+        Indicators.Where(indicator => indicator.Applies(container)).Sum(static indicator => indicator.Score);
 
     /// <summary>Returns the Consul program of a container, with its path if the command line has one.</summary>
-    public static string ProgramOf(JsonElement container) =>
+    public static string GetProgram(JsonElement container) =>
         ProgramPathRegex().Match(container.CommandLine()) is { Success: true } path ? path.Value : "consul";
 
     /// <summary>Returns whether the image or the container is named after Consul.</summary>
-    public static bool IsNamed(JsonElement container) =>
+    public static bool IsNamedConsul(JsonElement container) =>
         NameRegex().IsMatch(ImageReference.Parse(container.Text("image")).Name)
         || NameRegex().IsMatch(container.Text("name"));
 
@@ -71,7 +71,7 @@ internal static partial class ConsulSigns
     /// Returns whether labels name Consul as the application. Helm charts of HashiCorp and Bitnami and most manifests
     /// do.
     /// </summary>
-    public static bool IsNamed(IReadOnlyDictionary<string, string> labels)
+    public static bool IsNamedConsul(IReadOnlyDictionary<string, string> labels)
     {
         string[] nameLabels = ["app.kubernetes.io/name", "app", "k8s-app", "name", "chart"];
         return nameLabels.Any(key => labels.GetValueOrDefault(key) is "consul" or "consul-server" or "consul-helm");

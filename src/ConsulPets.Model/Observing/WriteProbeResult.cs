@@ -23,14 +23,14 @@ internal enum WriteResult
 
 /// <param name="Endpoint">The path in Consul's API, such as <c>/v1/kv</c>.</param>
 /// <param name="Message">The error, without a period.</param>
-internal sealed record TriedWrite(string Endpoint, WriteResult Result, string Message = "")
+internal sealed record ProbedWrite(string Endpoint, WriteResult Result, string Message = "")
 {
     /// <summary>Whether another attempt can have another result, although the server stays the same.</summary>
     public bool CanRecover => Result is WriteResult.Failed or WriteResult.Silent;
 }
 
 /// <summary>The responses of one server to writes that change nothing.</summary>
-internal sealed record WriteTrial(IReadOnlyList<TriedWrite> Writes)
+internal sealed record WriteProbeResult(IReadOnlyList<ProbedWrite> Writes)
 {
     /// <summary>The key that the writes name. It is never created.</summary>
     public const string Key = "consulpets-serving/trial";
@@ -47,7 +47,7 @@ internal sealed record WriteTrial(IReadOnlyList<TriedWrite> Writes)
     public string? Lockout { get; init; }
 
     /// <summary>The time since the first attempt with this server and this leader.</summary>
-    public TimeSpan Lasting { get; init; }
+    public TimeSpan Duration { get; init; }
 
     public bool CanRecover => Writes.Any(static write => write.CanRecover);
 }

@@ -6,7 +6,7 @@ namespace ConsulPets.Observing;
 /// <summary>
 /// Translates between <see cref="OperationState"/> and what versions before 0.7 store. No other code knows their forms.
 /// </summary>
-internal static class EarlierState
+internal static class LegacyState
 {
     // These versions put the purpose of a run into its ID.
     private const string ProtectionPrefix = "protect-";
@@ -27,15 +27,15 @@ internal static class EarlierState
         ("restoreMigration", "upgradeMigration"),
     ];
 
-    /// <summary>The stored names of <see cref="ChangeWay"/>.</summary>
-    public static JsonNamingPolicy WayNames { get; } = new StoredMethodNames();
+    /// <summary>The stored names of <see cref="UpdateMethod"/>.</summary>
+    public static JsonNamingPolicy MethodNames { get; } = new StoredMethodNames();
 
     /// <summary>Gives a stored state the current form.</summary>
-    public static void Read(JsonObject state)
+    public static void ConvertToCurrent(JsonObject state)
     {
         if (state["replaced"] is JsonObject replacedState)
         {
-            Read(replacedState);
+            ConvertToCurrent(replacedState);
         }
 
         foreach (
@@ -75,11 +75,11 @@ internal static class EarlierState
     }
 
     /// <summary>Adds what an earlier version needs to complete the operation.</summary>
-    public static void Write(JsonObject state)
+    public static void AddLegacyFields(JsonObject state)
     {
         if (state["replaced"] is JsonObject replacedState)
         {
-            Write(replacedState);
+            AddLegacyFields(replacedState);
         }
 
         foreach ((string legacyName, string currentName) in OriginalSettingNames)
@@ -94,16 +94,16 @@ internal static class EarlierState
     }
 
     /// <summary>Returns a turn that an earlier version has recorded only in the Pod.</summary>
-    public static ServerTurn? Turn(OperationState state, ObservedPod pod, string server)
+    public static ServerTurn? FindTurn(OperationState state, ObservedPod pod, string server)
     {
-        if (pod.Changed is not { } change || change.Run != state.Run)
+        if (pod.LastInPlaceChange is not { } change || change.Run != state.Run)
         {
             return null;
         }
 
-        return new ServerTurn(server, pod.Uid, change.Way, TurnPhase.Applying)
+        return new ServerTurn(server, pod.Uid, change.Method, TurnPhase.Applying)
         {
-            From = change.From,
+            PreviousRevision = change.PreviousRevision,
             WasHealthy = change.WasHealthy,
         };
     }
@@ -112,11 +112,11 @@ internal static class EarlierState
     /// Returns the recorded turns. An earlier version shows the current turn only by the Pod that is outside the
     /// Service.
     /// </summary>
-    public static IEnumerable<ServerTurn> Turns(OperationState state, IEnumerable<ObservedPod> pods) =>
+    public static IEnumerable<ServerTurn> GetTurns(OperationState state, IEnumerable<ObservedPod> pods) =>
         state.Turns.Count > 0
             ? state.Turns
             : pods.Where(static pod => pod.IsOutsideService)
-                .Select(static pod => new ServerTurn(pod.Name, pod.Uid, ChangeWay.Restart, TurnPhase.Leaving));
+                .Select(static pod => new ServerTurn(pod.Name, pod.Uid, UpdateMethod.Restart, TurnPhase.Leaving));
 
     /// <summary>
     /// Returns whether a Pod shows what earlier versions do not record: it was healthy until a replaced operation gave
@@ -124,7 +124,7 @@ internal static class EarlierState
     /// </summary>
     public static bool IsHarmed(OperationState state, PetSetObservation set, ObservedPod pod)
     {
-        if (pod.Changed is not { From: { } previousRevision } change || change.Run == state.Run)
+        if (pod.LastInPlaceChange is not { PreviousRevision: { } previousRevision } change || change.Run == state.Run)
         {
             return false;
         }
@@ -136,12 +136,14 @@ internal static class EarlierState
             && previousRevision == revision;
         bool isNewForOthers =
             previousRevision != revision
-            && set.Pods.Any(other => other.CompleteRevision == previousRevision && other.Changed?.From != revision);
+            && set.Pods.Any(other =>
+                other.CompleteRevision == previousRevision && other.LastInPlaceChange?.PreviousRevision != revision
+            );
         return isPartlyRolledBack || (change.WasHealthy && pod.Revision == revision && isNewForOthers);
     }
 
     private sealed class StoredMethodNames : JsonNamingPolicy
     {
-        public override string ConvertName(string name) => name == nameof(ChangeWay.Resources) ? "Resize" : name;
+        public override string ConvertName(string name) => name == nameof(UpdateMethod.Resources) ? "Resize" : name;
     }
 }

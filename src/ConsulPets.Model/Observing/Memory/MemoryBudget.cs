@@ -3,9 +3,9 @@ using System.Globalization;
 namespace ConsulPets.Observing;
 
 /// <summary>How much a command can read from one Consul process without taking it to its memory limit.</summary>
-/// <param name="First">The metrics before the command's first read.</param>
+/// <param name="InitialLoad">The metrics before the command's first read.</param>
 /// <remarks>It uses Consul's metrics, because the reader role cannot see the figures of the container.</remarks>
-internal sealed record ServerRoom(ObservedLoad First)
+internal sealed record MemoryBudget(ObservedLoad InitialLoad)
 {
     // The kernel and the probes need memory too.
     private const double UsableRatio = 0.95;
@@ -15,9 +15,9 @@ internal sealed record ServerRoom(ObservedLoad First)
 
     private const long LimitStepBytes = 64 << 20;
 
-    private ObservedLoad LatestLoad { get; init; } = First;
+    private ObservedLoad LatestLoad { get; init; } = InitialLoad;
 
-    private long LowestHeap { get; init; } = First.Heap;
+    private long LowestHeap { get; init; } = InitialLoad.Heap;
 
     // The garbage from this command's reads. Metrics are up to ten seconds old, so they can lack all of it.
     private long Garbage { get; init; }
@@ -26,13 +26,13 @@ internal sealed record ServerRoom(ObservedLoad First)
     private long OlderGarbage { get; init; }
 
     /// <summary>Whether Go has collected garbage since the first metrics.</summary>
-    public bool HasCollected => LatestLoad.Collections > First.Collections;
+    public bool HasCollected => LatestLoad.Collections > InitialLoad.Collections;
 
     public DataSizes Sizes => new(LowestHeap, LatestLoad.Counts);
 
-    public ServerRoom With(ObservedLoad load)
+    public MemoryBudget WithLoad(ObservedLoad load)
     {
-        ServerRoom budget = this with { LatestLoad = load, LowestHeap = Math.Min(LowestHeap, load.Heap) };
+        MemoryBudget budget = this with { LatestLoad = load, LowestHeap = Math.Min(LowestHeap, load.Heap) };
         if (load.Collections <= LatestLoad.Collections)
         {
             return budget;
@@ -43,17 +43,22 @@ internal sealed record ServerRoom(ObservedLoad First)
     }
 
     /// <summary>Returns the estimate for another server, which has the same data but may have no soft limit.</summary>
-    public ServerRoom ForOther() => this with { LatestLoad = LatestLoad with { Start = ServerStart.Unguarded } };
+    public MemoryBudget ForOtherServer() =>
+        this with
+        {
+            LatestLoad = LatestLoad with { Start = ServerStart.Unguarded },
+        };
 
-    public ServerRoom After(ReadSize read) => this with { Garbage = Garbage + read.Garbage };
+    public MemoryBudget AfterRead(ReadSize read) => this with { Garbage = Garbage + read.Garbage };
 
     /// <summary>Returns the memory that the next read may use.</summary>
-    public long Spare(MemoryLimit limit)
+    public long GetFreeMemory(MemoryLimit limit)
     {
         // The reserved memory shows how much the server needs for its clients between two collections. This command's
         // garbage adds to that.
         long freeWithoutCollection =
-            (long)(MemoryLimit.Near * limit.Bytes) - Math.Max(First.Reserved + Garbage, LatestLoad.Reserved);
+            (long)(MemoryLimit.NearLimitRatio * limit.Bytes)
+            - Math.Max(InitialLoad.Reserved + Garbage, LatestLoad.Reserved);
         long alwaysAllowedBytes = (long)(NegligibleRatio * limit.Bytes) - Garbage;
         return Math.Max(
             GetFreeMemoryAtPeak(limit, EstimateMaxLiveHeap(limit)),
@@ -71,10 +76,10 @@ internal sealed record ServerRoom(ObservedLoad First)
     /// <summary>
     /// Returns the refusal of a read, with a limit that is also enough for the largest list of such a server.
     /// </summary>
-    public PlanRefusal Refusal(string server, MemoryLimit limit, ReadSize read)
+    public PlanRefusal CreateRefusal(string server, MemoryLimit limit, ReadSize read)
     {
         long liveHeap = EstimateMaxLiveHeap(limit);
-        long requiredBytes = (long)((limit.Peak(liveHeap) + Math.Max(read.Memory, liveHeap)) / UsableRatio);
+        long requiredBytes = (long)((limit.EstimatePeak(liveHeap) + Math.Max(read.Memory, liveHeap)) / UsableRatio);
         long suggestedMebibytes = ((requiredBytes / LimitStepBytes) + 1) * (LimitStepBytes >> 20);
         return new PlanRefusal(
             ErrorId.ServerLacksMemory,
@@ -91,10 +96,10 @@ internal sealed record ServerRoom(ObservedLoad First)
     // With a soft limit, Go collects garbage to make room for a response.
     private long GetFreeMemoryAtPeak(MemoryLimit limit, long liveHeap)
     {
-        limit = limit.With(LatestLoad.Start);
+        limit = limit.WithSoftLimit(LatestLoad.Start);
         long usableBytes = (long)(UsableRatio * limit.Bytes);
         bool collectsInTime = limit.Soft is { } softLimit && softLimit <= usableBytes;
-        long usedBytes = collectsInTime ? MemoryLimit.Process(liveHeap) : limit.Peak(liveHeap);
+        long usedBytes = collectsInTime ? MemoryLimit.EstimateProcessMemory(liveHeap) : limit.EstimatePeak(liveHeap);
         return usableBytes - usedBytes;
     }
 

@@ -6,35 +6,35 @@ namespace ConsulPets.Observing;
 /// previous batch.
 /// </summary>
 /// <param name="Names">All names, in ordinal order.</param>
-/// <param name="LargestValue">The most bytes that Consul accepts for a value.</param>
+/// <param name="MaxValueBytes">The most bytes that Consul accepts for a value.</param>
 /// <remarks>
 /// A transaction could name any key, but it is a PUT, which the reader role cannot send through the Pod proxy.
 /// </remarks>
-internal sealed record KeyPieces(string[] Names, long LargestValue)
+internal sealed record KeyBatches(string[] Names, long MaxValueBytes)
 {
     private const int InitialBatchSize = 10;
     private const int MaxBatchSize = 500;
 
     /// <summary>The number of keys in the batches so far.</summary>
-    public int Done { get; private init; }
+    public int ReadCount { get; private init; }
 
     private int DesiredBatchSize { get; init; } = InitialBatchSize;
 
     /// <summary>Returns the most that a number of keys can cost.</summary>
-    public ReadSize SizeOf(int keyCount) => ReadSize.OfKeys(keyCount, LargestValue);
+    public ReadSize EstimateSize(int keyCount) => ReadSize.EstimateKeys(keyCount, MaxValueBytes);
 
     /// <summary>Returns the ranges of the next batch. Empty if no request can select the next key.</summary>
     /// <param name="freeMemory">The memory that each server has for a read.</param>
-    public IReadOnlyList<KeyRange> Next(long freeMemory)
+    public IReadOnlyList<KeyRange> GetNextBatch(long freeMemory)
     {
         // If Go collects garbage during a response, it counts the response as data, and lets the heap grow by as much
         // again.
-        int maxKeys = (int)Math.Clamp(freeMemory / 2 / SizeOf(1).Memory, 1, DesiredBatchSize);
+        int maxKeys = (int)Math.Clamp(freeMemory / 2 / EstimateSize(1).Memory, 1, DesiredBatchSize);
         var ranges = new List<KeyRange>();
         int keyCount = 0;
-        while (Done + keyCount < Names.Length)
+        while (ReadCount + keyCount < Names.Length)
         {
-            KeyRange? range = KeyRange.At(Names, Done + keyCount, maxKeys);
+            KeyRange? range = KeyRange.FindLargest(Names, ReadCount + keyCount, maxKeys);
             if (range is null || keyCount + range.Count > maxKeys)
             {
                 break;
@@ -47,10 +47,14 @@ internal sealed record KeyPieces(string[] Names, long LargestValue)
     }
 
     /// <param name="bytes">The size of the responses for these keys.</param>
-    public KeyPieces After(int keyCount, long bytes)
+    public KeyBatches Advance(int keyCount, long bytes)
     {
-        long keysForTargetSize = ReadSize.Piece * keyCount / Math.Max(bytes, 1);
+        long keysForTargetSize = ReadSize.BatchBytes * keyCount / Math.Max(bytes, 1);
         int maxKeys = Math.Min(4 * DesiredBatchSize, MaxBatchSize);
-        return this with { Done = Done + keyCount, DesiredBatchSize = (int)Math.Clamp(keysForTargetSize, 1, maxKeys) };
+        return this with
+        {
+            ReadCount = ReadCount + keyCount,
+            DesiredBatchSize = (int)Math.Clamp(keysForTargetSize, 1, maxKeys),
+        };
     }
 }
