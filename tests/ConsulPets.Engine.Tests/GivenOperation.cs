@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Tests;
 /// <summary>Requests and stored states of operations on three servers.</summary>
 internal static class GivenOperation
 {
-    public static OperationRequest Request(OperationKind kind) => new() { Kind = kind, Run = "run" };
+    public static OperationRequest Request(OperationKind kind) => new() { Kind = kind, RunId = "run" };
 
     public static OperationState State(OperationKind kind, string hash, int partition = 0) =>
         new()
@@ -47,6 +47,6 @@ internal static class GivenOperation
             workload["status"]!["observedGeneration"] = workload["metadata"]!["generation"]!.DeepClone();
             workload["metadata"]!["annotations"] = Annotations(state);
         });
-        return Request(kind) with { Run = "second", TemplateHash = hash };
+        return Request(kind) with { RunId = "second", TemplateHash = hash };
     }
 }

@@ -38,7 +38,7 @@ internal static class AccessNotes
                 set
             );
             string advice =
-                specification.Replicas < ProtectionPlanner.FewestServers
+                specification.Replicas < ProtectionPlanner.MinServers
                     ? "Protect-ConsulPetSet can secure it when it has three servers."
                     : $"To start securing it, run:\n  {command}";
             yield return $"The set lacks {ProtectionStages.Describe(missingFeatures)}. {advice}";

@@ -42,7 +42,11 @@ internal sealed class AdmissionDryRun(
         workload["metadata"]!["uid"] = existingSet?.Uid ?? $"{Guid.NewGuid()}";
         JsonElement json = JsonSerializer.SerializeToElement(workload);
         ObservedWorkload set = WorkloadReader.ParseWorkload(json, existingSet?.Kind ?? specification.Kind);
-        JsonObject pod = ReturnReader.Pod(set, json, json.GetProperty("spec").GetProperty("template"));
+        JsonObject pod = StartPrerequisiteReader.CreateDryRunPod(
+            set,
+            json,
+            json.GetProperty("spec").GetProperty("template")
+        );
         JsonObject spec = pod["spec"]!.AsObject();
 
         // Admission looks for these objects before it applies a quota or a policy, and they do not exist yet.
@@ -109,7 +113,7 @@ internal sealed class AdmissionDryRun(
                 return rejection;
             }
 
-            IReadOnlyList<QuotaUse> quota = await ReturnReader.QuotaAsync(
+            IReadOnlyList<QuotaUse> quota = await StartPrerequisiteReader.ReadQuotaUseAsync(
                 cluster,
                 set,
                 rejection.Quota,

@@ -101,7 +101,7 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
             );
         }
 
-        (string? image, RolloutFinding finding) = StoppedData.Adoption(
+        (string? image, RolloutFinding finding) = StoppedData.ChooseImageForVolumes(
             specification.Name,
             recordedImage,
             dataVersions,

@@ -89,7 +89,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
 
     private async Task<UpgradeDryRun> CheckImageAsync(CancellationToken cancellationToken)
     {
-        VersionChange? change = VersionChange.Of(set, image);
+        VersionChange? change = VersionChange.Find(set, image);
         if (change is null)
         {
             PlanRefusal refusal = ConsulPreconditions.Check(set)
@@ -99,7 +99,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
 
         JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
         JsonObject template = PodTemplateEditor.Apply(
-            TemplatePreparer.Template(workloadJson),
+            TemplatePreparer.CopyTemplate(workloadJson),
             new TemplateChange { Image = image }
         );
         var warnings = new List<string>();
@@ -109,7 +109,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
             string? reportedVersion = (
                 await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken)
             )?.Version;
-            return new(VersionChange.Of(set, image, reportedVersion)!) { SkippedChecks = warnings };
+            return new(VersionChange.Find(set, image, reportedVersion)!) { SkippedChecks = warnings };
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.ImageNotUsable or ErrorId.ImageNotChecked)

@@ -15,12 +15,12 @@ internal sealed partial class DependentReader(ClusterConnection cluster)
         IReadOnlyList<JoiningSet>? otherSets = await cluster.TryAsync("cannot read which servers other sets join", () =>
             ReadOtherSetsAsync(set, cancellationToken)
         );
-        ObservedWan? wan = await WanAsync(set, cancellationToken);
-        return Dependents.Of(set.Workload, otherSets ?? [], wan);
+        ObservedWan? wan = await ReadWanAsync(set, cancellationToken);
+        return Dependents.GetFinding(set.Workload, otherSets ?? [], wan);
     }
 
     /// <summary>Returns the federation of a set. Null if no server responds.</summary>
-    public async Task<ObservedWan?> WanAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<ObservedWan?> ReadWanAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         if (set.Consul?.Datacenter is not { } datacenter)
         {

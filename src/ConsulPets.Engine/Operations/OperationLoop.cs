@@ -21,7 +21,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         Saver = rollout.Checks.Saver,
         InPlace = rollout.InPlace,
     };
-    private readonly OperationObserver observer = OperationObserver.For(
+    private readonly OperationObserver observer = OperationObserver.Create(
         cluster,
         rollout.Operation,
         rollout.Template,
@@ -52,7 +52,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     /// <summary>What was still wrong with the servers in the latest observation. Null if nothing.</summary>
     public string? Warning { get; private set; }
 
-    public static StepRunner Steps(ClusterConnection cluster, PreparedRollout rollout) =>
+    public static StepRunner CreateStepRunner(ClusterConnection cluster, PreparedRollout rollout) =>
         new(cluster, rollout.Workload, "The operation on")
         {
             LossMessage =
@@ -60,7 +60,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
                 + "because the API server did not respond, this computer slept, or another command took over.",
             Advice =
                 "Fix the reported problem, then run the command again to continue. "
-                + HarmfulChange.Return(rollout.Workload, rollout.Operation),
+                + HarmfulChange.GetRollbackAdvice(rollout.Workload, rollout.Operation),
         };
 
     /// <param name="leaseToken">Ends with the Lease, which the caller holds, or with Ctrl-C.</param>
@@ -69,12 +69,12 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     {
         try
         {
-            await rollout.Checks.UnderLeaseAsync(rollout.Findings, leaseToken);
+            await rollout.Checks.RunUnderLeaseAsync(rollout.Findings, leaseToken);
             await writer.PrepareAsync(workload, leaseToken);
             await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
                 .Watch(KubernetesResource.Pods, workload.Selector, null)
                 .Watch(KubernetesResource.FromKind(workload.Kind), null, $"metadata.name={workload.Name}");
-            await Steps(cluster, rollout).RepeatAsync(TryRunNextStepAsync, timeout, events, leaseToken);
+            await CreateStepRunner(cluster, rollout).RepeatAsync(TryRunNextStepAsync, timeout, events, leaseToken);
         }
         catch (ConsulPetsException)
         {
@@ -131,12 +131,12 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             refusedSince ??= cluster.Clock.GetTimestamp();
         }
 
-        if (decision.LeavesWork)
+        if (decision.HasWorkLeft)
         {
             cluster.OnWarning?.Invoke(decision.Message);
         }
 
-        if (decision is { Kind: OperationDecisionKind.Hold } or { Step.Kind: OperationStepKind.JoinGossip })
+        if (decision is { Kind: OperationDecisionKind.Wait } or { Step.Kind: OperationStepKind.JoinGossip })
         {
             await ThrowIfBlockedAsync(observation, cancellationToken);
         }
@@ -167,9 +167,9 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         // They form one warning, because the first warning can end the script.
         string?[] warnings =
         [
-            SameData.Warning(observation),
-            EmptyReturn.Warning(firstView, view),
-            .. ServiceExit.Warnings(observation),
+            DataGate.FindWarning(observation),
+            WipedVolumeGate.FindWarning(firstView, view),
+            .. ServiceMembership.GetWarnings(observation),
         ];
         string text = string.Join(' ', warnings.OfType<string>());
         Warning = text.Length == 0 ? null : text;
@@ -183,7 +183,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     {
         // A large server loads its data for many seconds. One request shows the end of that, and an observation needs
         // twenty.
-        if (InPlaceReturn.Loading(observation) is { } loadingPod)
+        if (InPlaceRestartGate.FindStartingPod(observation) is { } loadingPod)
         {
             var waiter = new ClusterWaiter(cluster.Clock, LoadingPollTimeout)
             {
@@ -204,7 +204,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
         return StepResult.Wait(decision.Message) with
         {
-            EndsSoon = decision.Gate == OperationGate.Service || InPlaceReturn.IsExpected(observation),
+            EndsSoon = decision.Gate == OperationGate.Service || InPlaceRestartGate.IsServerAboutToReturn(observation),
         };
     }
 
@@ -248,11 +248,11 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             return StepResult.Wait(exception.Message);
         }
         catch (ConsulPetsException exception)
-            when (FailedSteps.HasAnswer(view, new StepOutcome(step, exception.ErrorId)))
+            when (FailedSteps.CanHandle(view, new StepOutcome(step, exception.ErrorId)))
         {
             // Consul quotes the setting that it rejects.
             outcome = new StepOutcome(step, exception.ErrorId, SecretPatterns.Hide(exception.Message));
-            if (FailedSteps.FallbackFor(view, outcome) is { } fallback)
+            if (FailedSteps.FindFallback(view, outcome) is { } fallback)
             {
                 Action<string>? report = fallback.IsWarning ? cluster.OnWarning : cluster.OnRemark;
                 report?.Invoke($"{fallback}");
@@ -296,7 +296,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     // the problem.
     private async Task CancelAsync(CancellationToken cancellationToken)
     {
-        if (operation.Pets is not { Count: > 0 } && !operation.InPlace)
+        if (operation.NamedServers is not { Count: > 0 } && !operation.InPlace)
         {
             return;
         }
@@ -311,7 +311,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
                     cancellationToken
                 );
                 observation = observation with { Outcomes = [.. outcomes] };
-                if (OperationPlanner.Cancellation(operation, observation) is not { } step)
+                if (OperationPlanner.FindCancellationStep(operation, observation) is not { } step)
                 {
                     return;
                 }
@@ -367,7 +367,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     private bool IsTemporary(ConsulPetsException exception) =>
         exception.IsTemporary
         || exception.ErrorId is ErrorId.KubernetesConflict or ErrorId.KubernetesNotFound
-        || (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && operation.Pets is not { Count: > 0 });
+        || (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && operation.NamedServers is not { Count: > 0 });
 
     private static bool IsSameStep(OperationStep step, OperationStep lastStep) =>
         (step.Kind, step.Target, step.Id, step.Uid, step.Number)

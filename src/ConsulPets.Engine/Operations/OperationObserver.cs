@@ -31,7 +31,7 @@ internal sealed class OperationObserver(
     public ReadHistory History { get; private init; } = new();
 
     /// <summary>Checks that a stopped server can start again. Null if the operation does not continue.</summary>
-    public ReturnReader? Returns { get; init; }
+    public StartPrerequisiteReader? Prerequisites { get; init; }
 
     /// <summary>Null if all servers get new Pods.</summary>
     public InPlaceReader? InPlace { get; init; }
@@ -46,7 +46,7 @@ internal sealed class OperationObserver(
     /// <param name="planHistory">
     /// The requests that were sent for the plan. Null while planning, which does not probe reads and writes.
     /// </param>
-    public static OperationObserver For(
+    public static OperationObserver Create(
         ClusterConnection cluster,
         OperationRequest operation,
         PreparedTemplate? template,
@@ -63,7 +63,7 @@ internal sealed class OperationObserver(
 
         return new OperationObserver(cluster, operation.Kind, comparer)
         {
-            Returns = new ReturnReader(cluster, operation, template?.Template)
+            Prerequisites = new StartPrerequisiteReader(cluster, operation, template?.Template)
             {
                 CreatedConfigMap = template?.ConfigMap?.Name(),
             },
@@ -81,7 +81,7 @@ internal sealed class OperationObserver(
     )
     {
         (OperationObservation observation, string resourceVersion) = await ReadAsync(workload, cancellationToken);
-        bool shouldCompare = Operation is not null && SameData.IsNeeded(new OperationView(Operation, observation));
+        bool shouldCompare = Operation is not null && DataGate.IsNeeded(new OperationView(Operation, observation));
         Task<bool> comparisonTask = shouldCompare
             ? comparer.CompareAsync(observation.Set, cancellationToken)
             : Task.FromResult(false);
@@ -93,7 +93,7 @@ internal sealed class OperationObserver(
         if (ServingReader is not null)
         {
             var view = new OperationView(Operation!, WithProbeResults(observation));
-            writesTookLong = await writeTester.TryAsync(view, cancellationToken);
+            writesTookLong = await writeTester.ProbeAsync(view, cancellationToken);
         }
 
         if (tookLong.Contains(true) || writesTookLong)
@@ -121,7 +121,7 @@ internal sealed class OperationObserver(
         return observation with
         {
             Reads = ServingReader.GetResults(observation.Set),
-            WriteTrials = writeTester.For(view),
+            WriteProbes = writeTester.GetResults(view),
         };
     }
 
@@ -135,7 +135,9 @@ internal sealed class OperationObserver(
             ? null
             : await ReadUpdatesAsync(InPlace, workload, cancellationToken);
         using var readAhead = new ReadAhead(History, cancellationToken);
-        Task<TemporarySelector?> selectorTask = new ClientServices(cluster, workload).TemporaryAsync(cancellationToken);
+        Task<TemporarySelector?> selectorTask = new ClientServices(cluster, workload).FindTemporarySelectorAsync(
+            cancellationToken
+        );
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload currentWorkload = WorkloadReader.ParseWorkload(json, workload.Kind) with
         {
@@ -169,10 +171,13 @@ internal sealed class OperationObserver(
         var observation = new OperationObservation
         {
             Set = set,
-            Earlier = confirmingObservation,
+            EarlierSet = confirmingObservation,
             Updates = updates,
             Selector = await selectorTask,
-            Following = InPlaceReturn.Following(FindEarlierObservation(set, InPlaceReturn.Interval), set),
+            CaughtUpServers = InPlaceRestartGate.FindCaughtUpServers(
+                FindEarlierObservation(set, InPlaceRestartGate.Interval),
+                set
+            ),
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.ComputeHash(json.GetProperty("spec").GetProperty("template")),
             OnDelete = PlacementReader.ParseUpdateStrategy(json).IsOnDelete,
@@ -192,9 +197,9 @@ internal sealed class OperationObserver(
                 : null,
             ReloadedConfigMap = reloadedMap,
         };
-        if (Returns is not null)
+        if (Prerequisites is not null)
         {
-            observation = await Returns.AddAsync(observation, json, cancellationToken);
+            observation = await Prerequisites.AddAsync(observation, json, cancellationToken);
         }
 
         return (observation, json.ResourceVersion());
@@ -366,7 +371,7 @@ internal sealed class OperationObserver(
             null,
             cancellationToken
         );
-        if (files.MapThatMayHaveChanged(json, "leave_on_terminate") is { } map)
+        if (files.FindEditedMap(json, "leave_on_terminate") is { } map)
         {
             reloadedMap = map;
             cluster.OnDetail?.Invoke(

@@ -31,7 +31,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         }
         else
         {
-            await OperationLoop.Steps(cluster, rollout).RunAsync(ChangeAsync, cancellationToken);
+            await OperationLoop.CreateStepRunner(cluster, rollout).RunAsync(ChangeAsync, cancellationToken);
         }
 
         // A warning can end the script, so it follows the release of the Lease.
@@ -45,7 +45,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
 
         async Task ChangeAsync(CancellationToken leaseToken)
         {
-            PreparedRollout confirmedRollout = await rollout.ConfirmAsync(leaseToken);
+            PreparedRollout confirmedRollout = await rollout.RefreshAsync(leaseToken);
             OperationRequest operation = confirmedRollout.Operation;
             bool shouldReconnect =
                 !operation.NoWait && AgentRules.CanLoseAgents(operation.Kind, confirmedRollout.Observation.Set);
@@ -80,7 +80,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     }
 
     // The rollback of a decision applies only if that decision has caused the failure, with a refusal or a wait.
-    private static TakeBack? FindRollback(OperationDecision? decision, ConsulPetsException failure)
+    private static AutomaticRollback? FindRollback(OperationDecision? decision, ConsulPetsException failure)
     {
         if (decision is null)
         {
@@ -88,13 +88,13 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         }
 
         ErrorId expectedError = decision.Refusal?.ErrorId ?? ErrorId.WaitTimedOut;
-        return failure.ErrorId == expectedError ? decision.TakeBack : null;
+        return failure.ErrorId == expectedError ? decision.Rollback : null;
     }
 
     // Returns the error that ends the command.
     private async Task<ConsulPetsException> RollBackAsync(
         PreparedRollout failedRollout,
-        TakeBack automaticRollback,
+        AutomaticRollback automaticRollback,
         ConsulPetsException failure,
         TimeSpan timeout,
         CancellationToken leaseToken,
@@ -106,7 +106,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         try
         {
             cluster.OnWaiting?.Invoke($"taking the change of {automaticRollback.Server} back");
-            PreparedRollout undoRollout = await failedRollout.TakeBackAsync(automaticRollback, leaseToken);
+            PreparedRollout undoRollout = await failedRollout.PrepareRollbackAsync(automaticRollback, leaseToken);
             await new OperationLoop(cluster, undoRollout, timeout) { OnStep = OnStep }.RunAsync(leaseToken, userToken);
         }
         catch (ConsulPetsException rollbackError)

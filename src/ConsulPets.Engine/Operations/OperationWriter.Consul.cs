@@ -19,7 +19,7 @@ internal sealed partial class OperationWriter
             OperationStepKind.SetUpgradeMigration => settings with { DisableUpgradeMigration = step.Number == 0 },
             _ => settings with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup },
         };
-        return await new AnyServer(cluster, set).WriteAsync(server =>
+        return await new AnyServerWriter(cluster, set).WriteAsync(server =>
             server.SetAutopilotConfigurationAsync(settings, cancellationToken)
         );
     }

@@ -27,7 +27,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
     /// </summary>
     public async Task PrepareAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        if (template?.Backups is { } backups)
+        if (template?.BackupCronJob is { } backups)
         {
             await cluster.Api.ApplyAsync(backups.Resource, backups.Json, force: true, dryRun: false, cancellationToken);
         }
@@ -100,19 +100,19 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                 return await ChangeInPlaceAsync(step, observation, cancellationToken);
             case OperationStepKind.LeaveService:
                 services ??= new ClientServices(cluster, observation.Set.Workload);
-                return await services.LeaveAsync(step, observation.Services!.Leavable, cancellationToken);
+                return await services.RemoveServerAsync(step, observation.Services!.Leavable, cancellationToken);
             case OperationStepKind.ReturnToService:
                 services ??= new ClientServices(cluster, observation.Set.Workload);
-                return await services.ReturnAsync(step, GetTargetPod(step, observation.Set), cancellationToken);
+                return await services.RestoreServerAsync(step, GetTargetPod(step, observation.Set), cancellationToken);
             case OperationStepKind.RestoreSelector:
-                return await new ClientServices(cluster, observation.Set.Workload).RestoreAsync(
+                return await new ClientServices(cluster, observation.Set.Workload).RestoreSelectorAsync(
                     observation.Selector!,
                     cancellationToken
                 );
             case OperationStepKind.DeleteClaim:
                 return await DeleteClaimAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.TransferLeadership:
-                await new AnyServer(cluster, observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
+                await new AnyServerWriter(cluster, observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
                 return true;
             case OperationStepKind.Rejoin:
                 await RejoinAsync(step, observation.Set, cancellationToken);
@@ -214,7 +214,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
     )
     {
         ObservedPod pod = GetTargetPod(step, observation.Set);
-        var writer = new InPlaceWriter(cluster, observation.Set.Workload, pod, InPlace!.ChangeOf(pod));
+        var writer = new InPlaceWriter(cluster, observation.Set.Workload, pod, InPlace!.GetChange(pod));
         try
         {
             return step.Kind switch
@@ -275,8 +275,8 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
     {
         PetSetObservation set = observation.Set;
         ObservedWorkload workload = set.Workload;
-        JsonObject patch = Patch(step, workload.Kind, resourceVersion);
-        IReadOnlyList<string> incompleteRevisions = RevisionHistory.IncompleteAfterChange(set);
+        JsonObject patch = CreatePatch(step, workload.Kind, resourceVersion);
+        IReadOnlyList<string> incompleteRevisions = RevisionHistory.GetIncompleteAfterChange(set);
         if (
             step.Kind == OperationStepKind.WriteTemplate
             && !incompleteRevisions.SequenceEqual(workload.IncompleteRevisions)
@@ -328,7 +328,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
     }
 
     /// <summary>Returns the patch that changes the workload and stores the operation's state in one request.</summary>
-    internal JsonObject Patch(OperationStep step, PetSetKind kind, string resourceVersion)
+    internal JsonObject CreatePatch(OperationStep step, PetSetKind kind, string resourceVersion)
     {
         var patch = new JsonObject
         {

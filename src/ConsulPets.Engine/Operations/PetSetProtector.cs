@@ -28,12 +28,12 @@ internal sealed class PetSetProtector(
     )
     {
         (ProtectionObservation observation, PetSetObjects objects) = await ObserveAsync(cancellationToken);
-        IReadOnlyList<ProtectionStages> rollouts = ProtectionPlanner.Rollouts(request, observation);
+        IReadOnlyList<ProtectionStages> rollouts = ProtectionPlanner.PlanRollouts(request, observation);
         ProtectionStages finalStages = rollouts.Count > 0 ? rollouts[^1] : observation.Stages;
         string ports = finalStages.Tls == ProtectionStage.Required ? "only HTTPS" : "HTTP and HTTPS";
         List<ConsulPetStep> plan =
         [
-            .. ProtectionPlanner.Outline(request, observation),
+            .. ProtectionPlanner.PreviewSteps(request, observation),
             .. CreateServicePatches(objects, finalStages)
                 .Select(change => new ConsulPetStep("change the ports of Service", change.Service, ports)),
         ];
@@ -62,7 +62,7 @@ internal sealed class PetSetProtector(
     /// </summary>
     public async Task<RolloutFinding> CheckAsync(ProtectionObservation observation, CancellationToken cancellationToken)
     {
-        if (ProtectionPlanner.Rollouts(request, observation).Count == 0)
+        if (ProtectionPlanner.PlanRollouts(request, observation).Count == 0)
         {
             return RolloutFinding.None;
         }
@@ -91,7 +91,7 @@ internal sealed class PetSetProtector(
         {
             (ProtectionObservation observation, PetSetObjects objects) = await ObserveAsync(leaseToken);
             ProtectionStages stages = observation.Stages;
-            IReadOnlyList<ProtectionStages> rollouts = ProtectionPlanner.Rollouts(request, observation);
+            IReadOnlyList<ProtectionStages> rollouts = ProtectionPlanner.PlanRollouts(request, observation);
             ProtectionStages? nextStages = rollouts.Count > 0 ? rollouts[0] : null;
 
             // Between two rollouts, nothing else shows that the command is not complete.
@@ -133,7 +133,7 @@ internal sealed class PetSetProtector(
 
             // Backups and requests find the token and the CA through the new annotations.
             ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, leaseToken);
-            PreparedTemplate template = await new TemplatePreparer(cluster).ForProtectionAsync(
+            PreparedTemplate template = await new TemplatePreparer(cluster).PrepareProtectionAsync(
                 currentWorkload,
                 objects,
                 stages,
@@ -163,12 +163,12 @@ internal sealed class PetSetProtector(
             () => ReadAsync(cancellationToken),
             attempt =>
                 WaitRules.IsTransientRefusal(
-                    ProtectionPlanner.Refusal(request, attempt.Observation),
+                    ProtectionPlanner.Check(request, attempt.Observation),
                     attempt.Observation.Set
                 ),
             cancellationToken
         );
-        ProtectionPlanner.Refusal(request, result.Observation)?.Throw(workload.FullName);
+        ProtectionPlanner.Check(request, result.Observation)?.Throw(workload.FullName);
         return result;
     }
 
@@ -234,7 +234,7 @@ internal sealed class PetSetProtector(
     }
 
     private ConsulPetsException CreateNotManagedError() =>
-        ProtectionAdvice.ForOtherSource(workload, request.Features).ToException(workload.FullName);
+        ProtectionAdvice.CreateExternalConfigRefusal(workload, request.Features).ToException(workload.FullName);
 
     private async Task AddSecretsAsync(PetSetSpecification specification, CancellationToken cancellationToken)
     {

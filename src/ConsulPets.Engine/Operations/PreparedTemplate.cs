@@ -32,8 +32,8 @@ internal sealed record PreparedTemplate(
     /// <summary>The number of the revision to which an undo returns. Null if it keeps the template.</summary>
     public long? Revision { get; init; }
 
-    /// <inheritdoc cref="ConsulPets.Operations.RolloutChange.Named"/>
-    public IReadOnlyList<SetupKey> Named { get; init; } = [];
+    /// <inheritdoc cref="ConsulPets.Operations.RolloutChange.SpecifiedKeys"/>
+    public IReadOnlyList<SetupKey> SpecifiedKeys { get; init; } = [];
 
     public string Image => ConsulContainer.Find(Template.GetProperty("spec")).Text("image");
 
@@ -43,8 +43,8 @@ internal sealed record PreparedTemplate(
     public bool AddsRecoveryToken { get; init; }
 
     /// <summary>Whether something must be written even if no server has to be replaced.</summary>
-    public bool HasPreparation => AddsRecoveryToken || Backups is not null;
+    public bool HasPreparation => AddsRecoveryToken || BackupCronJob is not null;
 
     /// <summary>The CronJob that saves and tests backups with the new image. Null if it does not change.</summary>
-    public ManifestObject? Backups { get; init; }
+    public ManifestObject? BackupCronJob { get; init; }
 }

@@ -13,7 +13,7 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
     /// Returns the YAML patch that adds the probe to a set that another tool manages. Null if the set has a working
     /// probe of this kind.
     /// </summary>
-    public async Task<string?> PatchAsync(CancellationToken cancellationToken)
+    public async Task<string?> CreatePatchAsync(CancellationToken cancellationToken)
     {
         JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
         JsonElement container = ConsulContainer.Find(podSpec);
@@ -31,7 +31,7 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
     /// Returns whether the probe is allowed to read which servers are voters. Consul does not report whether it has a
     /// recovery token, so the mounted files decide.
     /// </summary>
-    public async Task<ProbeAccess> AccessAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<ProbeAccess> CheckAccessAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         // The module gives its own sets the token together with their ACLs.
         if (ExpectedObjects.IsFromParameters(workload))
@@ -53,7 +53,7 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
         return access ?? ProbeAccess.Unknown;
     }
 
-    public async Task<JsonObject> ProbeAsync(JsonElement workloadJson, CancellationToken cancellationToken)
+    public async Task<JsonObject> CreateProbeAsync(JsonElement workloadJson, CancellationToken cancellationToken)
     {
         await EnsureColdStartWorksAsync(cancellationToken);
         ApiPorts ports = await ApiPorts.ReadAsync(

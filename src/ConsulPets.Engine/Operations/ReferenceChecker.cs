@@ -13,7 +13,7 @@ namespace ConsulPets.Engine.Operations;
 /// </param>
 internal sealed class ReferenceChecker(ClusterConnection cluster, string? newConfigMapName)
 {
-    public async Task<PlanRefusal?> RefusalAsync(
+    public async Task<PlanRefusal?> FindRefusalAsync(
         ObservedWorkload workload,
         JsonElement template,
         CancellationToken cancellationToken
@@ -39,7 +39,7 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? newCon
                 );
                 if (referencedObject is not { } json)
                 {
-                    return PodRejection.OfMissing(workload, resource.Kind, name, null);
+                    return PodRejection.CreateMissingObjectRefusal(workload, resource.Kind, name, null);
                 }
 
                 string[] entries = [.. json.Map("data").Keys, .. json.Map("binaryData").Keys];
@@ -49,7 +49,7 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? newCon
                     .FirstOrDefault(entry => !entries.Contains(entry));
                 if (missingEntry is not null)
                 {
-                    return PodRejection.OfMissing(workload, resource.Kind, name, missingEntry);
+                    return PodRejection.CreateMissingObjectRefusal(workload, resource.Kind, name, missingEntry);
                 }
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)

@@ -37,18 +37,18 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
                 Context = cluster.Api.Connection.Context,
                 KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
                 Revision = revision.Number,
-                Time = history.TimeOf(revision).LocalDateTime,
+                Time = history.GetRolloutTime(revision).LocalDateTime,
                 Image = setups[revision].Image,
-                Changes = DescribeChanges(history.At(revision.Number - 1), revision),
+                Changes = DescribeChanges(history.FindByNumber(revision.Number - 1), revision),
                 Servers =
                 [
                     .. pods.Where(pod => pod.Revision == revision.Revision.PodRevision).Select(static pod => pod.Name),
                 ],
                 IsCurrent = revision == revisions[^1],
-                NeverCompleted = revision != revisions[^1] && history.NeverCompleted(revision, workload, pods),
-                FirstRevision = history.FirstNumberOf(revision),
+                NeverCompleted = revision != revisions[^1] && history.WasNeverCompleted(revision, workload, pods),
+                FirstRevision = history.FindFirstNumber(revision),
                 FirstTime = revision.Created.LocalDateTime,
-                FirstChanges = DescribeChanges(history.At(history.FirstNumberOf(revision) - 1), revision),
+                FirstChanges = DescribeChanges(history.FindByNumber(history.FindFirstNumber(revision) - 1), revision),
             }),
         ];
 
@@ -62,12 +62,12 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
             DateTimeOffset createdAt = json.Created().GetValueOrDefault();
             DateTimeOffset? modifiedAt = json.Items("metadata", "managedFields")
                 .Max(static entry => entry.Time("time"));
-            return new StoredRevision(TemplatePreparer.Revision(json), createdAt, modifiedAt ?? createdAt);
+            return new StoredRevision(TemplatePreparer.ParseRevision(json), createdAt, modifiedAt ?? createdAt);
         }
     }
 
     /// <summary>Returns what each revision makes a server run, with the oldest one first.</summary>
-    public async Task<IReadOnlyList<ServerSetup>> SetupsAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ServerSetup>> ReadSetupsAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<(JsonElement Json, ServerSetup Setup)> entries = await ReadAsync(
             static _ => true,
@@ -77,7 +77,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     }
 
     /// <summary>Returns whether the set had an image before the one that its servers run.</summary>
-    public async Task<bool> HasRunAsync(string image, CancellationToken cancellationToken)
+    public async Task<bool> HasRunImageAsync(string image, CancellationToken cancellationToken)
     {
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         HashSet<string?> runningRevisions =
@@ -91,7 +91,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
 
         // A rollback gives a revision a new number, but keeps its object. So the creation time shows the order.
         DateTimeOffset? newestRunningTime = revisions
-            .Where(revision => runningRevisions.Contains(TemplatePreparer.Revision(revision).PodRevision))
+            .Where(revision => runningRevisions.Contains(TemplatePreparer.ParseRevision(revision).PodRevision))
             .Max(static revision => revision.Created());
         if (newestRunningTime is null)
         {
@@ -105,7 +105,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
 
     /// <summary>Returns the change that gives all servers a template.</summary>
     /// <param name="template">Null for the present one.</param>
-    public async Task<RolloutChange> ChangeAsync(
+    public async Task<RolloutChange> ReadChangeAsync(
         PetSetObservation set,
         PreparedTemplate? template,
         CancellationToken cancellationToken
@@ -128,7 +128,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         }
 
         JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
-        ServerSetup currentSetup = await ReadSetupAsync(TemplatePreparer.Template(workloadJson), cancellationToken);
+        ServerSetup currentSetup = await ReadSetupAsync(TemplatePreparer.CopyTemplate(workloadJson), cancellationToken);
         IReadOnlyList<(JsonElement Json, ServerSetup Setup)> usedRevisions =
             outdatedPods.Length == 0
                 ? []
@@ -151,7 +151,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
 
             foreach ((JsonElement json, ServerSetup setup) in usedRevisions)
             {
-                if (TemplatePreparer.Revision(json).PodRevision == pod.CompleteRevision)
+                if (TemplatePreparer.ParseRevision(json).PodRevision == pod.CompleteRevision)
                 {
                     return setup;
                 }
@@ -174,9 +174,9 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         );
         foreach (JsonElement revision in allRevisions.OrderBy(static revision => revision.Number("revision")))
         {
-            if (filter(TemplatePreparer.Revision(revision)))
+            if (filter(TemplatePreparer.ParseRevision(revision)))
             {
-                JsonObject template = TemplatePreparer.Template(revision.GetProperty("data"));
+                JsonObject template = TemplatePreparer.CopyTemplate(revision.GetProperty("data"));
                 ServerSetup setup = await ReadSetupAsync(template, cancellationToken);
                 revisions.Add((revision, setup));
             }

@@ -17,14 +17,14 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     private readonly KubernetesApi api = cluster.Api;
 
     /// <summary>Returns the template of an update.</summary>
-    public async Task<PreparedTemplate> ForUpdateAsync(
+    public async Task<PreparedTemplate> PrepareUpdateAsync(
         ObservedWorkload workload,
         TemplateChange change,
         CancellationToken cancellationToken
     )
     {
         JsonElement workloadJson = await ReadWorkloadAsync(workload, cancellationToken);
-        JsonObject template = Template(workloadJson);
+        JsonObject template = CopyTemplate(workloadJson);
         (string OldName, string NewName)? mapNames = null;
         JsonObject? configMap = null;
         JsonObject? newMap = null;
@@ -44,7 +44,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         if (change.ReadyWhenVoting && !workload.IsReadyWhenVoting)
         {
             JsonNode container = PodTemplateEditor.GetParentObject(newTemplate, PodSetting.Image);
-            container["readinessProbe"] = await new ProbePreparer(cluster, workload).ProbeAsync(
+            container["readinessProbe"] = await new ProbePreparer(cluster, workload).CreateProbeAsync(
                 workloadJson,
                 cancellationToken
             );
@@ -76,14 +76,15 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
         // The label is added only together with another change, so that it never causes a rollout by itself.
         bool isManagedByModule = isFromParameters && workload is { Tool: null, Controller: null };
-        if (isManagedByModule && !JsonNode.DeepEquals(newTemplate, Template(workloadJson)))
+        if (isManagedByModule && !JsonNode.DeepEquals(newTemplate, CopyTemplate(workloadJson)))
         {
             PodTemplate.SetServiceLabel(newTemplate, isPresent: true);
         }
 
         // A pipeline that repeats the values of a set writes nothing, so it gets no change from a webhook either.
         bool repeatsValues =
-            TemplateSetup.GetSpecifiedKeys(change).Any() && JsonNode.DeepEquals(newTemplate, Template(workloadJson));
+            TemplateSetup.GetSpecifiedKeys(change).Any()
+            && JsonNode.DeepEquals(newTemplate, CopyTemplate(workloadJson));
         bool writesNothing = repeatsValues && workload is { HasOperation: false, IsRolledOut: true };
         PreparedTemplate preparedTemplate = await DryRunAsync(
             workload,
@@ -97,7 +98,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     }
 
     /// <summary>Returns the template for other stages of protection, or the current one if they are the same.</summary>
-    public Task<PreparedTemplate> ForProtectionAsync(
+    public Task<PreparedTemplate> PrepareProtectionAsync(
         ObservedWorkload workload,
         PetSetObjects objects,
         ProtectionStages from,
@@ -108,7 +109,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         JsonElement workloadJson = objects.Workload.Json;
         if (from == to)
         {
-            return DryRunAsync(workload, workloadJson, Template(workloadJson), null, cancellationToken);
+            return DryRunAsync(workload, workloadJson, CopyTemplate(workloadJson), null, cancellationToken);
         }
 
         LiveObject currentMap = ExpectedObjects.FindServerConfigMap(objects)!;
@@ -121,7 +122,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         );
         string name = map.Name();
         JsonObject template = PodTemplateEditor.Apply(
-            Template(workloadJson),
+            CopyTemplate(workloadJson),
             new TemplateChange(),
             (currentMap.Name, name)
         );
@@ -150,13 +151,13 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                 .EnumerateObject()
                 .Select(static field => field.Value.GetRawText()),
         ];
-        foreach (string name in PodTemplateEditor.GetRequiredConfigMaps(Template(workloadJson)))
+        foreach (string name in PodTemplateEditor.GetRequiredConfigMaps(CopyTemplate(workloadJson)))
         {
             JsonElement configMap = await GetConfigMapAsync(workload, name, cancellationToken);
             settings.AddRange(configMap.Map("data").Values);
         }
 
-        return GuardRules.YieldsToScripts(workload, settings.Any(ServerStart.RunsScripts), addsScripts);
+        return StartGuardRules.ShouldOmitForScripts(workload, settings.Any(ServerStart.RunsScripts), addsScripts);
     }
 
     // An account without this right can update the set, and another account can add the token later.
@@ -170,7 +171,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
     /// <summary>Returns the template of an undo.</summary>
     /// <param name="revision">The number of the revision; null for the previous one.</param>
-    public async Task<PreparedTemplate> ForUndoAsync(
+    public async Task<PreparedTemplate> PrepareUndoAsync(
         ObservedWorkload workload,
         long? revision,
         CancellationToken cancellationToken
@@ -187,29 +188,29 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             workload,
             cancellationToken
         );
-        (ObservedRevision? targetRevision, PlanRefusal? refusal) = RollbackRevision.Of(
+        (ObservedRevision? targetRevision, PlanRefusal? refusal) = RollbackRevision.Choose(
             observation,
             OperationAnnotation.Read(workloadJson.Annotations(), workload.Kind, target),
             OperationAnnotation.ComputeHash(workloadJson.GetProperty("spec").GetProperty("template")),
-            [.. revisions.Select(Revision)],
+            [.. revisions.Select(ParseRevision)],
             revision
         );
         refusal?.Throw(target);
         if (targetRevision is null)
         {
-            return await DryRunAsync(workload, workloadJson, Template(workloadJson), null, cancellationToken);
+            return await DryRunAsync(workload, workloadJson, CopyTemplate(workloadJson), null, cancellationToken);
         }
 
         IEnumerable<ProtectionStages?> stages =
             from candidate in revisions
-            where Revision(candidate).Number >= targetRevision.Number
-            orderby Revision(candidate).Number
+            where ParseRevision(candidate).Number >= targetRevision.Number
+            orderby ParseRevision(candidate).Number
             select WorkloadReader.ParseProtection(candidate.GetProperty("data"));
         bool isRevisionInUse = observation.Pods.Any(pod => pod.Revision == targetRevision.PodRevision);
-        ProtectionPlanner.UndoRefusal(observation.Workload, [.. stages], isRevisionInUse)?.Throw(target);
+        ProtectionPlanner.CheckUndo(observation.Workload, [.. stages], isRevisionInUse)?.Throw(target);
 
         JsonElement revisionJson = revisions.First(candidate => candidate.Name() == targetRevision.Name);
-        JsonObject previousTemplate = Template(revisionJson.GetProperty("data"));
+        JsonObject previousTemplate = CopyTemplate(revisionJson.GetProperty("data"));
         previousTemplate.Remove("$patch");
         foreach (string name in PodTemplateEditor.GetRequiredConfigMaps(previousTemplate))
         {
@@ -229,7 +230,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             FieldDifference.Between(previousTemplate, JsonObject.Create(preparedTemplate.Template)!).Count == 0;
         if (!isUnchanged && preparedTemplate.Hash == preparedTemplate.ReplacedHash)
         {
-            throw AdmissionRules.RollbackRefusal(workload).ToException(target);
+            throw AdmissionRules.CreateRollbackRefusal(workload).ToException(target);
         }
 
         return preparedTemplate with
@@ -306,7 +307,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         bool writesNothing = false
     )
     {
-        JsonObject patch = MergePatch.Between(Template(workloadJson), template);
+        JsonObject patch = MergePatch.Between(CopyTemplate(workloadJson), template);
         TemplateMutation? mutation = writesNothing
             ? null
             : await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken);
@@ -329,11 +330,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             Template = result,
             Mutation = mutation,
             ChangesVolumes = !JsonNode.DeepEquals(
-                GetVolumesWithoutGuard(Template(workloadJson)),
-                GetVolumesWithoutGuard(Template(patchedWorkload))
+                GetVolumesWithoutGuard(CopyTemplate(workloadJson)),
+                GetVolumesWithoutGuard(CopyTemplate(patchedWorkload))
             ),
             ReplacedHash = OperationAnnotation.ComputeHash(workloadJson.Template()),
-            Backups = await new BackupScheduler(cluster, workload).PlanCronJobUpdateAsync(
+            BackupCronJob = await new BackupScheduler(cluster, workload).PlanCronJobUpdateAsync(
                 workloadJson.Template(),
                 result,
                 cancellationToken
@@ -350,12 +351,12 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     private async Task<JsonElement> ReadWorkloadAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
         await cluster.GetAsync(workload, cancellationToken);
 
-    internal static JsonObject Template(JsonElement owner) =>
+    internal static JsonObject CopyTemplate(JsonElement owner) =>
         JsonNode.Parse(owner.GetProperty("spec").GetProperty("template").GetRawText())!.AsObject();
 
     // Pods of a StatefulSet have the name of the revision as a label. Pods of a DaemonSet have only its hash, which is
     // also a label of the revision.
-    internal static ObservedRevision Revision(JsonElement revision) =>
+    internal static ObservedRevision ParseRevision(JsonElement revision) =>
         new(
             revision.Name(),
             revision.Labels().GetValueOrDefault("controller-revision-hash") ?? revision.Name(),

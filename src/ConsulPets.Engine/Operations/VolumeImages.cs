@@ -32,7 +32,8 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
         string? image = await cluster.TryAsync("cannot read the image of the servers", async () =>
         {
             IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
-            return StoppedData.ImageOf(pods) ?? await BeforeSuspensionAsync(workload, cancellationToken);
+            return StoppedData.FindNewestImage(pods)
+                ?? await FindImageBeforeSuspensionAsync(workload, cancellationToken);
         });
         if (image is not null)
         {
@@ -53,7 +54,7 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
             [.. existingClaims.Select(KubernetesJson.Name)],
             cancellationToken
         );
-        string? runningImage = StoppedData.ImageOf(orphanedPods.Select(WorkloadReader.Pod));
+        string? runningImage = StoppedData.FindNewestImage(orphanedPods.Select(WorkloadReader.Pod));
         if (runningImage is not null)
         {
             return (runningImage, IsRunning: true);
@@ -69,7 +70,10 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
     /// <summary>
     /// Returns the image that a suspended set ran. Null if another tool has stopped it, or if the revision is gone.
     /// </summary>
-    public async Task<string?> BeforeSuspensionAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<string?> FindImageBeforeSuspensionAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         if (workload.Operation is not { Kind: OperationKind.Suspend } state)
         {

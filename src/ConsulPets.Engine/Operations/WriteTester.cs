@@ -12,14 +12,14 @@ internal sealed class WriteTester(ClusterConnection cluster)
     private readonly ConcurrentDictionary<ServerIdentity, Attempt> attempts = new();
 
     /// <summary>Returns the results that still apply, by the UID of each Pod.</summary>
-    public IReadOnlyDictionary<string, WriteProbeResult> For(OperationView view)
+    public IReadOnlyDictionary<string, WriteProbeResult> GetResults(OperationView view)
     {
         var probes = new Dictionary<string, WriteProbeResult>();
-        foreach (ObservedPod pod in view.Pets)
+        foreach (ObservedPod pod in view.Pods)
         {
             if (FindValidAttempt(view, pod) is { } attempt)
             {
-                probes[pod.Uid] = attempt.Trial with { Duration = attempt.Last - attempt.First };
+                probes[pod.Uid] = attempt.Probe with { Duration = attempt.LastTime - attempt.FirstTime };
             }
         }
 
@@ -27,10 +27,10 @@ internal sealed class WriteTester(ClusterConnection cluster)
     }
 
     /// <returns>True if that took so long that the observation is outdated.</returns>
-    public async Task<bool> TryAsync(OperationView view, CancellationToken cancellationToken)
+    public async Task<bool> ProbeAsync(OperationView view, CancellationToken cancellationToken)
     {
         long startedAt = cluster.Clock.GetTimestamp();
-        ObservedPod[] podsToProbe = [.. view.Pets.Where(pod => NeedsProbe(view, pod))];
+        ObservedPod[] podsToProbe = [.. view.Pods.Where(pod => NeedsProbe(view, pod))];
         IEnumerable<ObservedPod> leaders = podsToProbe.Where(view.IsLeader);
         await Task.WhenAll(leaders.Select(pod => ProbeServerAsync(view, pod, cancellationToken)));
 
@@ -45,7 +45,7 @@ internal sealed class WriteTester(ClusterConnection cluster)
         WriteProbeResult? leaderProbe = null;
         if (leader is not null && !view.IsLeader(pod))
         {
-            leaderProbe = attempts.GetValueOrDefault(leader)?.Trial;
+            leaderProbe = attempts.GetValueOrDefault(leader)?.Probe;
         }
 
         WriteProbeResult probe;
@@ -67,8 +67,8 @@ internal sealed class WriteTester(ClusterConnection cluster)
         }
 
         DateTimeOffset now = cluster.Clock.GetUtcNow();
-        DateTimeOffset firstTime = FindValidAttempt(view, pod)?.First ?? now;
-        attempts[ServerIdentity.Of(pod)] = new Attempt(probe, leader, firstTime, now);
+        DateTimeOffset firstTime = FindValidAttempt(view, pod)?.FirstTime ?? now;
+        attempts[ServerIdentity.FromPod(pod)] = new Attempt(probe, leader, firstTime, now);
     }
 
     // A write that fails at the start of an operation is ignored from then on, so it must fail twice.
@@ -91,7 +91,7 @@ internal sealed class WriteTester(ClusterConnection cluster)
 
     private bool NeedsProbe(OperationView view, ObservedPod pod)
     {
-        if (!WriteGate.CanTry(view, pod))
+        if (!WriteGate.CanProbe(view, pod))
         {
             return false;
         }
@@ -101,36 +101,36 @@ internal sealed class WriteTester(ClusterConnection cluster)
             return true;
         }
 
-        return cluster.Clock.GetUtcNow() - attempt.Last >= RetryInterval && WriteGate.NeedsRetry(view, pod);
+        return cluster.Clock.GetUtcNow() - attempt.LastTime >= RetryInterval && WriteGate.NeedsRetry(view, pod);
     }
 
     private Attempt? FindValidAttempt(OperationView view, ObservedPod pod)
     {
-        if (!attempts.TryGetValue(ServerIdentity.Of(pod), out Attempt? attempt))
+        if (!attempts.TryGetValue(ServerIdentity.FromPod(pod), out Attempt? attempt))
         {
             return null;
         }
 
         // An error can have come from the previous leader, and a new leader applies limits that a follower does not.
-        bool dependsOnLeader = attempt.Trial.CanRecover || view.IsLeader(pod);
+        bool dependsOnLeader = attempt.Probe.CanRecover || view.IsLeader(pod);
         return dependsOnLeader && attempt.Leader != FindLeader(view) ? null : attempt;
     }
 
     private static ServerIdentity? FindLeader(OperationView view) =>
-        view.Pets.Where(view.IsLeader).Select(ServerIdentity.Of).FirstOrDefault();
+        view.Pods.Where(view.IsLeader).Select(ServerIdentity.FromPod).FirstOrDefault();
 
     /// <param name="Leader">Null if the leader was not a server of this set.</param>
     private sealed record Attempt(
-        WriteProbeResult Trial,
+        WriteProbeResult Probe,
         ServerIdentity? Leader,
-        DateTimeOffset First,
-        DateTimeOffset Last
+        DateTimeOffset FirstTime,
+        DateTimeOffset LastTime
     );
 
     // What changes when a server gets other settings.
     private sealed record ServerIdentity(string Uid, string Container, string? Revision, string? CompletedBy)
     {
-        public static ServerIdentity Of(ObservedPod pod)
+        public static ServerIdentity FromPod(ObservedPod pod)
         {
             string? completedBy = pod.LastInPlaceChange is { IsComplete: true } change ? change.ChangedBy : null;
             return new(pod.Uid, pod.ContainerId, pod.CompleteRevision, completedBy);

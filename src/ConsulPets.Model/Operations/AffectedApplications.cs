@@ -27,13 +27,13 @@ internal sealed record AffectedApplications(
         );
 
     /// <summary>Returns the servers that an operation stops.</summary>
-    public static IReadOnlyDictionary<string, ServerStop> StopsOf(OperationView view, ConsulPetPlan plan)
+    public static IReadOnlyDictionary<string, ServerStop> GetStops(OperationView view, ConsulPetPlan plan)
     {
         var stops = new Dictionary<string, ServerStop>();
-        foreach (ObservedPod pod in view.Pets.Where(static pod => pod.Running))
+        foreach (ObservedPod pod in view.Pods.Where(static pod => pod.Running))
         {
             bool isRemoved =
-                view.Operation is { Kind: OperationKind.Resize, Replicas: { } size } && view.Place(pod) >= size;
+                view.Operation is { Kind: OperationKind.Resize, Replicas: { } size } && view.GetIndex(pod) >= size;
             bool isReplaced = view.Operation.Kind == OperationKind.Suspend || plan.NewPods.Contains(pod.Name);
             if (isRemoved || isReplaced)
             {
@@ -50,7 +50,7 @@ internal sealed record AffectedApplications(
     }
 
     /// <summary>Returns the lines of the plan.</summary>
-    public IEnumerable<string> Notes()
+    public IEnumerable<string> GetNotes()
     {
         IEnumerable<IGrouping<string, ObservedSession>> sessionsByServer = Sessions
             .GroupBy(static session => session.Node)
@@ -72,9 +72,12 @@ internal sealed record AffectedApplications(
     }
 
     /// <summary>Returns the sentences for the result.</summary>
-    /// <param name="after">The sessions after the operation. Null if they are unknown.</param>
-    public string Result(IReadOnlyList<ObservedSession>? after) =>
-        string.Join(' ', LostServices.Prepend(ObservedSession.DescribeEnded(Sessions, after)).OfType<string>());
+    /// <param name="remainingSessions">The sessions after the operation. Null if they are unknown.</param>
+    public string DescribeResult(IReadOnlyList<ObservedSession>? remainingSessions) =>
+        string.Join(
+            ' ',
+            LostServices.Prepend(ObservedSession.DescribeEnded(Sessions, remainingSessions)).OfType<string>()
+        );
 
     private IEnumerable<string> LostServices =>
         from server in Services

@@ -11,15 +11,15 @@ internal static class BlockerDecisions
     {
         OperationDecision decision = blocker switch
         {
-            Blocker.Waiting waiting => OperationDecision.Hold(waiting.Gate, waiting.Reason),
+            Blocker.Waiting waiting => OperationDecision.Wait(waiting.Gate, waiting.Reason),
             Blocker.Refused refused => OperationDecision.Refuse(refused.Refusal),
             Blocker.WrongLeader wrongLeader => TransferLeadership(view, wrongLeader),
-            Blocker.MinQuorumTooHigh tooHigh => view.SetMinQuorum(tooHigh.Majority, "before the set gets smaller"),
+            Blocker.MinQuorumTooHigh tooHigh => view.PlanMinQuorum(tooHigh.Majority, "before the set gets smaller"),
             Blocker.DeadServer deadServer => RemoveServer(deadServer.Server),
             Blocker.DataInDoubt doubt => Rejoin(view, doubt),
             _ => throw new UnreachableException(),
         };
-        return blocker.TakeBack is null ? decision : decision with { TakeBack = blocker.TakeBack };
+        return blocker.Rollback is null ? decision : decision with { Rollback = blocker.Rollback };
     }
 
     private static OperationDecision TransferLeadership(OperationView view, Blocker.WrongLeader blocker)
@@ -30,10 +30,10 @@ internal static class BlockerDecisions
             "transfer leadership to"
         )
         {
-            Id = view.IdOf(blocker.Successor),
+            Id = view.FindNodeId(blocker.Successor),
             Reason = blocker.Reason,
         };
-        return OperationDecision.Do(step);
+        return OperationDecision.Execute(step);
     }
 
     private static OperationDecision RemoveServer(StalePet server)
@@ -41,7 +41,7 @@ internal static class BlockerDecisions
         OperationStepKind kind =
             server.Kind == StalePetKind.Member ? OperationStepKind.ForceLeave : OperationStepKind.RemoveRaftPeer;
         var step = new OperationStep(kind, server.Name, "remove the stopped server") { Id = server.NodeId };
-        return OperationDecision.Do(step);
+        return OperationDecision.Execute(step);
     }
 
     // The rejoin stops a server, so it has gates of its own.
@@ -49,7 +49,7 @@ internal static class BlockerDecisions
         OperationGates.Check(view, ServerChange.Rejoin, doubt.Pod) switch
         {
             null => DroppedWrites.Rejoin(view, doubt.Pod, doubt.Evidence),
-            Blocker.Waiting waiting => OperationDecision.Hold(
+            Blocker.Waiting waiting => OperationDecision.Wait(
                 waiting.Gate,
                 $"{doubt.Evidence}. It restarts when the set is healthy, but {waiting.Reason}"
             ),

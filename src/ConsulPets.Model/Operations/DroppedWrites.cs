@@ -11,9 +11,9 @@ internal static class DroppedWrites
     /// Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it
     /// applies its log.
     /// </summary>
-    public static OperationDecision? ReplaceHanging(OperationView view)
+    public static OperationDecision? ReplaceHangingServer(OperationView view)
     {
-        ObservedPod? hangingPod = view.Pets.FirstOrDefault(pod =>
+        ObservedPod? hangingPod = view.Pods.FirstOrDefault(pod =>
             IsStuckInShutdown(view, pod) && HasLeftRaft(view, pod)
         );
         if (hangingPod is null)
@@ -24,7 +24,7 @@ internal static class DroppedWrites
         PlanRefusal? rejection = AdmissionGates.FindPodRejection(view);
         return rejection is not null
             ? OperationDecision.Refuse(rejection)
-            : view.Delete(hangingPod, "replace the hanging server");
+            : view.PlanPodDeletion(hangingPod, "replace the hanging server");
     }
 
     /// <summary>
@@ -47,9 +47,9 @@ internal static class DroppedWrites
         // running.
         IEnumerable<ObservedPod> stoppingPods = step.Kind switch
         {
-            OperationStepKind.SetReplicas when step.Number == 0 => view.Pets,
-            OperationStepKind.RestartInPlace => view.Pets.Where(pod => pod.Name == step.Target),
-            OperationStepKind.DeletePod or OperationStepKind.SetPartition when view.IsOnlyServer => view.Pets.Where(
+            OperationStepKind.SetReplicas when step.Number == 0 => view.Pods,
+            OperationStepKind.RestartInPlace => view.Pods.Where(pod => pod.Name == step.Target),
+            OperationStepKind.DeletePod or OperationStepKind.SetPartition when view.IsOnlyServer => view.Pods.Where(
                 pod => pod.Name == step.Target
             ),
             _ => [],
@@ -59,7 +59,7 @@ internal static class DroppedWrites
         [
             .. stoppingPods.Where(pod => NeedsSnapshot(view, data, pod)).Select(static pod => pod.Name),
         ];
-        return servers.Length == 0 ? decision : OperationDecision.Do(step with { SnapshotsFirst = servers });
+        return servers.Length == 0 ? decision : OperationDecision.Execute(step with { SnapshotsFirst = servers });
     }
 
     /// <summary>Returns the step in which a server leaves the cluster and restarts, to apply its log again.</summary>
@@ -69,7 +69,7 @@ internal static class DroppedWrites
         rejoins[pod.Uid] = pod.Restarts;
 
         // A server that still lacks the change keeps its phase.
-        ServerTurn turn = view.TurnOf(pod);
+        ServerTurn turn = view.GetTurn(pod);
         if (turn.HasChange)
         {
             turn = turn with { Phase = TurnPhase.Rejoining };
@@ -83,7 +83,7 @@ internal static class DroppedWrites
             Reason = $"it leaves the cluster and restarts, because {reason}",
             State = view.State with { Rejoins = rejoins, Turns = [.. otherTurns, turn] },
         };
-        return OperationDecision.Do(step);
+        return OperationDecision.Execute(step);
     }
 
     private static bool NeedsSnapshot(OperationView view, DataComparison data, ObservedPod pod)
@@ -125,12 +125,12 @@ internal static class DroppedWrites
             return false;
         }
 
-        if (view.IdOf(pod) is { } nodeId)
+        if (view.FindNodeId(pod) is { } nodeId)
         {
             return view.Matcher.FindPeer(nodeId) is null;
         }
 
         // Without an ID, the server has left if each peer belongs to another Pod.
-        return peers.All(peer => view.Pets.Any(other => view.IdOf(other) == peer.Id));
+        return peers.All(peer => view.Pods.Any(other => view.FindNodeId(other) == peer.Id));
     }
 }

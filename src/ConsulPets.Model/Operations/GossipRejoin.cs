@@ -14,22 +14,27 @@ internal static class GossipRejoin
     /// Returns the step for the first such server. A server that is really leaving refuses to join, so the step is
     /// harmless.
     /// </summary>
-    public static OperationDecision? Of(OperationView view)
+    public static OperationDecision? Decide(OperationView view)
     {
-        if (view.Earlier is not { } earlierSet)
+        if (view.EarlierSet is not { } earlierSet)
         {
             return null;
         }
 
         ObservedPod[] unchangedPods =
         [
-            .. view.Pets.Where(pod => earlierSet.Pods.Any(earlierPod => earlierPod.Uid == pod.Uid)),
+            .. view.Pods.Where(pod => earlierSet.Pods.Any(earlierPod => earlierPod.Uid == pod.Uid)),
         ];
-        IEnumerable<string> earlierServers = Alone(earlierSet).Select(static server => server.Pod);
-        string[] isolatedServers = [.. Alone(view.Set).Select(static server => server.Pod).Intersect(earlierServers)];
+        IEnumerable<string> earlierServers = FindIsolatedServers(earlierSet).Select(static server => server.Pod);
+        string[] isolatedServers =
+        [
+            .. FindIsolatedServers(view.Set).Select(static server => server.Pod).Intersect(earlierServers),
+        ];
         if (unchangedPods.FirstOrDefault(pod => isolatedServers.Contains(pod.Name)) is { } isolatedPod)
         {
-            return OperationDecision.Do(new OperationStep(OperationStepKind.JoinGossip, isolatedPod.Name, "connect"));
+            return OperationDecision.Execute(
+                new OperationStep(OperationStepKind.JoinGossip, isolatedPod.Name, "connect")
+            );
         }
 
         var earlierMatcher = new ServerMatcher(earlierSet);
@@ -43,7 +48,7 @@ internal static class GossipRejoin
         );
         return leavingPod is null
             ? null
-            : OperationDecision.Do(
+            : OperationDecision.Execute(
                 new OperationStep(OperationStepKind.JoinGossip, leavingPod.Name, "correct the gossip status of")
             );
     }
@@ -52,7 +57,7 @@ internal static class GossipRejoin
     /// Returns the servers that run, but know neither a leader nor the member that leads the others. Two clusters must
     /// not meet, because one would lose its data.
     /// </summary>
-    public static IReadOnlyList<ObservedServer> Alone(PetSetObservation set)
+    public static IReadOnlyList<ObservedServer> FindIsolatedServers(PetSetObservation set)
     {
         ObservedPeer? leader = set.Consul?.Leader;
         if (leader is null || set.Servers.Count == 0 || LeaderDiagnosis.Diagnose(set) is not null)

@@ -7,7 +7,7 @@ internal static class InitialState
         new()
         {
             Kind = view.Operation.Kind,
-            Run = view.Operation.Run,
+            Run = view.Operation.RunId,
             Purpose = view.Operation.Purpose,
             WrittenShape = shape,
             TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo
@@ -19,24 +19,27 @@ internal static class InitialState
             TargetReplicas = view.Workload.Replicas,
             Volumes = view.Operation.Volumes,
             // An unfinished operation knows the strategy that the user chose.
-            OriginalSettings = view.Observation.State?.OriginalSettings ?? ChosenStrategy(view),
-            HarmedServers = HarmfulChange.Inherited(view),
+            OriginalSettings = view.Observation.State?.OriginalSettings ?? GetOriginalStrategy(view),
+            HarmedServers = HarmfulChange.GetHarmedServers(view),
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers =
             [
-                .. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? []),
+                .. view
+                    .Pods.Select(view.FindNodeId)
+                    .OfType<string>()
+                    .Union(view.Observation.State?.InitialServers ?? []),
             ],
             Rejoins = FindStateWithLostEntries(view)?.Rejoins,
             EntriesIndex = FindStateWithLostEntries(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
-            ExistingPods = TurnProgress.ExistingPods(view),
-            DataBaselines = EmptyReturn.Record(view),
+            ExistingPods = TurnProgress.GetExistingPods(view),
+            DataBaselines = WipedVolumeGate.GetBaseline(view),
             Canary = FindPreviousCanary(view),
-            MustServe = ServingBaseline.Expected(view),
-            BlockedEndpoints = BlockedEndpoints.Record(view, view.Pets),
-            WritableEndpoints = WriteGate.Record(view, view.Pets),
+            MustServe = ServingBaseline.GetInitialServers(view),
+            BlockedEndpoints = BlockedEndpoints.GetBaseline(view, view.Pods),
+            WritableEndpoints = WriteGate.GetBaseline(view, view.Pods),
         };
 
-    public static OriginalSettings ChosenStrategy(OperationView view)
+    public static OriginalSettings GetOriginalStrategy(OperationView view)
     {
         int? partitionBeforePause = view.Observation.PartitionBeforePause;
         bool isOnDelete = view.Observation.OnDelete && partitionBeforePause is null;
@@ -46,7 +49,7 @@ internal static class InitialState
 
     // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.
     private static OperationState? FindStateWithLostEntries(OperationView view) =>
-        view.Operation.TemplateHash is not null && view.Observation.State is not null && SameData.HasLostEntries(view)
+        view.Operation.TemplateHash is not null && view.Observation.State is not null && DataGate.HasLostEntries(view)
             ? view.State
             : null;
 

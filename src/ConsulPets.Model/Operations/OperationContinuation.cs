@@ -19,7 +19,7 @@ internal static class OperationContinuation
         };
 
     /// <summary>Refuses because of an unfinished operation.</summary>
-    public static PlanRefusal RefuseOther(ObservedWorkload workload, OperationState state)
+    public static PlanRefusal CreateInProgressRefusal(ObservedWorkload workload, OperationState state)
     {
         if (state.Kind == OperationKind.Suspend)
         {
@@ -36,7 +36,7 @@ internal static class OperationContinuation
             OperationKind.Resume => ("stop the servers again instead", new Suggestion.Suspend()),
             _ => null,
         };
-        List<(string, Suggestion)> suggestions = [("complete it", Continuation(workload, state))];
+        List<(string, Suggestion)> suggestions = [("complete it", SuggestCommand(workload, state))];
         if (alternative is not null)
         {
             suggestions.Add(alternative.Value);
@@ -51,7 +51,7 @@ internal static class OperationContinuation
     }
 
     /// <summary>Returns the command that continues an unfinished operation.</summary>
-    public static Suggestion Continuation(ObservedWorkload workload, OperationState state) =>
+    public static Suggestion SuggestCommand(ObservedWorkload workload, OperationState state) =>
         state.Kind switch
         {
             OperationKind.Restart => new Suggestion.Restart(state.NamedServers, Waits: false),
@@ -67,7 +67,7 @@ internal static class OperationContinuation
 
     private static bool NamesSameServers(OperationRequest operation, OperationState state)
     {
-        var requestedServers = new HashSet<string>(operation.Pets ?? [], StringComparer.OrdinalIgnoreCase);
+        var requestedServers = new HashSet<string>(operation.NamedServers ?? [], StringComparer.OrdinalIgnoreCase);
         return requestedServers.SetEquals(state.NamedServers ?? []);
     }
 }

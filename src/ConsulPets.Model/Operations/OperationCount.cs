@@ -5,7 +5,7 @@ internal static class OperationCount
 {
     /// <param name="plan">The steps that are left. A server that is being replaced has none anymore.</param>
     /// <returns>Null if it is unknown, because the plan cannot continue from a transient state.</returns>
-    public static int? Left(ConsulPetPlan plan, PetSetObservation set)
+    public static int? CountRemainingServers(ConsulPetPlan plan, PetSetObservation set)
     {
         // Until the controller has seen a new template, all Pods look updated.
         if (plan.Refusal is not null || !set.Workload.ControllerIsCurrent)

@@ -6,7 +6,7 @@ internal enum OperationDecisionKind
     Step,
 
     /// <summary>Wait, then observe and decide again.</summary>
-    Hold,
+    Wait,
 
     Done,
 
@@ -31,22 +31,22 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
     public string? PausedAfter { get; private init; }
 
     /// <summary>Whether the run ends, and the message says what the user must do later.</summary>
-    public bool LeavesWork { get; private init; }
+    public bool HasWorkLeft { get; private init; }
 
     /// <summary>
     /// What follows if the run ends with this refusal, or times out in this wait. Null if the change stays.
     /// </summary>
-    public TakeBack? TakeBack { get; init; }
+    public AutomaticRollback? Rollback { get; init; }
 
-    public static OperationDecision Do(OperationStep step) =>
+    public static OperationDecision Execute(OperationStep step) =>
         new(OperationDecisionKind.Step, step.Description) { Step = step };
 
-    public static OperationDecision Hold(OperationGate gate, string reason) =>
-        new(OperationDecisionKind.Hold, reason) { Gate = gate };
+    public static OperationDecision Wait(OperationGate gate, string reason) =>
+        new(OperationDecisionKind.Wait, reason) { Gate = gate };
 
     public static OperationDecision Done(string message) => new(OperationDecisionKind.Done, message);
 
-    public static OperationDecision Leave(string message) => Done(message) with { LeavesWork = true };
+    public static OperationDecision DoneWithWorkLeft(string message) => Done(message) with { HasWorkLeft = true };
 
     public static OperationDecision Pause(string message, string server) => Done(message) with { PausedAfter = server };
 

@@ -8,7 +8,7 @@ internal sealed record OperationObservation
     public required PetSetObservation Set { get; init; }
 
     /// <summary>An earlier observation. Both must agree that a server is dead.</summary>
-    public PetSetObservation? Earlier { get; init; }
+    public PetSetObservation? EarlierSet { get; init; }
 
     public required string TemplateHash { get; init; }
 
@@ -49,7 +49,7 @@ internal sealed record OperationObservation
     public IReadOnlyDictionary<string, ObservedReads>? Reads { get; init; }
 
     /// <summary>How the servers respond to writes, by the UID of each Pod. Null if no write is tried.</summary>
-    public IReadOnlyDictionary<string, WriteProbeResult>? WriteTrials { get; init; }
+    public IReadOnlyDictionary<string, WriteProbeResult>? WriteProbes { get; init; }
 
     /// <summary>Null if they are unknown, or if no server restarts in place.</summary>
     public ObservedServices? Services { get; init; }
@@ -61,7 +61,7 @@ internal sealed record OperationObservation
     /// The names of the servers that report themselves that they keep up with the leader. Only read for restarts in
     /// place.
     /// </summary>
-    public IReadOnlyCollection<string> Following { get; init; } = [];
+    public IReadOnlyCollection<string> CaughtUpServers { get; init; } = [];
 
     /// <summary>Null if no server runs a version that can drop data, or if the operation stops no server.</summary>
     public DataComparison? Data { get; init; }

@@ -19,9 +19,9 @@ internal static class OperationPlanner
     {
         var view = new OperationView(operation, observation, disabledGate);
         OperationDecision decision = Decide(view);
-        if (decision.Kind == OperationDecisionKind.Hold)
+        if (decision.Kind == OperationDecisionKind.Wait)
         {
-            OperationDecision? remedy = DroppedWrites.ReplaceHanging(view) ?? GossipRejoin.Of(view);
+            OperationDecision? remedy = DroppedWrites.ReplaceHangingServer(view) ?? GossipRejoin.Decide(view);
             if (remedy is not null)
             {
                 return remedy;
@@ -29,10 +29,10 @@ internal static class OperationPlanner
         }
 
         // Each rule can replace the decision with a refusal, or with a step that must come first.
-        return LastCopy.Before(decision, view)
-            ?? LastCopy.RefuseWipingStart(decision, view)
-            ?? StoppedVolumes.Before(decision, view)
-            ?? Borrowing.ReturnBefore(decision, view)
+        return DataLossRules.Check(decision, view)
+            ?? DataLossRules.CheckWipingStart(decision, view)
+            ?? StoppedVolumes.AcceptOldDataBefore(decision, view)
+            ?? TemporarySettings.RestoreBefore(decision, view)
             ?? DroppedWrites.WithSnapshots(decision, view);
     }
 
@@ -40,7 +40,7 @@ internal static class OperationPlanner
     /// Returns a step for a run that fails. It ends a restart in place, or cancels a restart of named servers that has
     /// not stopped any of them.
     /// </summary>
-    public static OperationStep? Cancellation(OperationRequest operation, OperationObservation observation)
+    public static OperationStep? FindCancellationStep(OperationRequest operation, OperationObservation observation)
     {
         var view = new OperationView(operation, observation);
         if (!OperationContinuation.Continues(operation, observation))
@@ -48,12 +48,12 @@ internal static class OperationPlanner
             return null;
         }
 
-        if (operation.Pets is not null)
+        if (operation.NamedServers is not null)
         {
-            return ServerRestart.Cancellation(view);
+            return ServerRestart.FindCancellationStep(view);
         }
 
-        OperationStep? step = ServiceExit.Return(view)?.Step ?? Borrowing.ResumeCleanup(view);
+        OperationStep? step = ServiceMembership.AddServerBack(view)?.Step ?? TemporarySettings.ResumeCleanup(view);
         if (step is not null)
         {
             return step;
@@ -68,7 +68,7 @@ internal static class OperationPlanner
             return partitionStep;
         }
 
-        return ServiceExit.Restore(view)?.Step ?? Borrowing.RecordReturnedCleanup(view)?.Step;
+        return ServiceMembership.RestoreSelector(view)?.Step ?? TemporarySettings.RecordRestoredCleanup(view)?.Step;
     }
 
     private static OperationDecision Decide(OperationView view)
@@ -144,7 +144,7 @@ internal static class OperationPlanner
             return false;
         }
 
-        bool restoresQuorum = ResizeGoal.SizeWithVoters(view, replicas) is not null;
+        bool restoresQuorum = ResizeGoal.FindSizeThatRestoresQuorum(view, replicas) is not null;
         bool restartsOneOfTwo = view.Workload.Replicas == 2 && IsRollout(state);
         if (restoresQuorum || restartsOneOfTwo)
         {
@@ -166,13 +166,13 @@ internal static class OperationPlanner
 
     private static OperationDecision Continue(OperationView view, OperationState state)
     {
-        bool isEdited = view.Guards(OperationGate.Edits) && view.Observation.Shape != state.WrittenShape;
+        bool isEdited = view.IsGateEnabled(OperationGate.Edits) && view.Observation.Shape != state.WrittenShape;
         if (!OperationContinuation.IsSame(view.Operation, state))
         {
             OperationDecision? repair = ServerRestart.Repair(view);
             if (repair is null)
             {
-                return OperationDecision.Refuse(OperationContinuation.RefuseOther(view.Workload, state));
+                return OperationDecision.Refuse(OperationContinuation.CreateInProgressRefusal(view.Workload, state));
             }
 
             return isEdited && !view.Operation.Waivers.ForeignChanges ? RefuseEdit(view) : repair;
@@ -180,7 +180,7 @@ internal static class OperationPlanner
 
         if (isEdited)
         {
-            return view.Operation.Waivers.ForeignChanges && state.Run != view.Operation.Run
+            return view.Operation.Waivers.ForeignChanges && state.Run != view.Operation.RunId
                 ? OperationStart.Decide(view)
                 : RefuseEdit(view);
         }

@@ -21,7 +21,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     /// The revision of Pods that already have the requested template. Null if there are none.
     /// </param>
     /// <param name="backupCronJob">The CronJob of the backups. Null if it does not change.</param>
-    public static ConsulPetPlan Of(
+    public static ConsulPetPlan CreatePlan(
         OperationRequest operation,
         OperationObservation observation,
         string changes = "",
@@ -89,7 +89,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         bool hasRecovered = false;
         for (int count = 0; count < MaxSteps; count++)
         {
-            OperationDecision decision = OperationPlanner.Decide(operation, set.Now);
+            OperationDecision decision = OperationPlanner.Decide(operation, set.Current);
             if (decision.Step is { } step)
             {
                 Simulate(step, changes);
@@ -100,7 +100,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
                     return null;
                 }
             }
-            else if (decision.Kind == OperationDecisionKind.Hold && !hasRecovered)
+            else if (decision.Kind == OperationDecisionKind.Wait && !hasRecovered)
             {
                 set.Recover((replacement, quorumBefore) => AddStep(replacement, "in progress", quorumBefore, 0));
                 hasRecovered = true;
@@ -163,8 +163,8 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         step.Kind switch
         {
             OperationStepKind.SetOnDelete => step.State?.OnDeleteServer is null,
-            OperationStepKind.SetPartition => set.Now.State?.OnDeleteServer is null,
-            OperationStepKind.ReturnToService => set.Now.State is null,
+            OperationStepKind.SetPartition => set.Current.State?.OnDeleteServer is null,
+            OperationStepKind.ReturnToService => set.Current.State is null,
             OperationStepKind.PrepareRestart
             or OperationStepKind.LeaveService
             or OperationStepKind.AnnotateOperation
@@ -176,7 +176,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     // The Pod that a step replaces.
     private ObservedPod? FindStoppedPod(OperationStep step) =>
         step.Kind is OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.RestartInPlace
-            ? set.Now.Set.Pods.FirstOrDefault(pod => pod.Name == step.Target)
+            ? set.Current.Set.Pods.FirstOrDefault(pod => pod.Name == step.Target)
             : null;
 
     private string DescribeOrder(ObservedPod? stoppedPod)
@@ -204,12 +204,12 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
         if (step.Kind != OperationStepKind.RestartInPlace)
         {
-            return InPlaceRules.Obstacle(set.View, stoppedPod) is { } obstacle
+            return InPlaceRules.FindObstacle(set.View, stoppedPod) is { } obstacle
                 ? $", in a new Pod because {obstacle}"
                 : string.Empty;
         }
 
-        ServerUpdate update = set.View.UpdateOf(stoppedPod)!;
+        ServerUpdate update = set.View.FindUpdate(stoppedPod)!;
         return operation.TemplateHash is null || update.ChangesImage ? string.Empty : $", because {update.Reason}";
     }
 
@@ -221,7 +221,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         }
         else if (
             step.Kind == OperationStepKind.RestartInPlace
-            && set.Now.Data is { HasMeshData: true }
+            && set.Current.Data is { HasMeshData: true }
             && !set.View.IsGuarded(stoppedPod!)
         )
         {
@@ -252,10 +252,10 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         else if (step.Kind == OperationStepKind.RestartInPlace)
         {
             methodNotes.Add(
-                (step.Target, $"with a restart inside the Pod, because {set.View.UpdateOf(stoppedPod!)!.Reason}")
+                (step.Target, $"with a restart inside the Pod, because {set.View.FindUpdate(stoppedPod!)!.Reason}")
             );
         }
-        else if (stoppedPod is not null && InPlaceRules.Obstacle(set.View, stoppedPod) is { } obstacle)
+        else if (stoppedPod is not null && InPlaceRules.FindObstacle(set.View, stoppedPod) is { } obstacle)
         {
             methodNotes.Add((step.Target, $"with a new Pod, because {obstacle}"));
         }
@@ -280,7 +280,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         steps.Add(
             new ConsulPetStep(step.Action, step.Target, reason)
             {
-                Server = changesServer && step.Target != set.Now.Set.Workload.Name ? step.Target : null,
+                Server = changesServer && step.Target != set.Current.Set.Workload.Name ? step.Target : null,
                 VotersBefore = quorumBefore.Voters,
                 VotersAfter = isRestart ? quorumBefore.Voters : quorumAfter.Voters,
                 ToleranceBefore = quorumBefore.Tolerance,

@@ -8,7 +8,7 @@ internal sealed record OperationRequest
     /// <summary>
     /// The ID of this command run. It distinguishes a run that stopped after its canary from the run that continues.
     /// </summary>
-    public string Run { get; init; } = Guid.NewGuid().ToString("n");
+    public string RunId { get; init; } = Guid.NewGuid().ToString("n");
 
     public RunPurpose Purpose { get; init; }
 
@@ -28,7 +28,7 @@ internal sealed record OperationRequest
     public bool? HasGuard { get; init; }
 
     /// <summary>The <see cref="ObservedWorkload.EmptiedBy"/> of the new template.</summary>
-    public string? EmptiedBy { get; init; }
+    public string? WipingContainer { get; init; }
 
     /// <summary>The new size for a resize. For a resume, the size if none is recorded.</summary>
     public int? Replicas { get; init; }
@@ -53,7 +53,7 @@ internal sealed record OperationRequest
     public VolumePolicy Volumes { get; init; }
 
     /// <summary>The servers to restart or reset, in this order. Null or empty for all.</summary>
-    public IReadOnlyList<string>? Pets { get; init; }
+    public IReadOnlyList<string>? NamedServers { get; init; }
 
     /// <summary>
     /// The UIDs of the set's Pods when the user confirmed the restart of named servers. A Pod with another UID is not
@@ -84,10 +84,11 @@ internal sealed record OperationRequest
     public bool NeedsLowerSoftLimit { get; init; }
 
     /// <summary>The server at which a change has failed, for the purpose <see cref="RunPurpose.TakeBack"/>.</summary>
-    public string? TakesBackFrom { get; init; }
+    public string? FailedServer { get; init; }
 
     /// <summary>Returns whether the request applies to all servers, or names this server.</summary>
-    public bool Includes(string server) => Pets is null || Pets.Contains(server, StringComparer.OrdinalIgnoreCase);
+    public bool Includes(string server) =>
+        NamedServers is null || NamedServers.Contains(server, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns whether the request specifies a size, and that size is larger.</summary>
     public bool RequestsMoreThan(int replicas) => Replicas is not null && Replicas.Value > replicas;

@@ -11,7 +11,7 @@ internal static class OperationStart
     public static OperationDecision Decide(OperationView view) =>
         view.Operation.Kind switch
         {
-            OperationKind.Restart or OperationKind.Reset => view.Operation.Pets is { Count: > 0 } servers
+            OperationKind.Restart or OperationKind.Reset => view.Operation.NamedServers is { Count: > 0 } servers
                 ? ServerRestart.Start(view, servers)
                 : StartRestart(view),
             OperationKind.Update or OperationKind.Undo => StartUpdate(view),
@@ -31,13 +31,13 @@ internal static class OperationStart
         }
 
         OperationState state = InitialState.Create(view, view.Observation.Shape) with { InitialPods = view.PodUids };
-        return view.Write(OperationStepKind.AnnotateOperation, "record the restart in", state);
+        return view.PlanWrite(OperationStepKind.AnnotateOperation, "record the restart in", state);
     }
 
     private static OperationDecision StartUpdate(OperationView view)
     {
         WorkloadShape shape = view.Observation.Shape;
-        OperationDecision? obstacle = RefuseIfAny(ConfirmedPlan.TemplateRefusal(view)) ?? WaitForController(view);
+        OperationDecision? obstacle = RefuseIfAny(ConfirmedPlan.CheckTemplate(view)) ?? WaitForController(view);
         if (obstacle is not null)
         {
             return obstacle;
@@ -53,7 +53,7 @@ internal static class OperationStart
         // nothing.
         bool isRepair =
             view.Operation.Kind == OperationKind.Undo
-            || view.Pets.Any(OperationView.IsStuck)
+            || view.Pods.Any(OperationView.IsStuck)
             || RunningUpdate.IsEnough(view);
         OperationDecision? refusal = CheckNotSuspended(view) ?? CheckCanaryExists(view);
         if (refusal is null && !isTemplateWritten && !isRepair)
@@ -76,7 +76,7 @@ internal static class OperationStart
         // The strategy stays, unless an interrupted operation has set it for a moment.
         bool isTemporarilyOnDelete =
             view.Observation.State is { OriginalSettings.OnDelete: false, WrittenShape.OnDelete: true };
-        if (isTemplateWritten && InitialState.ChosenStrategy(view).OnDelete && !isTemporarilyOnDelete)
+        if (isTemplateWritten && InitialState.GetOriginalStrategy(view).OnDelete && !isTemporarilyOnDelete)
         {
             OperationState state = InitialState.Create(view, shape);
             state = state with
@@ -84,7 +84,7 @@ internal static class OperationStart
                 InitialPods = view.IsStatefulSet ? [] : view.PodUids,
                 OriginalSettings = state.OriginalSettings with { OnDelete = true, Partition = 0 },
             };
-            return view.Write(OperationStepKind.AnnotateOperation, "record the update in", state);
+            return view.PlanWrite(OperationStepKind.AnnotateOperation, "record the update in", state);
         }
 
         return PauseRollout(view, shape);
@@ -99,12 +99,12 @@ internal static class OperationStart
             return false;
         }
 
-        if (view.Observation.State is not null || view.Workload.Replicas != view.Pets.Count)
+        if (view.Observation.State is not null || view.Workload.Replicas != view.Pods.Count)
         {
             return false;
         }
 
-        return view.Pets.All(pod =>
+        return view.Pods.All(pod =>
             PetSetHealth.IsUpToDate(view.Workload, pod) is true && !view.Operation.OutdatedSettings.Contains(pod.Uid)
         );
     }
@@ -117,13 +117,13 @@ internal static class OperationStart
         {
             InitialPods = view.IsStatefulSet ? [] : view.PodUids,
         };
-        if (view.Guards(OperationGate.Freeze))
+        if (view.IsGateEnabled(OperationGate.Freeze))
         {
             state = view.IsStatefulSet ? state.WithPartition(shape.Replicas) : state.WithOnDelete();
         }
 
         OperationStepKind kind = view.IsStatefulSet ? OperationStepKind.FreezePartition : OperationStepKind.SetOnDelete;
-        return view.Write(
+        return view.PlanWrite(
             kind,
             "pause the rollout of",
             state,
@@ -135,7 +135,7 @@ internal static class OperationStart
     private static OperationDecision StartResize(OperationView view)
     {
         string setName = view.Workload.Name;
-        if (ResizeGoal.Of(view) is not { } goal)
+        if (ResizeGoal.Find(view) is not { } goal)
         {
             return OperationDecision.Refuse(
                 ErrorId.SizeNotRecorded,
@@ -144,13 +144,13 @@ internal static class OperationStart
             );
         }
 
-        if (ResizeRefusals.Of(view, goal) is { } refusal)
+        if (ResizeRefusals.Check(view, goal) is { } refusal)
         {
             return OperationDecision.Refuse(refusal);
         }
 
         int currentSize = view.Workload.Replicas;
-        if (view.Observation.State is null && IsSizeReached(view, goal.Target))
+        if (view.Observation.State is null && IsSizeReached(view, goal.TargetSize))
         {
             return OperationDecision.Done(
                 view.Operation.Kind == OperationKind.Resume
@@ -160,23 +160,23 @@ internal static class OperationStart
         }
 
         OperationState state = InitialState.Create(view, view.Observation.Shape);
-        OperationDecision? obstacle = CheckReadyToResize(view, goal.Target)
-            ?? RefuseIfAny(ResizeRefusals.OfLeaving(view, goal));
+        OperationDecision? obstacle = CheckReadyToResize(view, goal.TargetSize)
+            ?? RefuseIfAny(ResizeRefusals.CheckLeaveOnTerminate(view, goal));
         if (obstacle is not null)
         {
             return obstacle;
         }
 
-        return view.Write(
+        return view.PlanWrite(
             OperationStepKind.AnnotateOperation,
-            Invariant($"record the resize from {Phrases.Count(currentSize, "server")} to {goal.Target} in"),
+            Invariant($"record the resize from {Phrases.Count(currentSize, "server")} to {goal.TargetSize} in"),
             state with
             {
-                FromReplicas = goal.From,
-                TargetReplicas = goal.Target,
+                FromReplicas = goal.PreviousSize,
+                TargetReplicas = goal.TargetSize,
                 LeavesOnTerminate = goal.LeavesOnTerminate == true,
-                StoppedAt = StoppedVolumes.Since(view),
-                InitialServers = [.. state.InitialServers.Union(FindVotersBeyondSize(view, goal.Target))],
+                StoppedAt = StoppedVolumes.FindStopTime(view),
+                InitialServers = [.. state.InitialServers.Union(FindVotersBeyondSize(view, goal.TargetSize))],
             }
         );
     }
@@ -186,7 +186,7 @@ internal static class OperationStart
     private static IEnumerable<string> FindVotersBeyondSize(OperationView view, int targetSize)
     {
         if (
-            ResizeGoal.SizeWithVoters(view, targetSize) is null
+            ResizeGoal.FindSizeThatRestoresQuorum(view, targetSize) is null
             || new Survivors(view.Set).NewestServer is not { } newestServer
         )
         {
@@ -213,20 +213,20 @@ internal static class OperationStart
             OperationKind.Resume => currentSize == targetSize,
             _ => currentSize == targetSize
                 && MinQuorumFits(view, targetSize)
-                && view.Observation.Bootstrap.Configured.All(value => value == view.ServersWith(currentSize)),
+                && view.Observation.Bootstrap.Configured.All(value => value == view.CountServersAtSize(currentSize)),
         };
     }
 
     private static bool MinQuorumFits(OperationView view, int replicas) =>
         view.Observation.Autopilot is { } autopilot
-        && (!autopilot.HasMinQuorum || autopilot.MinQuorum >= RaftQuorum.Majority(view.VotersWith(replicas)));
+        && (!autopilot.HasMinQuorum || autopilot.MinQuorum >= RaftQuorum.Majority(view.CountVotersAtSize(replicas)));
 
     // An operation that waits for an unhealthy set would block the commands that repair it. So it does not start before
     // the set is healthy.
     private static OperationDecision? CheckReadyToResize(OperationView view, int targetSize)
     {
         int currentSize = view.Workload.Replicas;
-        if (ResizeGoal.SizeWithVoters(view, targetSize) is not null)
+        if (ResizeGoal.FindSizeThatRestoresQuorum(view, targetSize) is not null)
         {
             return WaitForController(view);
         }
@@ -249,11 +249,12 @@ internal static class OperationStart
         }
 
         return view.Operation.Kind == OperationKind.Resize && targetSize < currentSize
-            ? OperationGates.Check(view, ServerChange.StartRemoval, view.LastPet)?.ToDecision(view)
+            ? OperationGates.Check(view, ServerChange.StartRemoval, view.LastPod)?.ToDecision(view)
             : OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view);
     }
 
-    private static OperationDecision? CheckNotSuspended(OperationView view) => RefuseIfAny(ResizeRefusals.OfZero(view));
+    private static OperationDecision? CheckNotSuspended(OperationView view) =>
+        RefuseIfAny(ResizeRefusals.CheckNotSuspended(view));
 
     // A server of a StatefulSet can be missing for a moment and still be a valid canary.
     private static OperationDecision? CheckCanaryExists(OperationView view)
@@ -266,7 +267,7 @@ internal static class OperationStart
         bool exists = view.IsStatefulSet
             ? PodNaming.ParseOrdinal(canary, view.Workload.Name) is { } ordinal
                 && view.Workload.IncludesOrdinal(ordinal)
-            : view.Pets.Any(pod => pod.Name == canary);
+            : view.Pods.Any(pod => pod.Name == canary);
         return exists ? null : OperationDecision.Refuse(ConsulPreconditions.RefuseUnknownServer(canary, view.Set));
     }
 
@@ -281,7 +282,7 @@ internal static class OperationStart
 
         string setName = view.Workload.Name;
         bool lacksImage = view
-            .Pets.Where(pod => !IsKnownToBeOutdated(view, pod))
+            .Pods.Where(pod => !IsKnownToBeOutdated(view, pod))
             .Any(pod => pod.Waiting.Any(container => container.IsImageProblem && container.Image == pod.Image));
         string message = lacksImage
             ? $"'{setName}' is being updated to an image that no node can get."
@@ -302,18 +303,18 @@ internal static class OperationStart
         }
 
         bool ignoresPartition = view.Observation.OnDelete || view.Operation.Kind == OperationKind.Restart;
-        IEnumerable<ObservedPod> outdatedPods = view.Pets.Where(pod => IsKnownToBeOutdated(view, pod));
-        return outdatedPods.Any(pod => ignoresPartition || view.Place(pod) >= view.Workload.Partition);
+        IEnumerable<ObservedPod> outdatedPods = view.Pods.Where(pod => IsKnownToBeOutdated(view, pod));
+        return outdatedPods.Any(pod => ignoresPartition || view.GetIndex(pod) >= view.Workload.Partition);
     }
 
     private static bool IsKnownToBeOutdated(OperationView view, ObservedPod pod) =>
         PetSetHealth.IsUpToDate(view.Workload, pod) is false;
 
     private static OperationDecision? WaitForController(OperationView view) =>
-        HealthGates.ControllerIsCurrent(view)?.ToDecision(view);
+        HealthGates.CheckControllerIsCurrent(view)?.ToDecision(view);
 
     private static OperationDecision? CheckConsulIsKnown(OperationView view) =>
-        view.Guards(OperationGate.KnownState) ? RefuseIfAny(ConsulPreconditions.Check(view.Set)) : null;
+        view.IsGateEnabled(OperationGate.KnownState) ? RefuseIfAny(ConsulPreconditions.Check(view.Set)) : null;
 
     private static OperationDecision? RefuseIfAny(PlanRefusal? refusal) =>
         refusal is null ? null : OperationDecision.Refuse(refusal);

@@ -25,11 +25,11 @@ internal sealed class OperationView
         Observation = observation;
         Matcher = new ServerMatcher(observation.Set);
         Quorum = observation.Set.Consul?.Quorum;
-        Pets =
+        Pods =
         [
             .. observation
                 .Set.Pods.Where(IsWithinReplicas)
-                .OrderByDescending(Place)
+                .OrderByDescending(GetIndex)
                 .ThenBy(static pod => pod.Name, StringComparer.Ordinal),
         ];
     }
@@ -54,12 +54,12 @@ internal sealed class OperationView
     /// The Pods that belong to the set's current size, from the last ordinal to the first. Kubernetes replaces them in
     /// this order.
     /// </summary>
-    public IReadOnlyList<ObservedPod> Pets { get; }
+    public IReadOnlyList<ObservedPod> Pods { get; }
 
-    public string[] PodUids => [.. Pets.Select(static pod => pod.Uid)];
+    public string[] PodUids => [.. Pods.Select(static pod => pod.Uid)];
 
     /// <summary>The Pod that is removed when the set gets smaller.</summary>
-    public ObservedPod? LastPet => Pets.FirstOrDefault(pod => Place(pod) == Workload.Replicas - 1);
+    public ObservedPod? LastPod => Pods.FirstOrDefault(pod => GetIndex(pod) == Workload.Replicas - 1);
 
     /// <summary>
     /// The state of the current operation, with its turns as the Pods confirm them. Only valid if there is an
@@ -68,15 +68,15 @@ internal sealed class OperationView
     public OperationState State => confirmedState ??= ConfirmTurns(Observation.State!);
 
     /// <summary>The earlier observation, if it is old enough to confirm what this one shows.</summary>
-    public PetSetObservation? Earlier =>
-        Observation.Earlier is { } earlier && Set.ObservedAt - earlier.ObservedAt >= ConfirmationInterval
+    public PetSetObservation? EarlierSet =>
+        Observation.EarlierSet is { } earlier && Set.ObservedAt - earlier.ObservedAt >= ConfirmationInterval
             ? earlier
             : null;
 
     /// <summary>
     /// Whether leadership can be transferred by the API: by the servers' versions, unless Consul has refused it.
     /// </summary>
-    public bool CanTransfer =>
+    public bool CanTransferLeadership =>
         Observation.CanTransferLeadership ?? (Consul is { } consul && LeaderTransferPlanner.TooOld(consul) is null);
 
     /// <summary>Whether a server returns as another member of Raft, so that the old one must be removed.</summary>
@@ -93,17 +93,17 @@ internal sealed class OperationView
         !IsStatefulSet || State is { TemplateHash: null } or { WrittenShape.OnDelete: true, OnDeleteServer: null };
 
     /// <summary>Returns true, except in a test that disables the gate.</summary>
-    public bool Guards(OperationGate gate) => disabledGate != gate;
+    public bool IsGateEnabled(OperationGate gate) => disabledGate != gate;
 
     /// <summary>
     /// Returns the number of servers in the cluster if this set has a given size. Other sets and virtual machines can
     /// belong to the cluster too. Read replicas do not count, as in <c>bootstrap_expect</c>.
     /// </summary>
-    public int ServersWith(int size)
+    public int CountServersAtSize(int size)
     {
-        int readReplicas = Pets.Count(Set.IsReadReplica);
+        int readReplicas = Pods.Count(Set.IsReadReplica);
         int standbys = Consul?.Standbys ?? 0;
-        if (readReplicas > 0 && Quorum is not null && !Pets.Any(IsHealthyVoter))
+        if (readReplicas > 0 && Quorum is not null && !Pods.Any(IsHealthyVoter))
         {
             return Quorum.Voters + standbys;
         }
@@ -118,14 +118,14 @@ internal sealed class OperationView
     /// Returns the number of voters if this set has a given size. A redundancy zone has one voter, however many servers
     /// it has.
     /// </summary>
-    public int VotersWith(int size) =>
-        Consul is { Standbys: > 0 } ? Math.Min(ServersWith(size), Quorum!.Voters) : ServersWith(size);
+    public int CountVotersAtSize(int size) =>
+        Consul is { Standbys: > 0 } ? Math.Min(CountServersAtSize(size), Quorum!.Voters) : CountServersAtSize(size);
 
     /// <summary>
     /// Returns a Pod's position from the first ordinal. Kubernetes counts the partition in the same way
     /// (kubernetes, pkg/controller/statefulset, newVersionedStatefulSetPod).
     /// </summary>
-    public int Place(ObservedPod pod)
+    public int GetIndex(ObservedPod pod)
     {
         int ordinal = pod.FindOrdinal(Workload) ?? 0;
         return IsStatefulSet ? ordinal - Workload.FirstOrdinal : ordinal;
@@ -135,18 +135,18 @@ internal sealed class OperationView
     public IEnumerable<ObservedPod> NeighborPods => Set.Neighbors.SelectMany(static neighbor => neighbor.Pods);
 
     /// <summary>Returns the Raft ID of a server of another set.</summary>
-    public string? NeighborId(ObservedPod pod) => ServerMatcher.MatchMember(pod, Consul?.Members ?? [])?.NodeId;
+    public string? FindNeighborId(ObservedPod pod) => ServerMatcher.MatchMember(pod, Consul?.Members ?? [])?.NodeId;
 
-    public string? IdOf(ObservedPod pod) => Matcher.FindRaftId(pod);
+    public string? FindNodeId(ObservedPod pod) => Matcher.FindRaftId(pod);
 
-    public bool IsLeader(ObservedPod pod) => Matcher.GetRole(IdOf(pod)) == RaftRole.Leader;
+    public bool IsLeader(ObservedPod pod) => Matcher.GetRole(FindNodeId(pod)) == RaftRole.Leader;
 
     public bool IsHealthyVoter(ObservedPod pod) =>
-        IdOf(pod) is { } id && Matcher.FindPeer(id) is { IsVoter: true } && Consul!.IsHealthy(id);
+        FindNodeId(pod) is { } id && Matcher.FindPeer(id) is { IsVoter: true } && Consul!.IsHealthy(id);
 
     /// <summary>Returns whether a server is a healthy voter, read replica, or standby server.</summary>
     public bool IsHealthyInRole(ObservedPod pod) =>
-        IdOf(pod) is { } id && Consul!.HasExpectedRole(id) && Consul.IsHealthy(id);
+        FindNodeId(pod) is { } id && Consul!.HasExpectedRole(id) && Consul.IsHealthy(id);
 
     // Gossip and the readiness probe show an outage only some seconds after the leader is lost.
     public bool IsHealthy(ObservedPod pod) =>
@@ -171,7 +171,7 @@ internal sealed class OperationView
     /// reason for the lost quorum. Without the user's request, it stays: the next restart of its container can bring
     /// the vote back. In a set that has never started, there are no votes.
     /// </summary>
-    public bool CostsNothing(ObservedPod pod)
+    public bool CanReplaceStuckPod(ObservedPod pod)
     {
         if (!IsStuck(pod) || IsHealthyVoter(pod))
         {
@@ -185,9 +185,9 @@ internal sealed class OperationView
     /// <summary>
     /// Returns the name under which an operation records a server. The Pod of a DaemonSet returns under another name.
     /// </summary>
-    public string NameOf(ObservedPod pod) => IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
+    public string GetServerName(ObservedPod pod) => IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
 
-    public ServerTurn TurnOf(ObservedPod pod)
+    public ServerTurn GetTurn(ObservedPod pod)
     {
         if (!turns.TryGetValue(pod.Uid, out ServerTurn? turn))
         {
@@ -199,10 +199,10 @@ internal sealed class OperationView
     }
 
     /// <summary>Returns whether the operation still has to change a server.</summary>
-    public bool IsPending(ObservedPod pod) => TurnOf(pod).Phase < TurnPhase.Verifying;
+    public bool IsPending(ObservedPod pod) => GetTurn(pod).Phase < TurnPhase.Verifying;
 
     /// <summary>Returns when this run last wrote a step for a Pod. Null if it has not.</summary>
-    public DateTimeOffset? Written(OperationStepKind kind, ObservedPod pod)
+    public DateTimeOffset? FindStepTime(OperationStepKind kind, ObservedPod pod)
     {
         StepOutcome? lastSuccess = Observation.Outcomes.LastOrDefault(outcome =>
             outcome.Error is null && outcome.Step.Kind == kind && outcome.Step.Uid == pod.Uid
@@ -214,10 +214,10 @@ internal sealed class OperationView
     /// Returns what a server needs for the operation. Null if that is unknown, because the server does not run or
     /// respond.
     /// </summary>
-    public ServerUpdate? UpdateOf(ObservedPod pod)
+    public ServerUpdate? FindUpdate(ObservedPod pod)
     {
         ServerUpdate? update = Observation.Updates?.GetValueOrDefault(pod.Uid);
-        return pod.Running && update is not null ? CheapestWay.Available(this, pod, update) : null;
+        return pod.Running && update is not null ? UpdateMethods.ApplyFallbacks(this, pod, update) : null;
     }
 
     /// <summary>
@@ -238,31 +238,31 @@ internal sealed class OperationView
             return false;
         }
 
-        return Pets.Where(pod => cause.Servers.Contains(pod.Name) && !IsPending(pod))
-            .Where(pod => Operation.Pets is null || Operation.Pets.Contains(pod.Name))
-            .Any(pod => !state.StopsNoServer || TurnOf(pod).WasHealthy);
+        return Pods.Where(pod => cause.Servers.Contains(pod.Name) && !IsPending(pod))
+            .Where(pod => Operation.NamedServers is null || Operation.NamedServers.Contains(pod.Name))
+            .Any(pod => !state.StopsNoServer || GetTurn(pod).WasHealthy);
     }
 
     /// <summary>Returns the volume of a Pod if a reset still has to delete it.</summary>
-    public ObservedClaim? ClaimToReplace(ObservedPod pod) =>
-        DataClaim(pod) is { Deleting: false } claim && State.InitialClaims.Contains(claim.Uid) ? claim : null;
+    public ObservedClaim? FindClaimToReplace(ObservedPod pod) =>
+        FindDataClaim(pod) is { Deleting: false } claim && State.InitialClaims.Contains(claim.Uid) ? claim : null;
 
     /// <summary>Returns the claim with a server's data, if the set created it for this server alone.</summary>
-    public ObservedClaim? DataClaim(ObservedPod pod) =>
+    public ObservedClaim? FindDataClaim(ObservedPod pod) =>
         Set.Claims.FirstOrDefault(claim => claim.Name == pod.DataClaim && claim.Ordinal is not null);
 
     /// <summary>
     /// Returns the failure tolerance while a server restarts. Null if the Raft configuration cannot be read.
     /// </summary>
-    public int? ToleranceWithout(ObservedPod server) =>
-        Quorum is null ? null : (Quorum with { HealthyVoters = HealthyVotersWithout(server) }).Tolerance;
+    public int? GetToleranceWithout(ObservedPod server) =>
+        Quorum is null ? null : (Quorum with { HealthyVoters = CountHealthyVotersWithout(server) }).Tolerance;
 
     /// <summary>
     /// Returns the number of healthy voters without a server and without Pods that are stopping, which gossip and
     /// Autopilot notice only later. A running Pod without a known member can be any voter without a known Pod, so it
     /// counts as one.
     /// </summary>
-    public int HealthyVotersWithout(ObservedPod server)
+    public int CountHealthyVotersWithout(ObservedPod server)
     {
         if (Consul is not { Peers: { } peers } consul)
         {
@@ -277,16 +277,16 @@ internal sealed class OperationView
             pod.Name == server.Name || pod.Deleting || !pod.Running
         );
         IEnumerable<ObservedPod> stoppedNeighbors = NeighborPods.Where(static pod => pod.Deleting || !pod.Running);
-        healthyIds.ExceptWith(stoppedPods.Select(IdOf).OfType<string>());
-        healthyIds.ExceptWith(stoppedNeighbors.Select(NeighborId).OfType<string>());
+        healthyIds.ExceptWith(stoppedPods.Select(FindNodeId).OfType<string>());
+        healthyIds.ExceptWith(stoppedNeighbors.Select(FindNeighborId).OfType<string>());
 
-        bool isUnidentified = server.Running && IdOf(server) is null;
-        bool canBeVoter = isUnidentified && healthyIds.Any(id => !Set.Pods.Any(pod => IdOf(pod) == id));
+        bool isUnidentified = server.Running && FindNodeId(server) is null;
+        bool canBeVoter = isUnidentified && healthyIds.Any(id => !Set.Pods.Any(pod => FindNodeId(pod) == id));
         return canBeVoter ? healthyIds.Count - 1 : healthyIds.Count;
     }
 
     /// <summary>Returns a step that writes the workload together with the operation's new state.</summary>
-    public OperationDecision Write(
+    public OperationDecision PlanWrite(
         OperationStepKind kind,
         string action,
         OperationState state,
@@ -294,7 +294,7 @@ internal sealed class OperationView
         string? target = null,
         string? reason = null
     ) =>
-        OperationDecision.Do(
+        OperationDecision.Execute(
             new OperationStep(kind, target ?? Workload.Name, action)
             {
                 State = state,
@@ -303,23 +303,23 @@ internal sealed class OperationView
             }
         );
 
-    public OperationDecision Delete(ObservedPod pod, string action)
+    public OperationDecision PlanPodDeletion(ObservedPod pod, string action)
     {
         // With one server, the budget of HashiCorp's Helm chart forbids every eviction. The user has confirmed
         // the outage. Without ready Pods, a budget forbids them too, but a server that refuses its data serves
         // nobody.
         bool isForced = Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Waivers.Limits: true };
-        bool ignoresBudget = IsOnlyServer || StoppedVolumes.AreRefused(pod) || isForced;
+        bool ignoresBudget = IsOnlyServer || StoppedVolumes.IsRefusingOldData(pod) || isForced;
         var step = new OperationStep(OperationStepKind.DeletePod, pod.Name, action)
         {
             Uid = pod.Uid,
-            Id = IdOf(pod),
+            Id = FindNodeId(pod),
             IgnoresDisruptionBudget = ignoresBudget,
         };
-        return OperationDecision.Do(step);
+        return OperationDecision.Execute(step);
     }
 
-    public OperationDecision SetMinQuorum(int number, string reason)
+    public OperationDecision PlanMinQuorum(int number, string reason)
     {
         string action = Invariant($"set MinQuorum to {number} for");
         var step = new OperationStep(OperationStepKind.SetMinQuorum, Workload.Name, action)
@@ -327,13 +327,13 @@ internal sealed class OperationView
             Number = number,
             Reason = reason,
         };
-        return OperationDecision.Do(step);
+        return OperationDecision.Execute(step);
     }
 
     /// <summary>Returns the step that ends the operation. An operation that it replaced can continue.</summary>
     /// <param name="result">The message for the user.</param>
-    public OperationDecision Release(string result) =>
-        OperationDecision.Do(
+    public OperationDecision PlanCompletion(string result) =>
+        OperationDecision.Execute(
             new OperationStep(OperationStepKind.ReleaseOperation, Workload.Name, "finish")
             {
                 Description = result,
@@ -347,11 +347,11 @@ internal sealed class OperationView
     private OperationState ConfirmTurns(OperationState state)
     {
         List<ServerTurn> confirmedTurns = [];
-        foreach (ServerTurn turn in LegacyState.GetTurns(state, Pets))
+        foreach (ServerTurn turn in LegacyState.GetTurns(state, Pods))
         {
-            ObservedPod? currentPod = Pets.FirstOrDefault(pod => pod.Uid == turn.Pod)
-                ?? Pets.FirstOrDefault(pod => NameOf(pod) == turn.Server);
-            confirmedTurns.Add(currentPod is null ? turn : TurnOf(currentPod));
+            ObservedPod? currentPod = Pods.FirstOrDefault(pod => pod.Uid == turn.Pod)
+                ?? Pods.FirstOrDefault(pod => GetServerName(pod) == turn.Server);
+            confirmedTurns.Add(currentPod is null ? turn : GetTurn(currentPod));
         }
 
         return state with

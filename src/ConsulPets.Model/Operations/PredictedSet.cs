@@ -15,34 +15,34 @@ internal sealed class PredictedSet
         this.updatedRevision = updatedRevision ?? "updated";
         hasNeighbors = observation.Set.NeighborServers > 0;
         bool areAllRunning = observation.Set.Pods.All(static pod => pod is { Running: true, Deleting: false });
-        Now = observation with
+        Current = observation with
         {
-            Earlier = null,
+            EarlierSet = null,
             State = observation.State is { } state ? state with { DataBaselines = null } : null,
             Reads = null,
             Outcomes = [.. observation.Outcomes.Select(static outcome => outcome with { Time = default })],
             CountedAsUpdated = null,
             Data = observation.Data is { } data ? data with { WaitReason = null } : null,
-            Following = [.. observation.Set.Pods.Select(static pod => pod.Name)],
+            CaughtUpServers = [.. observation.Set.Pods.Select(static pod => pod.Name)],
             Set = observation.Set with { Neighbors = [] },
-            CanTransferLeadership = new OperationView(operation, observation).CanTransfer,
+            CanTransferLeadership = new OperationView(operation, observation).CanTransferLeadership,
 
             // A server that is down cannot report this. The operation asks again when it has recovered.
             LeavesOnTerminate = observation.LeavesOnTerminate ?? (areAllRunning ? null : true),
         };
     }
 
-    public OperationObservation Now { get; private set; }
+    public OperationObservation Current { get; private set; }
 
-    public OperationView View => new(operation, Now);
+    public OperationView View => new(operation, Current);
 
     // An empty set has no voters, and none can fail, unless other sets belong to its cluster.
     public (int? Voters, int? Tolerance) Quorum =>
-        Now.Set.Pods.Count == 0 && !hasNeighbors ? (0, 0) : (View.Quorum?.Voters, View.Quorum?.Tolerance);
+        Current.Set.Pods.Count == 0 && !hasNeighbors ? (0, 0) : (View.Quorum?.Voters, View.Quorum?.Tolerance);
 
     public void Apply(OperationStep step, ObservedPod? stoppedPod)
     {
-        Now = Now with { Outcomes = [.. Now.Outcomes, new StepOutcome(step)] };
+        Current = Current with { Outcomes = [.. Current.Outcomes, new StepOutcome(step)] };
         if (step.State is { } state)
         {
             WriteWorkload(state);
@@ -57,15 +57,15 @@ internal sealed class PredictedSet
                 StartServer(
                     stoppedPod! with
                     {
-                        Image = Now.Set.Workload.Image,
-                        Revision = Now.Set.Workload.UpdateRevision,
-                        LastInPlaceRestart = new(Now.State!.Run, Now.Set.ObservedAt, string.Empty, null, 0),
+                        Image = Current.Set.Workload.Image,
+                        Revision = Current.Set.Workload.UpdateRevision,
+                        LastInPlaceRestart = new(Current.State!.Run, Current.Set.ObservedAt, string.Empty, null, 0),
                         LastInPlaceChange = step.Change! with { IsComplete = true },
                     }
                 );
                 return;
             case OperationStepKind.Rejoin:
-                ObservedPod rejoinedPod = Now.Set.Pods.First(pod => pod.Uid == step.Uid);
+                ObservedPod rejoinedPod = Current.Set.Pods.First(pod => pod.Uid == step.Uid);
                 StartServer(rejoinedPod with { Restarts = rejoinedPod.Restarts + 1 });
                 ClearDataGaps(rejoinedPod);
                 break;
@@ -73,7 +73,7 @@ internal sealed class PredictedSet
                 UpdatePod(step, pod =>
                     pod with
                     {
-                        Revision = Now.Set.Workload.UpdateRevision,
+                        Revision = Current.Set.Workload.UpdateRevision,
                         LastInPlaceChange = step.Change! with { IsComplete = true },
                     }
                 );
@@ -81,32 +81,37 @@ internal sealed class PredictedSet
             case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
                 bool leaves = step.Kind == OperationStepKind.LeaveService;
                 UpdatePod(step, pod => pod with { IsOutsideService = leaves });
-                Now = Now with { Selector = null };
+                Current = Current with { Selector = null };
                 break;
             case OperationStepKind.RestoreSelector:
-                Now = Now with { Selector = null };
+                Current = Current with { Selector = null };
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
-                Now = Now with
+                Current = Current with
                 {
-                    Autopilot = Now.Autopilot! with
+                    Autopilot = Current.Autopilot! with
                     {
                         CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup,
                     },
                 };
                 break;
             case OperationStepKind.SetUpgradeMigration:
-                Now = Now with { Autopilot = Now.Autopilot! with { DisableUpgradeMigration = step.Number == 0 } };
+                Current = Current with
+                {
+                    Autopilot = Current.Autopilot! with { DisableUpgradeMigration = step.Number == 0 },
+                };
                 break;
             case OperationStepKind.SetMinQuorum:
-                Now = Now with { Autopilot = Now.Autopilot! with { MinQuorum = step.Number!.Value } };
+                Current = Current with { Autopilot = Current.Autopilot! with { MinQuorum = step.Number!.Value } };
                 break;
             case OperationStepKind.SetBootstrapExpect:
-                Now = Now with { Bootstrap = new ObservedBootstrap([step.Number!.Value], null) };
+                Current = Current with { Bootstrap = new ObservedBootstrap([step.Number!.Value], null) };
                 break;
             case OperationStepKind.DeleteClaim:
                 SetClaims(
-                    Now.Set.Claims.Select(claim => claim.Name == step.Target ? claim with { Deleting = true } : claim)
+                    Current.Set.Claims.Select(claim =>
+                        claim.Name == step.Target ? claim with { Deleting = true } : claim
+                    )
                 );
                 break;
             default:
@@ -120,16 +125,19 @@ internal sealed class PredictedSet
     }
 
     private void UpdatePod(OperationStep step, Func<ObservedPod, ObservedPod> change) =>
-        Now = Now with
+        Current = Current with
         {
-            Set = Now.Set with { Pods = [.. Now.Set.Pods.Select(pod => pod.Uid == step.Uid ? change(pod) : pod)] },
+            Set = Current.Set with
+            {
+                Pods = [.. Current.Set.Pods.Select(pod => pod.Uid == step.Uid ? change(pod) : pod)],
+            },
         };
 
     // The controller adds and removes Pods.
     private void WriteWorkload(OperationState state)
     {
-        ObservedWorkload workload = Now.Set.Workload;
-        bool isUpdated = state.WrittenShape.TemplateHash != Now.TemplateHash;
+        ObservedWorkload workload = Current.Set.Workload;
+        bool isUpdated = state.WrittenShape.TemplateHash != Current.TemplateHash;
         bool isStatefulSet = workload.Kind == PetSetKind.StatefulSet;
         workload = workload with
         {
@@ -141,7 +149,7 @@ internal sealed class PredictedSet
             UpdatedPods = isStatefulSet ? null : workload.Replicas,
             ControllerIsCurrent = true,
         };
-        Now = Now with
+        Current = Current with
         {
             // A predicted server has a new ID, but it returns with its data.
             State = state with
@@ -150,7 +158,7 @@ internal sealed class PredictedSet
             },
             OnDelete = state.WrittenShape.OnDelete,
             TemplateHash = state.WrittenShape.TemplateHash,
-            Set = Now.Set with { Workload = workload },
+            Set = Current.Set with { Workload = workload },
         };
         RemoveSurplusPods();
         CreateMissingPods();
@@ -158,8 +166,8 @@ internal sealed class PredictedSet
 
     private void RemoveSurplusPods()
     {
-        ObservedWorkload workload = Now.Set.Workload;
-        IEnumerable<ObservedPod> surplusPods = Now.Set.Pods.Where(pod =>
+        ObservedWorkload workload = Current.Set.Workload;
+        IEnumerable<ObservedPod> surplusPods = Current.Set.Pods.Where(pod =>
             pod.FindOrdinal(workload) is { } ordinal && !workload.IncludesOrdinal(ordinal)
         );
         foreach (ObservedPod pod in surplusPods)
@@ -174,34 +182,34 @@ internal sealed class PredictedSet
     /// </param>
     public void Recover(Action<OperationStep, (int? Voters, int? Tolerance)> onReplaced)
     {
-        Now = Now with
+        Current = Current with
         {
-            Autopilot = Now.Autopilot
+            Autopilot = Current.Autopilot
                 ?? new AutopilotSettings(1, TimeSpan.Zero)
                 {
-                    HasMinQuorum = Now.State is { Kind: OperationKind.Resume, LeavesOnTerminate: true },
+                    HasMinQuorum = Current.State is { Kind: OperationKind.Resume, LeavesOnTerminate: true },
                 },
-            Set = Now.Set with
+            Set = Current.Set with
             {
-                Workload = Now.Set.Workload with
+                Workload = Current.Set.Workload with
                 {
                     ControllerIsCurrent = true,
-                    IsRolledOut = Now.Set.Pods.All(pod => pod.Revision == Now.Set.Workload.UpdateRevision),
-                    UpdateRevision = Now.Set.Workload.UpdateRevision ?? updatedRevision,
+                    IsRolledOut = Current.Set.Pods.All(pod => pod.Revision == Current.Set.Workload.UpdateRevision),
+                    UpdateRevision = Current.Set.Workload.UpdateRevision ?? updatedRevision,
                 },
             },
         };
         RemoveSurplusPods();
-        foreach (ObservedPod pod in Now.Set.Pods)
+        foreach (ObservedPod pod in Current.Set.Pods)
         {
             if (IsBeingReplaced(pod))
             {
-                bool isPlanned = OperationContinuation.Continues(operation, Now) && View.IsPending(pod);
+                bool isPlanned = OperationContinuation.Continues(operation, Current) && View.IsPending(pod);
                 (int? Voters, int? Tolerance) quorumBefore = Quorum;
                 ReplacePod(pod);
                 if (isPlanned)
                 {
-                    string action = Now.State!.TemplateHash is null ? "restart" : "replace";
+                    string action = Current.State!.TemplateHash is null ? "restart" : "replace";
                     onReplaced(new OperationStep(OperationStepKind.DeletePod, pod.Name, action), quorumBefore);
                 }
             }
@@ -217,7 +225,7 @@ internal sealed class PredictedSet
 
     private void RemoveDeadServers()
     {
-        if (Now.Set.Consul is not { } consul)
+        if (Current.Set.Consul is not { } consul)
         {
             return;
         }
@@ -242,7 +250,7 @@ internal sealed class PredictedSet
 
     // The server belongs to another set in the same Consul cluster.
     private bool IsInAnotherSet(string id, ObservedConsul consul) =>
-        Now.Set.Workload is { Kind: PetSetKind.StatefulSet } workload
+        Current.Set.Workload is { Kind: PetSetKind.StatefulSet } workload
         && consul.Members.Any(member =>
             member.NodeId == id && PodNaming.ParseOrdinal(member.Name, workload.Name) is null
         );
@@ -255,21 +263,21 @@ internal sealed class PredictedSet
             return true;
         }
 
-        if (Now.Set.Workload.Kind != PetSetKind.StatefulSet || Now.State is not { } state)
+        if (Current.Set.Workload.Kind != PetSetKind.StatefulSet || Current.State is not { } state)
         {
             return false;
         }
 
         bool usesPartition = state.TemplateHash is not null && !state.WrittenShape.OnDelete;
-        return usesPartition && View.IsPending(pod) && View.Place(pod) >= state.WrittenShape.Partition;
+        return usesPartition && View.IsPending(pod) && View.GetIndex(pod) >= state.WrittenShape.Partition;
     }
 
     private void CreateMissingPods()
     {
-        ObservedWorkload workload = Now.Set.Workload;
+        ObservedWorkload workload = Current.Set.Workload;
         foreach (int ordinal in workload.DesiredOrdinals)
         {
-            if (Now.Set.Pods.Any(pod => pod.FindOrdinal(workload) == ordinal))
+            if (Current.Set.Pods.Any(pod => pod.FindOrdinal(workload) == ordinal))
             {
                 continue;
             }
@@ -285,7 +293,7 @@ internal sealed class PredictedSet
                     Image = workload.Image,
                     Revision = workload.UpdateRevision,
                     ConsulPort = new ConsulPort("http", 8500),
-                    Created = Now.Set.ObservedAt,
+                    Created = Current.Set.ObservedAt,
                 }
             );
         }
@@ -294,16 +302,16 @@ internal sealed class PredictedSet
     // A DaemonSet's Pod returns under another name.
     private void ReplacePod(ObservedPod pod)
     {
-        ObservedWorkload workload = Now.Set.Workload;
+        ObservedWorkload workload = Current.Set.Workload;
         bool isLeader = View.IsLeader(pod);
         ClearDataGaps(pod);
-        if (Now.Data is { } data && View.NewPodsHaveGuard && !pod.HasGuard)
+        if (Current.Data is { } data && View.NewPodsHaveGuard && !pod.HasGuard)
         {
-            Now = Now with { Data = data with { GuardedServers = [.. data.GuardedServers, pod.Name] } };
+            Current = Current with { Data = data with { GuardedServers = [.. data.GuardedServers, pod.Name] } };
         }
 
-        SetClaims(Now.Set.Claims.Where(claim => !claim.Deleting || claim.Name != pod.DataClaim));
-        if (workload.Kind == PetSetKind.DaemonSet || !Now.Set.NeedsNoVote(pod))
+        SetClaims(Current.Set.Claims.Where(claim => !claim.Deleting || claim.Name != pod.DataClaim));
+        if (workload.Kind == PetSetKind.DaemonSet || !Current.Set.NeedsNoVote(pod))
         {
             RemoveServer(pod);
         }
@@ -322,15 +330,18 @@ internal sealed class PredictedSet
         );
         if (isLeader)
         {
-            SetLeader(Now.Set.Consul!.Peers![0].Id);
+            SetLeader(Current.Set.Consul!.Peers![0].Id);
         }
     }
 
     private void RemoveServer(ObservedPod pod)
     {
-        string? id = View.IdOf(pod);
-        Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name)] } };
-        if (Now.Set.Consul is { } consul)
+        string? id = View.FindNodeId(pod);
+        Current = Current with
+        {
+            Set = Current.Set with { Pods = [.. Current.Set.Pods.Where(other => other.Name != pod.Name)] },
+        };
+        if (Current.Set.Consul is { } consul)
         {
             SetConsul(
                 consul with
@@ -347,7 +358,7 @@ internal sealed class PredictedSet
     {
         // Until gossip notices a restart, the member has the address of the previous Pod.
         ObservedMember? member = View.Matcher.FindMember(pod)
-            ?? Now.Set.Consul?.Members.FirstOrDefault(member => member.Name == pod.Name);
+            ?? Current.Set.Consul?.Members.FirstOrDefault(member => member.Name == pod.Name);
         string id = member?.NodeId ?? $"server {pod.Uid}";
         member ??= new ObservedMember(
             pod.Name,
@@ -363,22 +374,22 @@ internal sealed class PredictedSet
             Running = true,
             Deleting = false,
             PhaseDetail = null,
-            Revision = pod.Revision ?? Now.Set.Workload.UpdateRevision,
+            Revision = pod.Revision ?? Current.Set.Workload.UpdateRevision,
             ContainerId = "running",
             StartedImage = "updated",
             AgentNodeId = id,
             AgentAddress = member.Address,
         };
-        Now = Now with
+        Current = Current with
         {
-            Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name), runningPod] },
+            Set = Current.Set with { Pods = [.. Current.Set.Pods.Where(other => other.Name != pod.Name), runningPod] },
         };
         JoinCluster(pod, member, id);
     }
 
     private void JoinCluster(ObservedPod pod, ObservedMember member, string id)
     {
-        ObservedConsul consul = Now.Set.Consul ?? new ObservedConsul { AnsweredBy = pod.Name, Members = [] };
+        ObservedConsul consul = Current.Set.Consul ?? new ObservedConsul { AnsweredBy = pod.Name, Members = [] };
         ObservedPeer[] otherPeers = [.. (consul.Peers ?? []).Where(peer => peer.Id != id)];
         bool isLeader = !otherPeers.Any(static peer => peer.IsLeader);
         bool isVoter = isLeader || !consul.NeedsNoVote(id);
@@ -405,22 +416,23 @@ internal sealed class PredictedSet
 
     private void ClearDataGaps(ObservedPod pod)
     {
-        if (Now.Data is { } data)
+        if (Current.Data is { } data)
         {
-            Now = Now with { Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] } };
+            Current = Current with { Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] } };
         }
     }
 
     private void SetLeader(string? id) =>
         SetConsul(
-            Now.Set.Consul! with
+            Current.Set.Consul! with
             {
-                Peers = [.. Now.Set.Consul.Peers!.Select(peer => peer with { IsLeader = peer.Id == id })],
+                Peers = [.. Current.Set.Consul.Peers!.Select(peer => peer with { IsLeader = peer.Id == id })],
             }
         );
 
     private void SetClaims(IEnumerable<ObservedClaim> claims) =>
-        Now = Now with { Set = Now.Set with { Claims = [.. claims] } };
+        Current = Current with { Set = Current.Set with { Claims = [.. claims] } };
 
-    private void SetConsul(ObservedConsul consul) => Now = Now with { Set = Now.Set with { Consul = consul } };
+    private void SetConsul(ObservedConsul consul) =>
+        Current = Current with { Set = Current.Set with { Consul = consul } };
 }

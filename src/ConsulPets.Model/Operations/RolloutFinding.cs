@@ -25,7 +25,7 @@ internal sealed record RolloutFinding
     public static RolloutFinding Warn(string? warning) =>
         warning is null ? None : new RolloutFinding { Warnings = [warning] };
 
-    public RolloutFinding And(RolloutFinding other) =>
+    public RolloutFinding Merge(RolloutFinding other) =>
         new()
         {
             Refusal = Refusal ?? other.Refusal,
@@ -37,8 +37,8 @@ internal sealed record RolloutFinding
 }
 
 /// <summary>A step that runs under the Lease, before the operation writes anything.</summary>
-/// <param name="Shown">The line in the plan.</param>
-internal sealed record FirstStep(FirstStepKind Kind, ConsulPetStep Shown);
+/// <param name="PlanStep">The line in the plan.</param>
+internal sealed record FirstStep(FirstStepKind Kind, ConsulPetStep PlanStep);
 
 internal enum FirstStepKind
 {

@@ -20,7 +20,7 @@ internal static class StoppedVolumes
     /// Returns whether a server exits as Consul does on old data. Its log, which advises to delete the data, is not
     /// readable with the rights of the commands.
     /// </summary>
-    public static bool AreRefused(ObservedPod pod)
+    public static bool IsRefusingOldData(ObservedPod pod)
     {
         if (pod.Ready || pod.Deleting || pod.DataClaim is null)
         {
@@ -50,7 +50,7 @@ internal static class StoppedVolumes
     /// Returns the step that lets Consul start on old volumes, before the planned step starts their servers, or while
     /// the operation waits for servers that crash. Null if there are no such volumes.
     /// </summary>
-    public static OperationDecision? Before(OperationDecision decision, OperationView view)
+    public static OperationDecision? AcceptOldDataBefore(OperationDecision decision, OperationView view)
     {
         if (view.Observation.State is not { } state)
         {
@@ -70,7 +70,7 @@ internal static class StoppedVolumes
             return null;
         }
 
-        return view.Write(
+        return view.PlanWrite(
             OperationStepKind.AcceptVolumes,
             "let Consul start on",
             state with
@@ -115,14 +115,14 @@ internal static class StoppedVolumes
     private static IEnumerable<ObservedClaim> GetClaimsOfCrashingServers(
         OperationDecision decision,
         OperationView view
-    ) => view.Pets.Where(pod => IsCrashing(decision, view, pod)).Select(view.DataClaim).OfType<ObservedClaim>();
+    ) => view.Pods.Where(pod => IsCrashing(decision, view, pod)).Select(view.FindDataClaim).OfType<ObservedClaim>();
 
     private static bool IsCrashing(OperationDecision decision, OperationView view, ObservedPod pod)
     {
-        if (decision.Kind == OperationDecisionKind.Hold)
+        if (decision.Kind == OperationDecisionKind.Wait)
         {
             bool isInCrashLoop = pod is { Running: false, Phase: "CrashLoopBackOff" };
-            return AreRefused(pod) || (isInCrashLoop && !pod.WasSignaledRecently(view.Set.ObservedAt));
+            return IsRefusingOldData(pod) || (isInCrashLoop && !pod.WasSignaledRecently(view.Set.ObservedAt));
         }
 
         bool isDeletedNext = decision.Step is { Kind: OperationStepKind.DeletePod } step && step.Target == pod.Name;
@@ -133,7 +133,7 @@ internal static class StoppedVolumes
     /// Returns the time to record when an operation starts. Null if the servers to start can have been stopped at any
     /// time.
     /// </summary>
-    public static DateTimeOffset? Since(OperationView view) =>
+    public static DateTimeOffset? FindStopTime(OperationView view) =>
         view.Operation.Kind switch
         {
             OperationKind.Suspend

@@ -11,19 +11,19 @@ internal sealed record Waivers
     /// <summary>
     /// For an automatic rollback. The servers have run with the previous template.
     /// </summary>
-    public static Waivers OfTakeBack { get; } = new() { Controller = true, Trial = true };
+    public static Waivers ForAutomaticRollback { get; } = new() { GitOps = true, Preflight = true };
 
     /// <summary>Whether an interrupted operation continues after another client has changed the set.</summary>
     public bool ForeignChanges { get; init; }
 
     /// <summary>Whether the set changes although a GitOps controller would revert the change.</summary>
-    public bool Controller { get; init; }
+    public bool GitOps { get; init; }
 
     /// <summary>
     /// Whether servers stop although no Pod has tried the image and the configuration files, or their license has
     /// ended.
     /// </summary>
-    public bool Trial { get; init; }
+    public bool Preflight { get; init; }
 
     /// <summary>
     /// Whether servers can get an older version, an unsupported newer one, or one that may not read their data.
@@ -34,7 +34,7 @@ internal sealed record Waivers
     /// Whether servers stop although only a new Pod can bring them a valid certificate: their reload has failed, or no
     /// known Secret has one.
     /// </summary>
-    public bool Reload { get; init; }
+    public bool CertificateReload { get; init; }
 
     /// <summary>
     /// Whether the operation continues although a server lacks data that a restart does not bring back.
@@ -45,7 +45,7 @@ internal sealed record Waivers
     /// Whether servers get a change that harms them, such as a memory limit below their use or a limit that refuses all
     /// reads.
     /// </summary>
-    public bool Harm { get; init; }
+    public bool HarmfulChanges { get; init; }
 
     /// <summary>
     /// Allows an even number of servers. For named servers, ignores the PodDisruptionBudget and restarts a server that
@@ -53,18 +53,19 @@ internal sealed record Waivers
     /// </summary>
     public bool Limits { get; init; }
 
-    public static Waivers Of(OperationRequest request, bool force) =>
+    public static Waivers Create(OperationRequest request, bool force) =>
         !force
             ? None
             : new()
             {
                 ForeignChanges = true,
-                Controller = true,
-                Trial = true,
-                Reload = true,
+                GitOps = true,
+                Preflight = true,
+                CertificateReload = true,
                 DifferentData = true,
-                Harm = true,
+                HarmfulChanges = true,
                 VersionRules = request.Kind is OperationKind.Update or OperationKind.Undo or OperationKind.Resume,
-                Limits = request.Pets is not null || request.Kind is OperationKind.Resize or OperationKind.Resume,
+                Limits =
+                    request.NamedServers is not null || request.Kind is OperationKind.Resize or OperationKind.Resume,
             };
 }

@@ -54,7 +54,7 @@ internal static class QuorumRepairPlanner
         if (set.Consul is { HasLeader: true })
         {
             bool isFullRepair = observation.IsStarted && !observation.OnlyRejoins;
-            if (isFullRepair || GossipRejoin.Alone(set).Count > 0)
+            if (isFullRepair || GossipRejoin.FindIsolatedServers(set).Count > 0)
             {
                 return DecideWithLeader(observation);
             }
@@ -120,7 +120,8 @@ internal static class QuorumRepairPlanner
 
     /// <summary>Returns whether a repair that starts now has nothing to do but to correct gossip.</summary>
     public static bool OnlyRejoins(QuorumRepairObservation observation) =>
-        observation is { Repaired: null, Set.Consul.HasLeader: true } && GossipRejoin.Alone(observation.Set).Count == 0;
+        observation is { Repaired: null, Set.Consul.HasLeader: true }
+        && GossipRejoin.FindIsolatedServers(observation.Set).Count == 0;
 
     /// <summary>
     /// Returns why a repair cannot start with this first decision. Null if it can start, or continue.
@@ -238,7 +239,7 @@ internal static class QuorumRepairPlanner
 
         // A server that was alone when it started does not look for the others again.
         ObservedServer? leader = set.Servers.FirstOrDefault(server => server.NodeId == set.Consul!.Leader?.Id);
-        string[] isolatedServers = [.. GossipRejoin.Alone(set).Select(static server => server.Pod)];
+        string[] isolatedServers = [.. GossipRejoin.FindIsolatedServers(set).Select(static server => server.Pod)];
         if (leader is not null && isolatedServers.Length > 0)
         {
             return new(QuorumRepairStep.JoinServers, leader.Pod, isolatedServers);

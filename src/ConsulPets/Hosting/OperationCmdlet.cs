@@ -34,7 +34,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
     )
     {
         cluster = Show(cluster, $"{terms.Active} {workload.FullName}");
-        string? remark = UpgradeRules.SnapshotRemark(snapshotPath, CIJob.IsRunning);
+        string? remark = UpgradeRules.CheckSnapshotLocation(snapshotPath, CIJob.IsRunning);
         string? fullPath = snapshotPath is null ? null : await ResolvePathAsync(snapshotPath);
         var saver = new UpgradeSaver(cluster, fullPath)
         {
@@ -76,10 +76,10 @@ public abstract class OperationCmdlet : ChangeCmdlet
         string target = workload.FullName;
         var source = new SetSource(cluster, workload);
         bool changesSize = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume;
-        int? size = changesSize ? ResizeGoal.Of(rollout.View)?.Target : null;
+        int? size = changesSize ? ResizeGoal.Find(rollout.View)?.TargetSize : null;
         SourceDifferences? differences = await source.CompareAsync(rollout.Template?.Template, size, StopToken);
         bool hasPreparation = rollout.Template is { HasPreparation: true };
-        if (rollout.First.Kind == OperationDecisionKind.Done && !hasPreparation)
+        if (rollout.FirstDecision.Kind == OperationDecisionKind.Done && !hasPreparation)
         {
             await FinishWithoutRolloutAsync(cluster, rollout, source, differences);
             return;
@@ -91,7 +91,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
             ? await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name)
             : string.Empty;
         string description = TableText.Plan(CreateHeadline(rollout, terms), plan.Steps) + backups;
-        string[] risks = [.. effect.Warnings(rollout.View), .. rollout.Findings.Risks, .. sourceWarnings];
+        string[] risks = [.. effect.GetWarnings(rollout.View), .. rollout.Findings.Risks, .. sourceWarnings];
         if (!await ConfirmAsync(description, question, GetNotes(rollout, plan), risks))
         {
             return;
@@ -115,7 +115,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
             await source.ReleaseFieldsAsync(StopToken);
         }
 
-        if (ResizeGoal.Forgotten(operation, observation) is { } resizeWarning)
+        if (ResizeGoal.DescribeAbandonedResize(operation, observation) is { } resizeWarning)
         {
             await WarnAsync(resizeWarning);
         }
@@ -130,12 +130,12 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
 
         string result = DescribeResult(rollout, terms, canary);
-        if (rollout.Checks.Saver is { HasSaved: false, Omission: { } omission })
+        if (rollout.Checks.Saver is { HasSaved: false, SkipReason: { } omission })
         {
             result += $" {omission}";
         }
 
-        result += await new ApplicationReader(cluster).ResultAsync(rollout, StopToken);
+        result += await new ApplicationReader(cluster).DescribeResultAsync(rollout, StopToken);
         await FinishAsync(cluster, workload, result);
     }
 
@@ -179,7 +179,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
         else
         {
-            result = $"Nothing to do: {Phrases.Sentence(rollout.First.Message)}";
+            result = $"Nothing to do: {Phrases.Sentence(rollout.FirstDecision.Message)}";
         }
 
         if (rollout.Checks.Saver is { IsRequested: true })

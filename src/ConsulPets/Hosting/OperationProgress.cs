@@ -25,7 +25,7 @@ internal sealed class OperationProgress(
 
     private void UpdateCount(OperationObservation observation, OperationDecision decision)
     {
-        if (OperationCount.Left(plan(observation), observation.Set) is not { } remainingServers)
+        if (OperationCount.CountRemainingServers(plan(observation), observation.Set) is not { } remainingServers)
         {
             return;
         }

@@ -194,7 +194,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             result = CatalogRules.WithLostTokens(result, rollout.Observation.Set);
         }
 
-        result += await new ApplicationReader(cluster).ResultAsync(rollout, StopToken);
+        result += await new ApplicationReader(cluster).DescribeResultAsync(rollout, StopToken);
         await NotifyAsync(result);
 
         string DescribeActivity(IEnumerable<string> serverNames) =>
@@ -207,13 +207,13 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     private static PreparedRollout WithServers(PreparedRollout rollout, IReadOnlyList<string> servers) =>
         rollout with
         {
-            Operation = rollout.Operation with { Pets = servers },
+            Operation = rollout.Operation with { NamedServers = servers },
         };
 
     // An interrupted operation on the same servers is one question. Otherwise there is one for each server.
     private async Task<IReadOnlyList<string>> ConfirmServersAsync(ClusterConnection cluster, PreparedRollout rollout)
     {
-        IReadOnlyList<string> servers = rollout.Operation.Pets!;
+        IReadOnlyList<string> servers = rollout.Operation.NamedServers!;
         if (OperationContinuation.Continues(rollout.Operation, rollout.Observation))
         {
             return await ConfirmServersAsync(cluster, rollout, isResumed: true) ? servers : [];
@@ -239,11 +239,12 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         OperationRequest operation = rollout.Operation;
         OperationObservation observation = rollout.Observation;
         RolloutChange effect = rollout.Effect;
-        string servers = string.Join(", ", operation.Pets!);
+        string servers = string.Join(", ", operation.NamedServers!);
 
         // If an interrupted run has stopped no server yet, the runner cancels the operation.
-        PlanRefusal? refusal = OperationPlanner.Decide(operation, observation).Refusal ?? effect.Refusal(rollout.View);
-        if (refusal is not null && OperationPlanner.Cancellation(operation, observation) is null)
+        PlanRefusal? refusal = OperationPlanner.Decide(operation, observation).Refusal
+            ?? effect.CheckIncompleteUpdate(rollout.View);
+        if (refusal is not null && OperationPlanner.FindCancellationStep(operation, observation) is null)
         {
             throw refusal.ToException(servers);
         }
@@ -254,12 +255,12 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             : plan.Target;
         string set = Describe(cluster, rollout.Workload);
         string verb = isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb;
-        string question = $"{verb} {servers} of {set}?{DescribeLeader(observation, operation.Pets!)}";
+        string question = $"{verb} {servers} of {set}?{DescribeLeader(observation, operation.NamedServers!)}";
         return ConfirmAsync(
             TableText.Plan(headline, plan.Steps),
             question,
             [.. effect.Describe(), .. rollout.Findings.Notes],
-            [.. effect.Warnings(rollout.View)]
+            [.. effect.GetWarnings(rollout.View)]
         );
     }
 

@@ -179,9 +179,9 @@ public class BackupTests : FakeClusterTest
         await EnableAsync();
         ObservedWorkload workload = await Lab.WorkloadAsync();
         var preparer = new TemplatePreparer(Lab.Cluster);
-        Assert.Null((await preparer.ForUpdateAsync(workload, new TemplateChange(), Token)).Backups);
+        Assert.Null((await preparer.PrepareUpdateAsync(workload, new TemplateChange(), Token)).BackupCronJob);
 
-        PreparedTemplate template = await preparer.ForUpdateAsync(
+        PreparedTemplate template = await preparer.PrepareUpdateAsync(
             workload,
             new TemplateChange { Image = "hashicorp/consul:1.22.0" },
             Token

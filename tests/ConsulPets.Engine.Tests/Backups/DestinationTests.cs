@@ -77,7 +77,7 @@ public class DestinationTests : FakeClusterTest
         BackupDestination? destination = (await EnableAsync(Given)).Schedule.Destination;
         Assert.False((await EnableAsync(new())).ChecksDestination);
         ObservedWorkload workload = await Lab.WorkloadAsync();
-        PreparedTemplate template = await new TemplatePreparer(Lab.Cluster).ForUpdateAsync(
+        PreparedTemplate template = await new TemplatePreparer(Lab.Cluster).PrepareUpdateAsync(
             workload,
             new TemplateChange { Image = "hashicorp/consul:1.22.0" },
             Token

@@ -101,8 +101,8 @@ public class GossipKeyRotatorTests : FakeClusterTest
         Lab.Set.Consul.GossipKeys.Clear();
         Lab.Set.Consul.GossipKeys[Used] = 3;
         Lab.Set.Consul.PrimaryKey = Used;
-        OperationRequest reset = GivenOperation.Request(OperationKind.Reset) with { Pets = ["consul-1"] };
-        OperationDecision refused = (await Lab.PrepareAsync(reset)).First;
+        OperationRequest reset = GivenOperation.Request(OperationKind.Reset) with { NamedServers = ["consul-1"] };
+        OperationDecision refused = (await Lab.PrepareAsync(reset)).FirstDecision;
         Assert.Equal(ErrorId.GossipKeyDiffers, refused.Refusal?.ErrorId);
         var written = new List<string>();
         await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(
@@ -113,7 +113,7 @@ public class GossipKeyRotatorTests : FakeClusterTest
         Assert.Equal(Used, (string)Configuration()["encrypt"]!);
         Assert.Equal(2, Data().Count);
         Assert.Equal([Used], Keyring());
-        Assert.Null((await Lab.PrepareAsync(reset)).First.Refusal);
+        Assert.Null((await Lab.PrepareAsync(reset)).FirstDecision.Refusal);
     }
 
     [Theory]

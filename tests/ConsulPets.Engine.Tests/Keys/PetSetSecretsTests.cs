@@ -91,7 +91,7 @@ public class PetSetSecretsTests : FakeClusterTest
             )
         );
 
-        PreparedTemplate template = await new TemplatePreparer(Lab.Cluster).ForUpdateAsync(
+        PreparedTemplate template = await new TemplatePreparer(Lab.Cluster).PrepareUpdateAsync(
             created,
             new TemplateChange(),
             Token
@@ -105,7 +105,7 @@ public class PetSetSecretsTests : FakeClusterTest
         Assert.Equal(old, updated.ToJsonString());
         Assert.False(
             (
-                await new TemplatePreparer(Lab.Cluster).ForUpdateAsync(created, new TemplateChange(), Token)
+                await new TemplatePreparer(Lab.Cluster).PrepareUpdateAsync(created, new TemplateChange(), Token)
             ).AddsRecoveryToken
         );
     }

@@ -67,7 +67,7 @@ internal sealed class FakeClusterFixture : IAsyncDisposable
         return await (
             request.TemplateHash is null
                 ? preparer.PrepareAsync(workload, request, null, Token)
-                : preparer.UpdateAsync(workload, request, new(), Token)
+                : preparer.PrepareUpdateAsync(workload, request, new(), Token)
         );
     }
 

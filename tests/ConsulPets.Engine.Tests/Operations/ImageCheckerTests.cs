@@ -78,14 +78,14 @@ public class ImageCheckerTests
             return call.AnswerAsync(lab.Set.Cluster.Put("pods", pod).DeepClone(), 201);
         });
         ObservedWorkload workload = await lab.WorkloadAsync();
-        PreparedRollout rollout = await new RolloutPreparer(lab.Cluster, force: false).UpdateAsync(
+        PreparedRollout rollout = await new RolloutPreparer(lab.Cluster, force: false).PrepareUpdateAsync(
             workload,
             GivenOperation.Request(OperationKind.Update),
             new() { Image = image },
             Token
         );
         lab.Warnings.Clear();
-        Task check() => rollout.Checks.UnderLeaseAsync(rollout.Findings, Token);
+        Task check() => rollout.Checks.RunUnderLeaseAsync(rollout.Findings, Token);
         if (error is { } expected)
         {
             await FailsAsync(expected, check);

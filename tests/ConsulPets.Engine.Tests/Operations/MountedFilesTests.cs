@@ -60,7 +60,7 @@ public class MountedFilesTests
             new Version(1, 22)
         );
 
-        Assert.Equal(way, $"{change.Update.Way}");
+        Assert.Equal(way, $"{change.Update.Method}");
     }
 
     [Theory]
@@ -76,7 +76,7 @@ public class MountedFilesTests
         Assert.Equal(
             isUncertain,
             Files(Info.Replace(text, other, StringComparison.Ordinal), hasHistory)
-                .MapThatMayHaveChanged(Pod("old", "/consul/config"), "leave_on_terminate")
+                .FindEditedMap(Pod("old", "/consul/config"), "leave_on_terminate")
                 is not null
         );
 
@@ -108,7 +108,7 @@ public class MountedFilesTests
     }
 
     private static string Way(MountedFiles files) =>
-        $"{files.Compare(Pod("old", "/consul/config"), new(new ServerUpdate([])), false, null).Update.Way}";
+        $"{files.Compare(Pod("old", "/consul/config"), new(new ServerUpdate([])), false, null).Update.Method}";
 
     private static HelmRevision Revision(string checksum, string settings, DateTimeOffset? created) =>
         new(

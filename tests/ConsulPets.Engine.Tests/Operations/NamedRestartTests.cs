@@ -8,7 +8,7 @@ public class NamedRestartTests : FakeClusterTest
 {
     private static readonly OperationRequest Restart = GivenOperation.Request(OperationKind.Restart) with
     {
-        Pets = ["consul-1"],
+        NamedServers = ["consul-1"],
         NoWait = true,
     };
 
@@ -77,7 +77,7 @@ public class NamedRestartTests : FakeClusterTest
     [Fact]
     public async Task Leadership_is_transferred_before_a_restart_of_the_leader()
     {
-        await RunAsync(Restart with { Pets = ["consul-0"] });
+        await RunAsync(Restart with { NamedServers = ["consul-0"] });
         Assert.Equal(
             ["transfer-leader", "eviction"],
             Lab.Server.Writes.Select(static write => write.Path.Split('/')[^1])
@@ -224,9 +224,9 @@ public class NamedRestartTests : FakeClusterTest
         if (writes < 3)
         {
             await FailsAsync(ErrorId.OperationInProgress, () =>
-                RunAsync(Restart with { Run = "other", Pets = ["consul-2"] })
+                RunAsync(Restart with { RunId = "other", NamedServers = ["consul-2"] })
             );
-            await RunAsync(Restart with { Run = "later", NoWait = false });
+            await RunAsync(Restart with { RunId = "later", NoWait = false });
         }
 
         Assert.Single(Taken());

@@ -21,7 +21,7 @@ public class OperationHolderTests : FakeClusterTest
         Lab.Set.Consul.Change(static consul => consul.Leader = null);
         foreach (string run in (string[])["0123456789abcdef", "fedcba9876543210"])
         {
-            PreparedRollout attempt = rollout with { Operation = rollout.Operation with { Run = run } };
+            PreparedRollout attempt = rollout with { Operation = rollout.Operation with { RunId = run } };
             await FailsAsync(ErrorId.WaitTimedOut, () =>
                 new OperationRunner(Lab.Cluster).RunAsync(attempt, TimeSpan.Zero, Token)
             );

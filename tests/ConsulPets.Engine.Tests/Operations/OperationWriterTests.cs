@@ -28,7 +28,7 @@ public class OperationWriterTests : FakeClusterTest
         JsonObject patch = new OperationWriter(
             Lab.Cluster,
             new PreparedTemplate(JsonNode.Parse("""{"spec":{}}""")!.AsObject(), "abc", null)
-        ).Patch(
+        ).CreatePatch(
             new OperationStep(kind, "consul", "why") { Number = number, State = State },
             PetSetKind.StatefulSet,
             "17"
@@ -147,7 +147,7 @@ public class OperationWriterTests : FakeClusterTest
     [Fact]
     public void DaemonSet_gets_no_partition()
     {
-        JsonObject patch = new OperationWriter(Lab.Cluster).Patch(
+        JsonObject patch = new OperationWriter(Lab.Cluster).CreatePatch(
             new OperationStep(OperationStepKind.SetPartition, "consul", "why") { Number = 0, State = State },
             PetSetKind.DaemonSet,
             "17"
@@ -158,7 +158,7 @@ public class OperationWriterTests : FakeClusterTest
     [Fact]
     public void Release_only_removes_the_annotation()
     {
-        JsonObject patch = new OperationWriter(Lab.Cluster).Patch(
+        JsonObject patch = new OperationWriter(Lab.Cluster).CreatePatch(
             new OperationStep(OperationStepKind.ReleaseOperation, "consul", "why"),
             PetSetKind.StatefulSet,
             "17"

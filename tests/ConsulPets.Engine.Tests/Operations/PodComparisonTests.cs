@@ -17,7 +17,7 @@ public class PodComparisonTests
     [InlineData("Namespace\":false", "Namespace\":true", "its Pod sets 'hostPID' or 'shareProcessNamespace'")]
     [InlineData("/consul/data", "/other", "its data is not on a volume")]
     public void Pod_can_prevent_a_restart_in_place(string text, string other, string obstacle) =>
-        Assert.Equal(obstacle, PodComparison.RestartObstacle(JsonElement.Parse(Changed(text, other))));
+        Assert.Equal(obstacle, PodComparison.FindRestartObstacle(JsonElement.Parse(Changed(text, other))));
 
     [Theory]
     [InlineData("consul:1", "consul:2", "Restart")]
@@ -34,7 +34,7 @@ public class PodComparisonTests
     [InlineData("\"agent\"", "\"agent\",\"-ui\"", "NewPod")]
     [InlineData("\"emptyDir\"", "\"ephemeral\"", "NewPod")]
     public void Template_decides_the_way(string text, string other, string way) =>
-        Assert.Equal(way, $"{Compare(Template, Changed(text, other), null).Update.Way}");
+        Assert.Equal(way, $"{Compare(Template, Changed(text, other), null).Update.Method}");
 
     [Theory]
     [InlineData("2Gi", false)]
@@ -51,7 +51,7 @@ public class PodComparisonTests
             Changed("consul:1", "mirror/consul:2")
         );
 
-        Assert.Equal((UpdateMethod.Restart, "mirror/consul:2"), (change.Update.Way, change.Image));
+        Assert.Equal((UpdateMethod.Restart, "mirror/consul:2"), (change.Update.Method, change.Image));
     }
 
     [Fact]

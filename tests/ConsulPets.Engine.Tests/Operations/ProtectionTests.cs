@@ -33,6 +33,6 @@ public class ProtectionTests
             3: 0200000A:2135 0800000A:C003 01 00000000:00000000
             0: 0000000000000000FFFF00000200000A:2134 0000000000000000FFFF00000900000A:C004 06 00000000:00000000
             """;
-        Assert.Equal(["10.0.0.7", "10.0.0.9"], PlainClientReader.Callers(Table, "10.0.0.2"));
+        Assert.Equal(["10.0.0.7", "10.0.0.9"], UnsecuredClientReader.ParseClientAddresses(Table, "10.0.0.2"));
     }
 }

@@ -11,7 +11,7 @@ public class ReturnReaderTests : FakeClusterTest
 
     private static readonly OperationRequest Restart = GivenOperation.Request(OperationKind.Restart) with
     {
-        Pets = ["consul-1"],
+        NamedServers = ["consul-1"],
         NoWait = true,
     };
 

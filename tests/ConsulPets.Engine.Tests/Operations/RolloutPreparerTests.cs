@@ -106,8 +106,8 @@ public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping(
         return (
             await (
                 kind == OperationKind.Undo
-                    ? preparer.UndoAsync(workload, request, 1, Token)
-                    : preparer.UpdateAsync(workload, request, change, Token)
+                    ? preparer.PrepareUndoAsync(workload, request, 1, Token)
+                    : preparer.PrepareUpdateAsync(workload, request, change, Token)
             )
         )
             .Change

@@ -49,7 +49,7 @@ public sealed class ColdStartTests
         },
         ["refuses the present settings"] = Sound with
         {
-            Trial = Sound.Trial! with { Consul = new("1.22.7") { Complaint = "failed to parse a.json" } },
+            Trial = Sound.Trial! with { Consul = new("1.22.7") { ValidationError = "failed to parse a.json" } },
         },
         ["cannot use the image"] = Sound with
         {
@@ -188,7 +188,7 @@ public sealed class ColdStartTests
         ConsulPetSetCheck check = Check(
             Sound with
             {
-                Trial = Sound.Trial! with { Consul = new("1.22.7") { Complaint = "datacenter cannot be empty" } },
+                Trial = Sound.Trial! with { Consul = new("1.22.7") { ValidationError = "datacenter cannot be empty" } },
             }
         );
 

@@ -172,8 +172,10 @@ public sealed class RecordedCauseTests
     {
         PetSetObservation set = Diagnose(Read(recording)).Look;
 
-        Assert.Equal(warns, ServerRestart.Warning(Given.Request(kind), set.Workload, set.Cause) is not null);
-        Assert.Null(ServerRestart.Warning(Given.Request(kind) with { Pets = ["consul-9"] }, set.Workload, set.Cause));
+        Assert.Equal(warns, ServerRestart.FindWarning(Given.Request(kind), set.Workload, set.Cause) is not null);
+        Assert.Null(
+            ServerRestart.FindWarning(Given.Request(kind) with { NamedServers = ["consul-9"] }, set.Workload, set.Cause)
+        );
     }
 
     [Fact]
@@ -195,7 +197,7 @@ public sealed class RecordedCauseTests
         Assert.Equal(["Voter", "Leader", "None"], set.ToPets().Select(static pet => pet.RaftRole));
         Assert.DoesNotContain(
             OperationPreview
-                .Of(new() { Kind = OperationKind.Reset, Pets = ["consul-2"] }, Given.Observation(set))
+                .CreatePlan(new() { Kind = OperationKind.Reset, NamedServers = ["consul-2"] }, Given.Observation(set))
                 .Steps,
             static step => step.Action.Contains("leadership", StringComparison.Ordinal)
         );

@@ -60,13 +60,13 @@ public class SpecificationTests
     [InlineData(0, true, ErrorId.ReplicasInvalid)]
     [InlineData(-1, true, ErrorId.ReplicasInvalid)]
     public void An_even_size_requires_Force(int replicas, bool force, ErrorId? refusal) =>
-        Assert.Equal(refusal, SizeRules.ReplicasRefusal(replicas, force)?.ErrorId);
+        Assert.Equal(refusal, SizeRules.CheckReplicas(replicas, force)?.ErrorId);
 
     [Fact]
     public void The_refusal_of_an_even_size_contains_the_numbers() =>
         Assert.Equal(
             "4 servers tolerate the same number of failures as 3 servers.",
-            SizeRules.ReplicasRefusal(4, false)?.Message
+            SizeRules.CheckReplicas(4, false)?.Message
         );
 
     [Theory]

@@ -82,7 +82,7 @@ internal static class Given
     public static ObservedServerHealth Health(string name, bool healthy = true, bool voter = true) =>
         new(Id(name), healthy, voter, Now.AddMinutes(-30));
 
-    public static OperationRequest Request(OperationKind kind) => new() { Kind = kind, Run = "run" };
+    public static OperationRequest Request(OperationKind kind) => new() { Kind = kind, RunId = "run" };
 
     public static OperationState State(
         OperationKind kind,

@@ -50,5 +50,11 @@ public class AdoptionTests
     }
 
     private static (string? Image, RolloutFinding Finding) Adopt(string? recorded, string volumes, string? specified) =>
-        StoppedData.Adoption("consul", recorded, DataVersions.Parse(volumes.Split('|')), specified, force: false);
+        StoppedData.ChooseImageForVolumes(
+            "consul",
+            recorded,
+            DataVersions.Parse(volumes.Split('|')),
+            specified,
+            force: false
+        );
 }

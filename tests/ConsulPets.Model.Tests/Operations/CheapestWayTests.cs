@@ -34,12 +34,15 @@ public class CheapestWayTests
     public void Each_difference_has_a_way(string group, string name, string? version, string way) =>
         Assert.Equal(
             way,
-            $"{CheapestWay.For(new(new(group, name), "a", "b"), version is null ? null : Version.Parse(version)).Way}"
+            $"{UpdateMethods.GetRequirement(new(new(group, name), "a", "b"), version is null ? null : Version.Parse(version)).Method}"
         );
 
     [Fact]
     public void Removed_limit_needs_a_new_Pod() =>
-        Assert.Equal(UpdateMethod.NewPod, CheapestWay.For(new(new("resources", "limits.cpu"), "1", null), null).Way);
+        Assert.Equal(
+            UpdateMethod.NewPod,
+            UpdateMethods.GetRequirement(new(new("resources", "limits.cpu"), "1", null), null).Method
+        );
 
     [Theory]
     [InlineData("autopilot.max_trailing_logs", "Set-ConsulAutopilot consul")]
@@ -50,7 +53,10 @@ public class CheapestWayTests
         Assert.Contains(
             command,
             Assert.Single(
-                CheapestWay.Limits(Given.Healthy().Workload, [new(new(SetupKey.Configuration, setting), "a", "b")])
+                UpdateMethods.DescribeIneffectiveSettings(
+                    Given.Healthy().Workload,
+                    [new(new(SetupKey.Configuration, setting), "a", "b")]
+                )
             ),
             StringComparison.Ordinal
         );
@@ -66,7 +72,10 @@ public class CheapestWayTests
             Pods = [.. set.Pods.Select(static pod => pod with { Ready = false })],
         };
 
-        ConsulPetPlan plan = OperationPreview.Of(Update, Seen(set, ServerUpdate.Of(UpdateMethod.Reload, "it can")));
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
+            Update,
+            Seen(set, ServerUpdate.Create(UpdateMethod.Reload, "it can"))
+        );
 
         Assert.Null(plan.Refusal);
         Assert.Equal(
@@ -88,11 +97,14 @@ public class CheapestWayTests
     [InlineData(true, ErrorId.QuorumWouldBeLost)]
     public void Only_a_lower_memory_limit_needs_a_spare_voter(bool limitsMemory, ErrorId? refusal)
     {
-        ServerUpdate resize = ServerUpdate.Of(UpdateMethod.Resources, "it can") with { LimitsMemory = limitsMemory };
+        ServerUpdate resize = ServerUpdate.Create(UpdateMethod.Resources, "it can") with
+        {
+            LimitsMemory = limitsMemory,
+        };
 
         Assert.Equal(
             refusal,
-            OperationPreview.Of(Update, Seen(Given.Healthy().Unhealthy("consul-0"), resize)).Refusal?.ErrorId
+            OperationPreview.CreatePlan(Update, Seen(Given.Healthy().Unhealthy("consul-0"), resize)).Refusal?.ErrorId
         );
     }
 
@@ -101,7 +113,7 @@ public class CheapestWayTests
     [InlineData(false, "consul-1")]
     public void Change_does_not_spread_if_it_has_harmed_a_server(bool wasHealthy, string? next)
     {
-        var change = new InPlaceChange(Update.Run, Update.Run, [UpdateMethod.Reload])
+        var change = new InPlaceChange(Update.RunId, Update.RunId, [UpdateMethod.Reload])
         {
             IsComplete = true,
             WasHealthy = wasHealthy,
@@ -196,7 +208,7 @@ public class CheapestWayTests
     [Fact]
     public void Change_does_not_spread_if_the_leader_is_lost_after_it()
     {
-        var change = new InPlaceChange(Update.Run, Update.Run, [UpdateMethod.Reload])
+        var change = new InPlaceChange(Update.RunId, Update.RunId, [UpdateMethod.Reload])
         {
             IsComplete = true,
             WasHealthy = true,
@@ -236,8 +248,8 @@ public class CheapestWayTests
     public void Server_that_hangs_in_its_shutdown_gets_a_new_Pod(OperationKind kind, string? template)
     {
         OperationRequest request = Update with { Kind = kind, TemplateHash = template };
-        PetSetObservation set = Hanging(request.Run);
-        OperationObservation observation = Seen(set, ServerUpdate.Of(UpdateMethod.Restart, "it must")) with
+        PetSetObservation set = Hanging(request.RunId);
+        OperationObservation observation = Seen(set, ServerUpdate.Create(UpdateMethod.Restart, "it must")) with
         {
             TemplateHash = "template-2",
         };
@@ -282,7 +294,7 @@ public class CheapestWayTests
                         State = observation.State! with { OriginalSettings = new(Partition: 99) },
                     }
                 )
-                .LeavesWork
+                .HasWorkLeft
         );
     }
 
@@ -291,13 +303,13 @@ public class CheapestWayTests
     {
         OperationObservation observation = Seen(
             Given.Healthy(2),
-            ServerUpdate.Of(UpdateMethod.Resources, "it can") with
+            ServerUpdate.Create(UpdateMethod.Resources, "it can") with
             {
                 LimitsMemory = true,
             }
         );
 
-        ConsulPetPlan plan = OperationPreview.Of(Update, observation with { LeavesOnTerminate = true });
+        ConsulPetPlan plan = OperationPreview.CreatePlan(Update, observation with { LeavesOnTerminate = true });
 
         Assert.NotEmpty(plan.UpdateMethods);
         Assert.All(plan.UpdateMethods, static way => Assert.Contains("with a new Pod", way, StringComparison.Ordinal));
@@ -333,7 +345,7 @@ public class CheapestWayTests
 
     private static OperationObservation Started(PetSetObservation set)
     {
-        OperationObservation observation = Seen(set, ServerUpdate.Of(UpdateMethod.Reload, "it can")) with
+        OperationObservation observation = Seen(set, ServerUpdate.Create(UpdateMethod.Reload, "it can")) with
         {
             TemplateHash = "template-2",
         };

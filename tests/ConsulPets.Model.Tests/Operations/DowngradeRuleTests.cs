@@ -20,13 +20,13 @@ public class DowngradeRuleTests
     public void An_update_to_an_older_version_is_refused(string current, string requested, bool isRefused) =>
         Assert.Equal(
             isRefused ? ErrorId.ConsulDowngrade : (ErrorId?)null,
-            DowngradeRule.Refusal("consul", [current], requested)?.ErrorId
+            DowngradeRule.Check("consul", [current], requested)?.ErrorId
         );
 
     [Fact]
     public void The_newest_version_counts_during_an_update() =>
         Assert.NotNull(
-            DowngradeRule.Refusal("consul", ["consul:1.21.4", "consul:1.22.0", "consul:latest"], "consul:1.21.4")
+            DowngradeRule.Check("consul", ["consul:1.21.4", "consul:1.22.0", "consul:latest"], "consul:1.21.4")
         );
 
     [Theory]
@@ -42,7 +42,7 @@ public class DowngradeRuleTests
         Assert.Equal(
             refusal,
             DowngradeRule
-                .Refusal(
+                .Check(
                     Observing.Given.StatefulSet() with
                     {
                         Image = "hashicorp/consul:1.21.4",
@@ -50,7 +50,7 @@ public class DowngradeRuleTests
                     [],
                     image,
                     reported,
-                    isNamed: true
+                    isImageSpecified: true
                 )
                 ?.ErrorId
         );

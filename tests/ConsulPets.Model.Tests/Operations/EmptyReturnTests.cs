@@ -27,7 +27,10 @@ public class EmptyReturnTests
             Claims = [.. after.Claims.Select(volumeClaim => volumeClaim with { Uid = volumeClaim.Uid + claim })],
         };
 
-        Assert.Equal(expected, After(Restart with { Pets = named is null ? null : [named] }, Given.Healthy(), after));
+        Assert.Equal(
+            expected,
+            After(Restart with { NamedServers = named is null ? null : [named] }, Given.Healthy(), after)
+        );
     }
 
     [Theory]
@@ -57,7 +60,7 @@ public class EmptyReturnTests
     [InlineData(0, null)]
     public void Only_server_with_a_shorter_log_fails_the_restart_also_with_Force(int index, ErrorId? expected)
     {
-        OperationRequest forced = Restart with { Waivers = Waivers.Of(Restart, force: true) };
+        OperationRequest forced = Restart with { Waivers = Waivers.Create(Restart, force: true) };
 
         Assert.Equal(
             expected,
@@ -139,9 +142,13 @@ public class EmptyReturnTests
     {
         PetSetObservation set = Given.Healthy().Pod("consul-2", pod => pod with { Revision = "canary" });
         string template = Given.Observation(set).Shape.TemplateHash;
-        OperationRequest undo = Given.Request(OperationKind.Undo) with { TemplateHash = template, EmptiedBy = "init" };
+        OperationRequest undo = Given.Request(OperationKind.Undo) with
+        {
+            TemplateHash = template,
+            WipingContainer = "init",
+        };
 
-        Assert.Empty(EmptyReturn.EmptiedServers(Started(undo, set, set)));
+        Assert.Empty(WipedVolumeGate.FindWipedServers(Started(undo, set, set)));
     }
 
     [Theory]
@@ -149,15 +156,15 @@ public class EmptyReturnTests
     [InlineData(null, false)]
     public void Forced_restart_warns_about_an_empty_server_only_if_it_has_a_volume(string? claim, bool warns)
     {
-        OperationRequest forced = Restart with { Waivers = Waivers.Of(Restart, force: true) };
+        OperationRequest forced = Restart with { Waivers = Waivers.Create(Restart, force: true) };
         PetSetObservation before = Given.Healthy().Pod("consul-2", pod => pod with { DataClaim = claim });
         PetSetObservation after = before.Pod("consul-2", pod => pod with { Uid = "next", AgentNodeId = "other" });
         OperationView last = Started(forced, before, after);
 
-        Assert.Equal(warns, EmptyReturn.Warning(new(forced, Given.Observation(before)), last) is not null);
+        Assert.Equal(warns, WipedVolumeGate.FindWarning(new(forced, Given.Observation(before)), last) is not null);
 
         PetSetObservation restartedEarlier = before.Pod("consul-2", pod => pod with { Uid = "next" });
-        Assert.Null(EmptyReturn.Warning(Started(forced, before, restartedEarlier), last));
+        Assert.Null(WipedVolumeGate.FindWarning(Started(forced, before, restartedEarlier), last));
     }
 
     private static OperationView Started(OperationRequest request, PetSetObservation before, PetSetObservation after)

@@ -18,7 +18,7 @@ public class GossipRejoinTests
         PetSetObservation set = Given.Healthy().Unhealthy("consul-2");
         var observation = Given.Observation(change(set)) with
         {
-            Earlier = before(set) with { ObservedAt = set.ObservedAt.AddSeconds(-secondsApart) },
+            EarlierSet = before(set) with { ObservedAt = set.ObservedAt.AddSeconds(-secondsApart) },
         };
         return observation with
         {
@@ -44,7 +44,7 @@ public class GossipRejoinTests
         OperationObservation calm = Waiting(_ => set, _ => set, 3) with { State = null };
         foreach (OperationKind kind in (OperationKind[])[OperationKind.Restart, OperationKind.Reset])
         {
-            OperationRequest named = Restart with { Kind = kind, Pets = ["consul-2"] };
+            OperationRequest named = Restart with { Kind = kind, NamedServers = ["consul-2"] };
             Assert.Equal(ErrorId.ServersNotConnected, OperationPlanner.Decide(named, calm).Refusal?.ErrorId);
             Assert.Null(OperationPlanner.Decide(named with { Waivers = new() { Limits = true } }, calm).Refusal);
         }
@@ -73,9 +73,9 @@ public class GossipRejoinTests
                 InitialClaims = ["gone"],
             },
         };
-        OperationRequest reset = Restart with { Kind = OperationKind.Reset, Pets = ["consul-2"] };
+        OperationRequest reset = Restart with { Kind = OperationKind.Reset, NamedServers = ["consul-2"] };
         Assert.Equal(OperationStepKind.JoinGossip, OperationPlanner.Decide(reset, observation).Step?.Kind);
-        OperationStep step = OperationPlanner.Decide(reset with { Run = "the next one" }, observation).Step!;
+        OperationStep step = OperationPlanner.Decide(reset with { RunId = "the next one" }, observation).Step!;
         Assert.Equal(["claim-data-consul-2"], step.State!.InitialClaims);
     }
 
@@ -120,6 +120,6 @@ public class GossipRejoinTests
         OperationDecision decision = OperationPlanner.Decide(Restart, observation);
         Assert.Equal(joins ? OperationStepKind.JoinGossip : null, decision.Step?.Kind);
         Assert.Equal(joins ? "consul-2" : null, decision.Step?.Target);
-        Assert.Equal(joins ? OperationDecisionKind.Step : OperationDecisionKind.Hold, decision.Kind);
+        Assert.Equal(joins ? OperationDecisionKind.Step : OperationDecisionKind.Wait, decision.Kind);
     }
 }

@@ -31,7 +31,7 @@ public class HarmedServerTests
         string[] servers = Run(
             Update with
             {
-                Run = "third",
+                RunId = "third",
                 TemplateHash = template,
                 UnhealthyFirst = unhealthyFirst,
             },
@@ -45,10 +45,10 @@ public class HarmedServerTests
     [Fact]
     public void Change_does_not_pass_the_server_from_which_version_0_6_was_taking_it_back()
     {
-        (OperationObservation observation, string server) = HalfTakenBack(isDaemonSet: false, $"{Update.Run}-back");
+        (OperationObservation observation, string server) = HalfTakenBack(isDaemonSet: false, $"{Update.RunId}-back");
         observation = observation with { State = observation.State! with { HarmedServers = [], Turns = [] } };
 
-        Assert.Equal([server], Run(Update with { Run = "third" }, ref observation, 3));
+        Assert.Equal([server], Run(Update with { RunId = "third" }, ref observation, 3));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public class HarmedServerTests
             Set = set with { Pods = [.. set.Pods, stuck] },
         };
 
-        ConsulPetPlan plan = OperationPreview.Of(
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
             Update with
             {
                 Kind = OperationKind.Undo,
@@ -88,15 +88,15 @@ public class HarmedServerTests
         {
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
-                static _ => ServerUpdate.Of(UpdateMethod.Reload, "it can")
+                static _ => ServerUpdate.Create(UpdateMethod.Reload, "it can")
             ),
         };
         string server = Run(Update, ref observation, 1).Single();
         observation = observation with { Set = observation.Set.Unhealthy(server) };
         Run(
-            new TakeBack(server, "old", string.Empty).Request() with
+            new AutomaticRollback(server, "old", string.Empty).CreateRequest() with
             {
-                Run = run,
+                RunId = run,
                 TemplateHash = "previous",
             },
             ref observation,
@@ -119,7 +119,7 @@ public class HarmedServerTests
         List<string> servers = [];
         for (
             int count = 0;
-            count < 20 && servers.Count < most && OperationPlanner.Decide(request, set.Now).Step is { } step;
+            count < 20 && servers.Count < most && OperationPlanner.Decide(request, set.Current).Step is { } step;
             count++
         )
         {
@@ -127,7 +127,7 @@ public class HarmedServerTests
             servers.AddRange(step.Kind == OperationStepKind.UpdateRunning ? [step.Target] : []);
         }
 
-        observation = set.Now;
+        observation = set.Current;
         return [.. servers];
     }
 }

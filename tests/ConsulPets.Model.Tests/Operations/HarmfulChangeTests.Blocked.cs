@@ -18,7 +18,9 @@ public partial class HarmfulChangeTests
         Assert.All([afterReload, replaced], static observation =>
             Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(Update, observation).Refusal?.ErrorId)
         );
-        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, afterReload).Step);
+        Assert.NotNull(
+            OperationPlanner.Decide(Update with { Waivers = new() { HarmfulChanges = true } }, afterReload).Step
+        );
     }
 
     [Theory]

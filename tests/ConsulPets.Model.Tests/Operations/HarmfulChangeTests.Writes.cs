@@ -24,7 +24,9 @@ public partial class HarmfulChangeTests
         OperationObservation observation = WithTrials(Recorded(Trial(Enum.Parse<WriteResult>(before))), now, Working);
 
         Assert.Equal(expected, $"{OperationPlanner.Decide(Update, observation).Kind}");
-        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, observation).Step);
+        Assert.NotNull(
+            OperationPlanner.Decide(Update with { Waivers = new() { HarmfulChanges = true } }, observation).Step
+        );
     }
 
     [Fact]
@@ -49,7 +51,7 @@ public partial class HarmfulChangeTests
 
         Assert.Equal(
             "consul-2",
-            OperationPlanner.Decide(Update, observation with { State = recorded }).TakeBack?.Server
+            OperationPlanner.Decide(Update, observation with { State = recorded }).Rollback?.Server
         );
     }
 
@@ -76,7 +78,7 @@ public partial class HarmfulChangeTests
         var view = new OperationView(Update, observation);
         return observation with
         {
-            State = observation.State! with { WritableEndpoints = WriteGate.Record(view, view.Pets) },
+            State = observation.State! with { WritableEndpoints = WriteGate.GetBaseline(view, view.Pods) },
         };
     }
 
@@ -87,7 +89,7 @@ public partial class HarmfulChangeTests
     ) =>
         observation with
         {
-            WriteTrials = observation.Set.Pods.ToDictionary(
+            WriteProbes = observation.Set.Pods.ToDictionary(
                 static pod => pod.Uid,
                 pod => pod.Name == "consul-2" ? changed : others
             ),

@@ -42,11 +42,11 @@ public partial class HarmfulChangeTests
 
         OperationDecision decision = OperationPlanner.Decide(request, observation);
 
-        Assert.Equal(way is null ? "consul-2" : null, decision.TakeBack?.Server);
+        Assert.Equal(way is null ? "consul-2" : null, decision.Rollback?.Server);
         Assert.Equal(way is null, decision.Refusal?.Message.Contains("It says no.", StringComparison.Ordinal) == true);
         Assert.Equal(
             way ?? "Reload",
-            $"{new OperationView(request, observation).UpdateOf(observation.Set.Pods[2])!.Way}"
+            $"{new OperationView(request, observation).FindUpdate(observation.Set.Pods[2])!.Method}"
         );
     }
 
@@ -65,7 +65,7 @@ public partial class HarmfulChangeTests
         );
 
         Assert.Equal(expected, $"{decision.Kind}");
-        Assert.Equal(expected != "Step", decision.TakeBack is not null);
+        Assert.Equal(expected != "Step", decision.Rollback is not null);
     }
 
     [Fact]
@@ -73,7 +73,9 @@ public partial class HarmfulChangeTests
     {
         OperationObservation observation = Reloaded(Throttled);
 
-        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, observation).Step);
+        Assert.NotNull(
+            OperationPlanner.Decide(Update with { Waivers = new() { HarmfulChanges = true } }, observation).Step
+        );
         Assert.NotNull(
             OperationPlanner
                 .Decide(
@@ -126,7 +128,7 @@ public partial class HarmfulChangeTests
             observation
         );
 
-        Assert.Null(decision.TakeBack);
+        Assert.Null(decision.Rollback);
         Assert.Contains(cure, decision.Refusal!.RecommendedAction, StringComparison.Ordinal);
     }
 
@@ -151,7 +153,7 @@ public partial class HarmfulChangeTests
             LastInPlaceChange = pod.LastInPlaceChange! with
             {
                 LimitsMemory = true,
-                Run = isSameOperation ? Update.Run : "earlier",
+                Run = isSameOperation ? Update.RunId : "earlier",
             },
             ResourcesChanged = now.AddSeconds(-20),
             Containers =
@@ -177,12 +179,12 @@ public partial class HarmfulChangeTests
 
         Assert.Equal(
             (ErrorId.MemoryLimitTooLow, isSameOperation ? "consul-2" : null),
-            (decision.Refusal?.ErrorId, decision.TakeBack?.Server)
+            (decision.Refusal?.ErrorId, decision.Rollback?.Server)
         );
     }
 
     [Theory]
-    [InlineData(0, OperationDecisionKind.Hold)]
+    [InlineData(0, OperationDecisionKind.Wait)]
     [InlineData(5, OperationDecisionKind.Step)]
     internal void Slow_server_is_asked_a_second_time_before_its_change(int seconds, OperationDecisionKind expected)
     {
@@ -203,13 +205,13 @@ public partial class HarmfulChangeTests
         Assert.Null(
             OperationPlanner
                 .Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), UpdateMethod.Resources))
-                .TakeBack
+                .Rollback
         );
 
     [Fact]
     public void Repeated_step_waits_for_its_effect_as_the_first_attempt_would_have()
     {
-        var begun = new InPlaceChange(Update.Run, Update.Run, [UpdateMethod.Resources]) { LimitsMemory = true };
+        var begun = new InPlaceChange(Update.RunId, Update.RunId, [UpdateMethod.Resources]) { LimitsMemory = true };
         PetSetObservation set = Given.Healthy(1).Outdated("consul-0");
 
         OperationStep? step = OperationPlanner
@@ -221,8 +223,11 @@ public partial class HarmfulChangeTests
 
         Assert.Equal((true, TimeSpan.FromSeconds(10)), (step?.Change?.LimitsMemory, step?.Delay));
         Assert.Equal(
-            CheapestWay.Later,
-            new ServerUpdate([]).After(begun with { Methods = [UpdateMethod.Reload] }).Needs[0].Delay
+            UpdateMethods.ReloadDelay,
+            new ServerUpdate([])
+                .WithInterruptedChange(begun with { Methods = [UpdateMethod.Reload] })
+                .Requirements[0]
+                .Delay
         );
     }
 
@@ -257,11 +262,11 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Restart_by_name_does_not_succeed_if_its_last_server_no_longer_serves()
     {
-        OperationRequest restart = new() { Kind = OperationKind.Restart, Pets = ["consul-2"] };
+        OperationRequest restart = new() { Kind = OperationKind.Restart, NamedServers = ["consul-2"] };
         OperationObservation observation = Started(Given.Healthy(), request: restart);
         observation = observation with
         {
-            State = observation.State! with { NamedServers = restart.Pets },
+            State = observation.State! with { NamedServers = restart.NamedServers },
             Reads = new Dictionary<string, ObservedReads>(observation.Reads!)
             {
                 [observation.Set.Pods[2].Uid] = Throttled,
@@ -274,7 +279,7 @@ public partial class HarmfulChangeTests
     [Fact]
     public void One_of_two_servers_returns_to_its_lower_memory_limit_without_a_restart()
     {
-        OperationRequest undo = new TakeBack("consul-1", "old", string.Empty).Request() with
+        OperationRequest undo = new AutomaticRollback("consul-1", "old", string.Empty).CreateRequest() with
         {
             TemplateHash = "template-2",
         };
@@ -298,7 +303,7 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Only_server_does_not_stop_to_take_a_change_back()
     {
-        OperationRequest undo = new TakeBack("consul-0", "old", string.Empty).Request() with
+        OperationRequest undo = new AutomaticRollback("consul-0", "old", string.Empty).CreateRequest() with
         {
             TemplateHash = "template-2",
         };
@@ -318,7 +323,7 @@ public partial class HarmfulChangeTests
             .Healthy()
             .Unhealthy("consul-2")
             .Workload(static workload => workload with { Partition = 2 });
-        var signal = new InPlaceRestart(Update.Run, set.ObservedAt.AddMinutes(-2), "first", null, 0);
+        var signal = new InPlaceRestart(Update.RunId, set.ObservedAt.AddMinutes(-2), "first", null, 0);
         set = set with
         {
             Pods =
@@ -352,7 +357,7 @@ public partial class HarmfulChangeTests
             heap is { } used ? [new("consul-0", used * Mi, 10 * used * Mi)] : []
         );
 
-        Assert.Equal((isRefused, isAmple), (lower.Refusal(Given.Healthy().Workload) is not null, lower.IsAmple));
+        Assert.Equal((isRefused, isAmple), (lower.Check(Given.Healthy().Workload) is not null, lower.IsAmple));
     }
 
     [Theory]
@@ -377,9 +382,12 @@ public partial class HarmfulChangeTests
 
         Assert.Equal(
             (isRefused, connects),
-            (RolloutRules.SlowHarm(Given.Healthy().Workload, change) is not null, ServingGate.LimitsConnections(change))
+            (
+                RolloutRules.CheckZeroRpcRate(Given.Healthy().Workload, change) is not null,
+                ServingGate.LimitsConnections(change)
+            )
         );
-        Assert.Null(RolloutRules.SlowHarm(Given.Healthy().Workload with { Image = "consul:1.8.7" }, change));
+        Assert.Null(RolloutRules.CheckZeroRpcRate(Given.Healthy().Workload with { Image = "consul:1.8.7" }, change));
 
         ServerSetup Setup(string? value) =>
             new(
@@ -406,7 +414,7 @@ public partial class HarmfulChangeTests
     {
         var license = new ObservedLicense(Given.Now.AddDays(-10), Day(terminates)) { Secret = secret };
 
-        RolloutFinding finding = license.Finding(Given.Healthy().Workload, Given.Now, Day(built));
+        RolloutFinding finding = license.Check(Given.Healthy().Workload, Given.Now, Day(built));
 
         Assert.Equal((error, warnings), (finding.Refusal?.ErrorId, finding.Warnings.Count));
 
@@ -432,7 +440,7 @@ public partial class HarmfulChangeTests
             .Healthy()
             .Outdated("consul-0", "consul-1")
             .Workload(static workload => workload with { Partition = 2 });
-        var change = new InPlaceChange(Update.Run, Update.Run, [way])
+        var change = new InPlaceChange(Update.RunId, Update.RunId, [way])
         {
             IsComplete = true,
             WasHealthy = true,
@@ -463,7 +471,7 @@ public partial class HarmfulChangeTests
         ) with
         {
             TemplateHash = "template-2",
-            Updates = set.Pods.ToDictionary(static pod => pod.Uid, _ => ServerUpdate.Of(way, "it can")),
+            Updates = set.Pods.ToDictionary(static pod => pod.Uid, _ => ServerUpdate.Create(way, "it can")),
             Reads = set.Pods.ToDictionary(
                 static pod => pod.Uid,
                 static pod => new ObservedReads(pod.Running ? ReadResult.Answered : ReadResult.Silent)

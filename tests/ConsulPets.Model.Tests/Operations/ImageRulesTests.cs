@@ -21,7 +21,7 @@ public class ImageRulesTests
     [InlineData("nginx:1.9", null)]
     [InlineData("vault:1.15", null)]
     public void Image_that_was_probably_meant_has_the_repository_of_the_servers(string typed, string? meant) =>
-        Assert.Equal(meant, ImageRules.Meant(typed, [Current]));
+        Assert.Equal(meant, ImageRules.SuggestImage(typed, [Current]));
 
     [Theory]
     [InlineData("acme/discovery:7", "1.22.0", true, null)]
@@ -38,7 +38,7 @@ public class ImageRulesTests
         Assert.Equal(
             refusal,
             ImageRules
-                .Refusal(
+                .CheckImage(
                     Given.StatefulSet(),
                     ["hashicorp/consul:1.21.4"],
                     image,
@@ -51,7 +51,7 @@ public class ImageRulesTests
     public void Refusal_of_an_image_that_another_tool_has_written_recommends_the_previous_one()
     {
         ObservedWorkload edited = Given.StatefulSet() with { Image = "nginx" };
-        PlanRefusal refusal = ImageRules.Refusal(
+        PlanRefusal refusal = ImageRules.CheckImage(
             edited,
             [Current],
             "nginx",
@@ -63,7 +63,7 @@ public class ImageRulesTests
     [Fact]
     public void Refusal_of_a_misspelled_image_recommends_the_right_one()
     {
-        PlanRefusal refusal = ImageRules.Refusal(
+        PlanRefusal refusal = ImageRules.CheckImage(
             Given.StatefulSet(),
             [Current],
             "consl:1.22.0",

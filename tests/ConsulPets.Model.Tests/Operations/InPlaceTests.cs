@@ -35,7 +35,9 @@ public class InPlaceTests
                 "change the image inside consul-0",
                 "turn CleanupDeadServers on for consul",
             ],
-            OperationPreview.Of(Update, Observation(set)).Steps.Select(static step => $"{step.Action} {step.Target}")
+            OperationPreview
+                .CreatePlan(Update, Observation(set))
+                .Steps.Select(static step => $"{step.Action} {step.Target}")
         );
     }
 
@@ -48,7 +50,7 @@ public class InPlaceTests
         ConsulPetStep[] steps =
         [
             .. OperationPreview
-                .Of(Update, Observation(Given.Healthy(size)) with { CanTransferLeadership = false })
+                .CreatePlan(Update, Observation(Given.Healthy(size)) with { CanTransferLeadership = false })
                 .Steps.Where(static step => step.Action == "replace"),
         ];
         Assert.Equal(replaced, steps.Length);
@@ -79,7 +81,7 @@ public class InPlaceTests
                     LastInPlaceRestart = new("run", Given.Now.AddSeconds(-3), "first", "old", 0),
                 }
             );
-        var view = new OperationView(Update, Observation(set) with { Following = follows ? Names : [] });
+        var view = new OperationView(Update, Observation(set) with { CaughtUpServers = follows ? Names : [] });
         Assert.Equal(
             isBack ? null : OperationGate.InPlace,
             OperationGates.Check(view, ServerChange.Continue)?.ToDecision(view).Gate
@@ -109,9 +111,12 @@ public class InPlaceTests
                 },
             ],
         };
-        Assert.Equal(follows, InPlaceReturn.Following(set, set).Contains("consul-2"));
+        Assert.Equal(follows, InPlaceRestartGate.FindCaughtUpServers(set, set).Contains("consul-2"));
         Assert.Empty(
-            InPlaceReturn.Following(set, set.Pod("consul-2", static pod => pod with { ContainerId = "crashed again" }))
+            InPlaceRestartGate.FindCaughtUpServers(
+                set,
+                set.Pod("consul-2", static pod => pod with { ContainerId = "crashed again" })
+            )
         );
     }
 
@@ -123,8 +128,8 @@ public class InPlaceTests
             new("1.22.0"),
             new(null, "exec format error")
         );
-        Assert.Equal(wrong, ImageRules.Worst([full, good, wrong]));
-        Assert.Equal(good, ImageRules.Worst([full, good]));
+        Assert.Equal(wrong, ImageRules.GetWorstResult([full, good, wrong]));
+        Assert.Equal(good, ImageRules.GetWorstResult([full, good]));
     }
 
     [Fact]
@@ -133,14 +138,14 @@ public class InPlaceTests
         OperationObservation observation = AfterFirstServer();
         Assert.Equal(
             OperationStepKind.ResumeCleanup,
-            OperationPlanner.Cancellation(Update, observation with { Autopilot = new(2, TimeSpan.Zero) })?.Kind
+            OperationPlanner.FindCancellationStep(Update, observation with { Autopilot = new(2, TimeSpan.Zero) })?.Kind
         );
-        Assert.Equal(2, OperationPlanner.Cancellation(Update, observation)?.State?.WrittenShape.Partition);
+        Assert.Equal(2, OperationPlanner.FindCancellationStep(Update, observation)?.State?.WrittenShape.Partition);
 
         observation = observation with { CountedAsUpdated = 0 };
-        OperationState returned = OperationPlanner.Cancellation(Update, observation)!.State!;
+        OperationState returned = OperationPlanner.FindCancellationStep(Update, observation)!.State!;
         Assert.False(returned.OriginalSettings.CleanupDeadServers);
-        Assert.Null(OperationPlanner.Cancellation(Update, observation with { State = returned }));
+        Assert.Null(OperationPlanner.FindCancellationStep(Update, observation with { State = returned }));
     }
 
     [Fact]
@@ -170,9 +175,9 @@ public class InPlaceTests
             Restarts = 1,
             LastExit = new(1, TimeSpan.FromSeconds(65)),
         };
-        Assert.True(StoppedVolumes.AreRefused(pod));
+        Assert.True(StoppedVolumes.IsRefusingOldData(pod));
         Assert.False(
-            StoppedVolumes.AreRefused(pod with { LastInPlaceRestart = new("run", Given.Now, "first", null, 0) })
+            StoppedVolumes.IsRefusingOldData(pod with { LastInPlaceRestart = new("run", Given.Now, "first", null, 0) })
         );
     }
 
@@ -189,7 +194,11 @@ public class InPlaceTests
                     LastInPlaceRestart = new("run", Given.Now, "first", null, 0),
                 }
             );
-        OperationObservation observation = Observation(set) with { TemplateHash = "template-2", Following = Names };
+        OperationObservation observation = Observation(set) with
+        {
+            TemplateHash = "template-2",
+            CaughtUpServers = Names,
+        };
         return observation with
         {
             State = InitialState.Create(new OperationView(Update, observation), observation.Shape) with
@@ -205,7 +214,7 @@ public class InPlaceTests
             Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = true },
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
-                static _ => new ServerUpdate([CheapestWay.For(new(SetupKey.Image, "a", "b"), null)])
+                static _ => new ServerUpdate([UpdateMethods.GetRequirement(new(SetupKey.Image, "a", "b"), null)])
             ),
         };
 }

@@ -108,7 +108,7 @@ public class LastCopyTests
             );
         OperationRequest restart = Given.Request(OperationKind.Restart) with
         {
-            Pets = ["consul-0"],
+            NamedServers = ["consul-0"],
             Waivers = new() { Limits = true },
         };
         Assert.Equal(refusal, OperationPlanner.Decide(restart, Given.Observation(set)).Refusal?.ErrorId);
@@ -121,10 +121,10 @@ public class LastCopyTests
         {
             Updates = new Dictionary<string, ServerUpdate>
             {
-                ["pod-consul-0"] = ServerUpdate.Of(UpdateMethod.Restart, "the user asked"),
+                ["pod-consul-0"] = ServerUpdate.Create(UpdateMethod.Restart, "the user asked"),
             },
         };
-        ConsulPetPlan plan = OperationPreview.Of(
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
             Given.Request(OperationKind.Restart) with
             {
                 InPlace = true,

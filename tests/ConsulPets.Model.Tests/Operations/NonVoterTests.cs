@@ -45,7 +45,10 @@ public class NonVoterTests
             Assert.Equal("Passed", checks[name].Result)
         );
         Assert.Equal("replace consul-3", Text(Next(set, 4, kind: OperationKind.Undo)));
-        Assert.Equal(3, new OperationView(Given.Request(OperationKind.Resize), Given.Observation(set)).VotersWith(4));
+        Assert.Equal(
+            3,
+            new OperationView(Given.Request(OperationKind.Resize), Given.Observation(set)).CountVotersAtSize(4)
+        );
     }
 
     [Theory]
@@ -84,7 +87,10 @@ public class NonVoterTests
         var voters = new ObservedNeighbor(Given.StatefulSet(3) with { FirstOrdinal = 1 }, [.. all.Pods.Skip(1)]);
         Assert.Null(OperationGates.Check(View(voters, replicas), ServerChange.Continue));
         Assert.Null(OperationGates.Check(View(replicas, voters), ServerChange.Continue));
-        Assert.Equal((5, 3), (View(voters, replicas).VotersWith(5), View(replicas, voters).VotersWith(5)));
+        Assert.Equal(
+            (5, 3),
+            (View(voters, replicas).CountVotersAtSize(5), View(replicas, voters).CountVotersAtSize(5))
+        );
 
         OperationView View(ObservedNeighbor own, ObservedNeighbor other) =>
             new(

@@ -21,12 +21,12 @@ public class OperationCountTests
             Pods = [.. healthy.Pods.Take(2), healthy.Pods[2] with { Deleting = true, Ready = false }],
         };
         PetSetObservation missing = healthy with { Pods = [.. healthy.Pods.Take(2)] };
-        Assert.Equal(3, OperationCount.Left(Plan("consul-2", "consul-1", "consul-0"), healthy));
-        Assert.Equal(3, OperationCount.Left(Plan("consul-1", "consul-0"), stopping));
-        Assert.Equal(3, OperationCount.Left(Plan("consul-1", "consul-0"), missing));
-        Assert.Equal(2, OperationCount.Left(Plan("consul-1", "consul-0"), healthy));
+        Assert.Equal(3, OperationCount.CountRemainingServers(Plan("consul-2", "consul-1", "consul-0"), healthy));
+        Assert.Equal(3, OperationCount.CountRemainingServers(Plan("consul-1", "consul-0"), stopping));
+        Assert.Equal(3, OperationCount.CountRemainingServers(Plan("consul-1", "consul-0"), missing));
+        Assert.Equal(2, OperationCount.CountRemainingServers(Plan("consul-1", "consul-0"), healthy));
         Assert.Null(
-            OperationCount.Left(
+            OperationCount.CountRemainingServers(
                 Plan() with
                 {
                     Refusal = new PlanRefusal(ErrorId.QuorumWouldBeLost, "for a moment", "wait"),
@@ -39,7 +39,7 @@ public class OperationCountTests
     [Fact]
     public void Nothing_is_counted_before_the_controller_has_seen_the_template() =>
         Assert.Null(
-            OperationCount.Left(
+            OperationCount.CountRemainingServers(
                 Plan(),
                 Given.Healthy().Workload(static set => set with { ControllerIsCurrent = false })
             )

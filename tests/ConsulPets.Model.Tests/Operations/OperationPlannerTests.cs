@@ -263,7 +263,7 @@ public class OperationPlannerTests
                     Update with
                     {
                         Waivers = new() { ForeignChanges = true },
-                        Run = "another",
+                        RunId = "another",
                     },
                     edited
                 )
@@ -354,7 +354,7 @@ public class OperationPlannerTests
             _ => Change(started, static set => set.NoLeader()),
         };
         OperationDecision decision = OperationPlanner.Decide(Restart, observation);
-        Assert.Equal((OperationDecisionKind.Hold, gate), (decision.Kind, decision.Gate));
+        Assert.Equal((OperationDecisionKind.Wait, gate), (decision.Kind, decision.Gate));
         Assert.NotEmpty(decision.Message);
     }
 
@@ -435,7 +435,7 @@ public class OperationPlannerTests
             ],
         };
         Assert.Equal(
-            isNew ? OperationDecisionKind.Step : OperationDecisionKind.Hold,
+            isNew ? OperationDecisionKind.Step : OperationDecisionKind.Wait,
             OperationPlanner.Decide(Update, Start(Update, Observe(set))).Kind
         );
     }
@@ -444,7 +444,7 @@ public class OperationPlannerTests
     public void An_unhealthy_server_is_replaced_first_only_with_UnhealthyFirst()
     {
         OperationObservation started = Change(Start(Update, Observe()), static set => set.Unhealthy("consul-1"));
-        Assert.Equal(OperationDecisionKind.Hold, OperationPlanner.Decide(Update, started).Kind);
+        Assert.Equal(OperationDecisionKind.Wait, OperationPlanner.Decide(Update, started).Kind);
         Assert.Contains("-UnhealthyFirst", OperationPlanner.Decide(Update, started).Message, StringComparison.Ordinal);
         OperationDecision decision = OperationPlanner.Decide(Update with { UnhealthyFirst = true }, started);
         Assert.Equal(
@@ -498,7 +498,7 @@ public class OperationPlannerTests
                 .Pod("consul-1", pod => pod with { Running = false, Ready = false, PhaseDetail = detail })
         );
         OperationDecision decision = OperationPlanner.Decide(Restart with { UnhealthyFirst = sickFirst }, observation);
-        Assert.Equal(sickFirst ? OperationDecisionKind.Step : OperationDecisionKind.Hold, decision.Kind);
+        Assert.Equal(sickFirst ? OperationDecisionKind.Step : OperationDecisionKind.Wait, decision.Kind);
     }
 
     [Fact]
@@ -553,14 +553,20 @@ public class OperationPlannerTests
         Assert.Equal(
             OperationGate.DeadServer,
             OperationPlanner
-                .Decide(Resize(3), observation with { Earlier = four with { ObservedAt = Given.Now.AddSeconds(-1) } })
+                .Decide(
+                    Resize(3),
+                    observation with
+                    {
+                        EarlierSet = four with { ObservedAt = Given.Now.AddSeconds(-1) },
+                    }
+                )
                 .Gate
         );
         OperationDecision decision = OperationPlanner.Decide(
             Resize(3),
             observation with
             {
-                Earlier = four with { ObservedAt = Given.Now.AddSeconds(-4) },
+                EarlierSet = four with { ObservedAt = Given.Now.AddSeconds(-4) },
             }
         );
         Assert.Equal((OperationStepKind.ForceLeave, "consul-4"), (decision.Step?.Kind, decision.Step?.Target));
@@ -583,7 +589,7 @@ public class OperationPlannerTests
                     OperationDecision decision = OperationPlanner.Decide(operation, observation);
                     Assert.NotEmpty(decision.Message);
                     Assert.Equal(decision.Kind == OperationDecisionKind.Step, decision.Step is not null);
-                    Assert.Equal(decision.Kind == OperationDecisionKind.Hold, decision.Gate is not null);
+                    Assert.Equal(decision.Kind == OperationDecisionKind.Wait, decision.Gate is not null);
                     Assert.Equal(decision.Kind == OperationDecisionKind.Refused, decision.Refusal is not null);
                     if (decision.Step?.State is not { } state)
                     {

@@ -28,7 +28,7 @@ public class OperationPreviewTests
     ) =>
         [
             .. OperationPreview
-                .Of(operation, observation, "", updatedRevision)
+                .CreatePlan(operation, observation, "", updatedRevision)
                 .Steps.Select(static step => $"{step.Action} {step.Target}"),
         ];
 
@@ -38,7 +38,7 @@ public class OperationPreviewTests
     [Fact]
     public void A_restart_plan_has_the_leader_last_with_one_transfer()
     {
-        ConsulPetPlan plan = OperationPreview.Of(Restart, Observe());
+        ConsulPetPlan plan = OperationPreview.CreatePlan(Restart, Observe());
         Assert.Equal(
             [
                 "restart consul-2 (after all servers are healthy)",
@@ -186,14 +186,14 @@ public class OperationPreviewTests
     public void The_plan_of_the_only_server_warns_that_Consul_is_unavailable() =>
         Assert.Equal(
             "the only server, so Consul is unavailable until it restarts",
-            Assert.Single(OperationPreview.Of(Restart, Observe(Given.Healthy(1))).Steps).Reason
+            Assert.Single(OperationPreview.CreatePlan(Restart, Observe(Given.Healthy(1))).Steps).Reason
         );
 
     [Fact]
     public void A_plan_is_refused_if_the_operation_would_stop_halfway() =>
         Assert.Equal(
             ErrorId.QuorumWouldBeLost,
-            OperationPreview.Of(Restart, Observe(Given.Healthy(2))).Refusal?.ErrorId
+            OperationPreview.CreatePlan(Restart, Observe(Given.Healthy(2))).Refusal?.ErrorId
         );
 
     [Fact]
@@ -203,7 +203,7 @@ public class OperationPreviewTests
             .Healthy(2)
             .Unhealthy("consul-1")
             .Pod("consul-1", static pod => pod with { Ready = false, Running = false, PhaseDetail = "no such image" });
-        Assert.Null(OperationPreview.Of(Update, Observe(set)).Refusal);
+        Assert.Null(OperationPreview.CreatePlan(Update, Observe(set)).Refusal);
     }
 
     [Fact]
@@ -216,7 +216,7 @@ public class OperationPreviewTests
                 Health = [.. consul.Health!, Given.Health("other-0", healthy: false)],
             }
         );
-        Assert.Null(OperationPreview.Of(Restart, Observe(set) with { LeavesOnTerminate = false }).Refusal);
+        Assert.Null(OperationPreview.CreatePlan(Restart, Observe(set) with { LeavesOnTerminate = false }).Refusal);
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public class OperationPreviewTests
                 Health = [.. consul.Health!, Given.Health("other-0"), Given.Health("another-0", healthy: false)],
             }
         );
-        OperationRequest operation = Restart with { Pets = ["consul-0"] };
+        OperationRequest operation = Restart with { NamedServers = ["consul-0"] };
         Assert.Equal(ErrorId.QuorumWouldBeLost, OperationPlanner.Decide(operation, Observe(set)).Refusal?.ErrorId);
     }
 
@@ -265,7 +265,7 @@ public class OperationPreviewTests
         Assert.Equal(
             "consul-0",
             OperationPreview
-                .Of(Restart with { UnhealthyFirst = true }, Observe(Given.Healthy().Unhealthy("consul-0")))
+                .CreatePlan(Restart with { UnhealthyFirst = true }, Observe(Given.Healthy().Unhealthy("consul-0")))
                 .Steps[1]
                 .Target
         );
@@ -273,7 +273,7 @@ public class OperationPreviewTests
     [Fact]
     public void An_update_plan_pauses_writes_and_replaces_in_the_order_of_Kubernetes()
     {
-        ConsulPetPlan plan = OperationPreview.Of(Update, Observe(), "image a -> b, resources");
+        ConsulPetPlan plan = OperationPreview.CreatePlan(Update, Observe(), "image a -> b, resources");
         Assert.Equal(
             [
                 "pause the rollout of consul",
@@ -330,7 +330,10 @@ public class OperationPreviewTests
         OperationRequest operation = Update with { TemplateHash = "template-1" };
         Assert.Equal(
             ["consul-1", "consul-0"],
-            OperationPreview.Of(operation, observation).Steps.Select(static step => step.Server).OfType<string>()
+            OperationPreview
+                .CreatePlan(operation, observation)
+                .Steps.Select(static step => step.Server)
+                .OfType<string>()
         );
     }
 
@@ -352,7 +355,7 @@ public class OperationPreviewTests
             );
         ConsulPetStep[] steps =
         [
-            .. OperationPreview.Of(Update, Observe(set)).Steps.Where(static step => step.Action == "replace"),
+            .. OperationPreview.CreatePlan(Update, Observe(set)).Steps.Where(static step => step.Action == "replace"),
         ];
         Assert.Equal(["consul-1", "consul-2", "consul-0"], steps.Select(static step => step.Target));
         Assert.Equal("it is not healthy", steps[0].Reason);
@@ -427,7 +430,7 @@ public class OperationPreviewTests
             Replicas = to,
             Volumes = deletes ? VolumePolicy.Delete : VolumePolicy.Retain,
         };
-        ConsulPetPlan plan = OperationPreview.Of(
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
             operation,
             Observe(Given.Healthy(from), (from / 2) + 1) with
             {
@@ -494,7 +497,7 @@ public class OperationPreviewTests
         };
         OperationObservation observation = Observe(set);
         OperationRequest three = Resize with { Replicas = 3, Volumes = VolumePolicy.Delete };
-        Assert.Empty(ResizeGoal.ClaimsToDelete(three, observation));
+        Assert.Empty(ResizeGoal.GetClaimsToDelete(three, observation));
         observation = observation with
         {
             State = Unfinished(OperationKind.Resize, observation) with
@@ -504,8 +507,8 @@ public class OperationPreviewTests
                 Volumes = VolumePolicy.Delete,
             },
         };
-        Assert.Equal(["data-consul-3", "data-consul-4"], ResizeGoal.ClaimsToDelete(three, observation));
-        Assert.Empty(ResizeGoal.ClaimsToDelete(three with { Volumes = VolumePolicy.Retain }, observation));
+        Assert.Equal(["data-consul-3", "data-consul-4"], ResizeGoal.GetClaimsToDelete(three, observation));
+        Assert.Empty(ResizeGoal.GetClaimsToDelete(three with { Volumes = VolumePolicy.Retain }, observation));
     }
 
     [Fact]
@@ -514,7 +517,7 @@ public class OperationPreviewTests
             foreach (OperationKind kind in Enum.GetValues<OperationKind>())
             {
                 OperationRequest operation = Update with { Kind = kind, Replicas = 3 };
-                Assert.InRange(OperationPreview.Of(operation, Observe(set)).Steps.Count, 0, 40);
+                Assert.InRange(OperationPreview.CreatePlan(operation, Observe(set)).Steps.Count, 0, 40);
             }
         });
 }

@@ -27,7 +27,7 @@ public class PodRejectionTests
     )
     {
         QuotaUse[] quota = [new(1, 0, 100, 0), new(requested, used, limit, own)];
-        PlanRefusal? refusal = PodRejection.Refusal(Given.Healthy().Workload, "exceeded quota: q", quota, servers);
+        PlanRefusal? refusal = PodRejection.Check(Given.Healthy().Workload, "exceeded quota: q", quota, servers);
         Assert.True(isAccepted == refusal is null, state);
     }
 
@@ -40,7 +40,7 @@ public class PodRejectionTests
     [InlineData("violates PodSecurity \"restricted:latest\"", "Change the policy")]
     public void The_reason_decides_what_to_do(string reason, string action)
     {
-        PlanRefusal refusal = PodRejection.Refusal(Given.Healthy().Workload, reason, [], 3)!;
+        PlanRefusal refusal = PodRejection.Check(Given.Healthy().Workload, reason, [], 3)!;
         Assert.Equal(ErrorId.PodRejected, refusal.ErrorId);
         Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
         Assert.Contains(action, refusal.RecommendedAction, StringComparison.Ordinal);

@@ -16,7 +16,7 @@ public class ProtectionPlannerTests
     public void No_rollout_skips_a_stage(string from, string features, bool enforce, string rollouts) =>
         Assert.Equal(
             rollouts.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Stages),
-            ProtectionPlanner.Rollouts(Request(features, enforce), new(Given.Healthy(), Stages(from)))
+            ProtectionPlanner.PlanRollouts(Request(features, enforce), new(Given.Healthy(), Stages(from)))
         );
 
     [Fact]
@@ -34,7 +34,7 @@ public class ProtectionPlannerTests
 
         Assert.Equal(
             [Stages("SOO"), Stages("ROO")],
-            ProtectionPlanner.Rollouts(Request("Gossip", enforce: true), new(set, Stages("SOO")))
+            ProtectionPlanner.PlanRollouts(Request("Gossip", enforce: true), new(set, Stages("SOO")))
         );
     }
 
@@ -52,7 +52,7 @@ public class ProtectionPlannerTests
         Assert.Contains("would also require ACLs", Refusal(Given.Healthy(), "AOO"), StringComparison.Ordinal);
 
         static string? Refusal(PetSetObservation set, string stages = "OOO") =>
-            ProtectionPlanner.Refusal(Request("Gossip Acl", enforce: true), new(set, Stages(stages)))?.Message;
+            ProtectionPlanner.Check(Request("Gossip Acl", enforce: true), new(set, Stages(stages)))?.Message;
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public class ProtectionPlannerTests
         Assert.EndsWith(
             "-Gossip -Enforce -WhatIf",
             ProtectionPlanner
-                .Refusal(Request("Gossip Acl", enforce: true), new(Given.Healthy(), Stages("AOO")))!
+                .Check(Request("Gossip Acl", enforce: true), new(Given.Healthy(), Stages("AOO")))!
                 .RecommendedAction,
             StringComparison.Ordinal
         );
@@ -73,7 +73,7 @@ public class ProtectionPlannerTests
             TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" },
         };
 
-        string action = ProtectionAdvice.ForOtherSource(release, [SecurityFeature.Tls]).RecommendedAction;
+        string action = ProtectionAdvice.CreateExternalConfigRefusal(release, [SecurityFeature.Tls]).RecommendedAction;
 
         Assert.Contains("1. global.tls.enabled=true", action, StringComparison.Ordinal);
         Assert.DoesNotContain("gossip", action, StringComparison.Ordinal);
@@ -90,7 +90,9 @@ public class ProtectionPlannerTests
         };
         Assert.Matches(
             pattern,
-            ProtectionAdvice.ForOtherSource(release, [Enum.Parse<SecurityFeature>(feature)]).RecommendedAction
+            ProtectionAdvice
+                .CreateExternalConfigRefusal(release, [Enum.Parse<SecurityFeature>(feature)])
+                .RecommendedAction
         );
     }
 

@@ -174,8 +174,8 @@ public class ResizePlannerTests
         OperationObservation observation = Observe(
             Given.Healthy().Pod(unhealthy, static pod => pod with { Ready = false })
         );
-        Assert.Equal((OperationDecisionKind.Hold, gate), Gate(OperationPlanner.Decide(Resize(5), observation)));
-        Assert.Equal((OperationDecisionKind.Hold, gate), Gate(OperationPlanner.Decide(Suspend, observation)));
+        Assert.Equal((OperationDecisionKind.Wait, gate), Gate(OperationPlanner.Decide(Resize(5), observation)));
+        Assert.Equal((OperationDecisionKind.Wait, gate), Gate(OperationPlanner.Decide(Suspend, observation)));
     }
 
     [Theory]
@@ -297,7 +297,7 @@ public class ResizePlannerTests
         string? command
     )
     {
-        string? warning = ResizeGoal.Forgotten(Update, Unfinished(Given.Healthy(), kind, 1, target));
+        string? warning = ResizeGoal.DescribeAbandonedResize(Update, Unfinished(Given.Healthy(), kind, 1, target));
         Assert.Equal(command is not null, warning?.EndsWith(command!, StringComparison.Ordinal) == true);
     }
 
@@ -456,7 +456,7 @@ public class ResizePlannerTests
             _ => set.Consul(static consul => consul with { Peers = null }),
         };
         Assert.Equal(
-            OperationDecisionKind.Hold,
+            OperationDecisionKind.Wait,
             OperationPlanner
                 .Decide(
                     Resize(3, VolumePolicy.Delete),

@@ -8,8 +8,8 @@ public class ResumedResetTests
 {
     private static readonly OperationRequest Reset = Given.Request(OperationKind.Reset) with
     {
-        Pets = ["consul-1", "consul-2"],
-        Run = "later",
+        NamedServers = ["consul-1", "consul-2"],
+        RunId = "later",
     };
 
     // consul-1 is complete. consul-2 has another Pod on the volume that is marked for deletion.
@@ -28,7 +28,7 @@ public class ResumedResetTests
         };
         return observation with
         {
-            State = OperationPlanner.Decide(Reset with { Run = "first" }, observation).Step!.State,
+            State = OperationPlanner.Decide(Reset with { RunId = "first" }, observation).Step!.State,
             Set = set.Pod("consul-2", change ?? (static pod => pod)),
         };
     }
@@ -48,7 +48,7 @@ public class ResumedResetTests
     [Fact]
     public void A_Pod_without_a_node_waits_for_its_new_volume() =>
         Assert.Equal(
-            OperationDecisionKind.Hold,
+            OperationDecisionKind.Wait,
             OperationPlanner
                 .Decide(Reset, Resumed(static pod => pod with { Running = false, Ready = false, Node = null }))
                 .Kind
@@ -69,7 +69,7 @@ public class ResumedResetTests
             string.Join(
                 ", ",
                 OperationPreview
-                    .Of(Reset, resumed with { Set = set })
+                    .CreatePlan(Reset, resumed with { Set = set })
                     .Steps.Select(static step => $"{step.Action} {step.Target}")
             )
         );

@@ -22,7 +22,9 @@ public sealed class RevisionHistoryTests
         Assert.Equal(
             shown,
             string.Concat(
-                Enumerable.Range(1, templates.Length).Select(number => history.At(number)?.Revision.Name ?? "?")
+                Enumerable
+                    .Range(1, templates.Length)
+                    .Select(number => history.FindByNumber(number)?.Revision.Name ?? "?")
             )
         );
     }
@@ -35,7 +37,7 @@ public sealed class RevisionHistoryTests
             .. Stored("abc").Skip(1).Select(static revision => revision with { Written = Given.Now.AddDays(1) }),
         ];
 
-        Assert.Equal(stored[1].Created, new RevisionHistory(stored).TimeOf(stored[1]));
+        Assert.Equal(stored[1].Created, new RevisionHistory(stored).GetRolloutTime(stored[1]));
     }
 
     [Theory]
@@ -59,7 +61,7 @@ public sealed class RevisionHistoryTests
                 }
             );
 
-        Assert.Equal(recorded, string.Join(',', RevisionHistory.IncompleteAfterChange(set)));
+        Assert.Equal(recorded, string.Join(',', RevisionHistory.GetIncompleteAfterChange(set)));
     }
 
     [Fact]
@@ -70,7 +72,7 @@ public sealed class RevisionHistoryTests
             .Pod("consul-0", static pod => pod with { Ready = false })
             .Workload(static workload => workload with { IsRolledOut = false, ControllerIsCurrent = false });
 
-        Assert.Equal(["new"], RevisionHistory.IncompleteAfterChange(set));
+        Assert.Equal(["new"], RevisionHistory.GetIncompleteAfterChange(set));
     }
 
     [Fact]
@@ -78,7 +80,7 @@ public sealed class RevisionHistoryTests
     {
         PetSetObservation set = Given.Healthy().Workload(static workload => workload with { IsRolledOut = false });
 
-        Assert.Equal(["new"], RevisionHistory.IncompleteAfterChange(set with { Pods = [.. set.Pods.Skip(1)] }));
+        Assert.Equal(["new"], RevisionHistory.GetIncompleteAfterChange(set with { Pods = [.. set.Pods.Skip(1)] }));
     }
 
     [Fact]
@@ -95,7 +97,7 @@ public sealed class RevisionHistoryTests
             .Healthy()
             .Workload(workload => workload with { IsRolledOut = false, Operation = paused });
 
-        Assert.Empty(RevisionHistory.IncompleteAfterChange(set with { Pods = [.. set.Pods.Skip(1)] }));
+        Assert.Empty(RevisionHistory.GetIncompleteAfterChange(set with { Pods = [.. set.Pods.Skip(1)] }));
     }
 
     [Theory]
@@ -110,14 +112,14 @@ public sealed class RevisionHistoryTests
 
         Assert.Equal(
             isProven,
-            new RevisionHistory(Stored("ab")).NeverCompleted(Stored("ab")[1], Given.StatefulSet(), [pod])
+            new RevisionHistory(Stored("ab")).WasNeverCompleted(Stored("ab")[1], Given.StatefulSet(), [pod])
         );
     }
 
     [Fact]
     public void Revision_after_the_last_complete_rollout_was_never_completed() =>
         Assert.True(
-            new RevisionHistory(Stored("abc")).NeverCompleted(
+            new RevisionHistory(Stored("abc")).WasNeverCompleted(
                 Stored("abc")[1],
                 Given.StatefulSet() with
                 {

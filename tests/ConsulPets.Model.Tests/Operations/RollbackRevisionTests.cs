@@ -70,7 +70,7 @@ public class RollbackRevisionTests
                 ),
             ],
         };
-        (ObservedRevision? revision, PlanRefusal? refusal) = RollbackRevision.Of(
+        (ObservedRevision? revision, PlanRefusal? refusal) = RollbackRevision.Choose(
             observation,
             kind is null ? null : State(Enum.Parse<OperationKind>(kind), template!),
             Now,
@@ -93,13 +93,13 @@ public class RollbackRevisionTests
         {
             Pods = [.. observation.Pods.Select(static pod => pod with { Revision = "first" })],
         };
-        Assert.Equal("first", RollbackRevision.Of(observation, update, Now, Kept, null).Revision?.Name);
+        Assert.Equal("first", RollbackRevision.Choose(observation, update, Now, Kept, null).Revision?.Name);
     }
 
     [Fact]
     public void An_undo_without_a_matching_revision_is_refused()
     {
-        (ObservedRevision? none, PlanRefusal? refusal) = RollbackRevision.Of(
+        (ObservedRevision? none, PlanRefusal? refusal) = RollbackRevision.Choose(
             Given.Healthy(),
             null,
             Now,
@@ -107,7 +107,7 @@ public class RollbackRevisionTests
             null
         );
         Assert.Equal((null, ErrorId.RevisionNotFound), (none, refusal?.ErrorId));
-        (none, refusal) = RollbackRevision.Of(Given.Healthy(), null, Now, Kept, 9);
+        (none, refusal) = RollbackRevision.Choose(Given.Healthy(), null, Now, Kept, 9);
         Assert.Equal((null, ErrorId.RevisionNotFound), (none, refusal?.ErrorId));
         Assert.Contains("revisions: 1, 2, 3", refusal!.Message, StringComparison.Ordinal);
     }
@@ -129,11 +129,11 @@ public class RollbackRevisionTests
             new("cattle-hash-2", "hash-2", 2),
             new("cattle-hash-3", "hash-3", 3),
         ];
-        Assert.Equal("cattle-hash-1", RollbackRevision.Of(observation, null, Now, kept, null).Revision?.Name);
+        Assert.Equal("cattle-hash-1", RollbackRevision.Choose(observation, null, Now, kept, null).Revision?.Name);
         observation = observation with
         {
             Pods = [.. observation.Pods.Select(static pod => pod with { Revision = "hash-3" })],
         };
-        Assert.Equal("cattle-hash-2", RollbackRevision.Of(observation, null, Now, kept, null).Revision?.Name);
+        Assert.Equal("cattle-hash-2", RollbackRevision.Choose(observation, null, Now, kept, null).Revision?.Name);
     }
 }

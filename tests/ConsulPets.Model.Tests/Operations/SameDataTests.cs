@@ -20,7 +20,7 @@ public class SameDataTests
         PetSetObservation set = Given.Healthy().Member("consul-1", member => member.Tagged("build", build));
         Assert.Equal(
             isNeeded,
-            SameData.IsNeeded(new OperationView(Restart with { Image = image }, Given.Observation(set)))
+            DataGate.IsNeeded(new OperationView(Restart with { Image = image }, Given.Observation(set)))
         );
     }
 
@@ -89,7 +89,13 @@ public class SameDataTests
     public void Sample_is_not_enough_before_a_set_gets_smaller(int size, bool endsCopy) =>
         Assert.Equal(
             endsCopy,
-            GuardRules.EndsCopy(Given.Request(OperationKind.Resize) with { Replicas = size }, Given.StatefulSet())
+            StartGuardRules.CanDeleteDataCopy(
+                Given.Request(OperationKind.Resize) with
+                {
+                    Replicas = size,
+                },
+                Given.StatefulSet()
+            )
         );
 
     [Fact]
@@ -155,7 +161,7 @@ public class SameDataTests
 
         OperationRequest reset = Given.Request(OperationKind.Reset) with
         {
-            Pets = Assert.IsType<Suggestion.Reset>(refusal.Suggestions.Single()).Servers,
+            NamedServers = Assert.IsType<Suggestion.Reset>(refusal.Suggestions.Single()).Servers,
         };
         Assert.Equal(OperationKind.Reset, Decide(Rejoined(Lacking("consul-2"), "consul-2"), reset).Step!.State!.Kind);
     }
@@ -211,7 +217,7 @@ public class SameDataTests
         Assert.Equal(
             ErrorId.ServerDataDiffers,
             OperationPreview
-                .Of(undo, started with { State = state, Data = Equal with { EntriesIndex = 5 } })
+                .CreatePlan(undo, started with { State = state, Data = Equal with { EntriesIndex = 5 } })
                 .Refusal?.ErrorId
         );
     }
@@ -236,7 +242,7 @@ public class SameDataTests
             ["restart Consul inside consul-1", "transfer leadership to consul-1", "restart Consul inside consul-0"],
             plan
         );
-        Assert.StartsWith("consul-2 lacks", SameData.Warning(observation), StringComparison.Ordinal);
+        Assert.StartsWith("consul-2 lacks", DataGate.FindWarning(observation), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -311,7 +317,7 @@ public class SameDataTests
     [Fact]
     public void Server_that_can_have_missed_a_deletion_is_not_suggested_as_the_leader()
     {
-        RolloutFinding finding = SameData.Finding(
+        RolloutFinding finding = DataGate.GetFinding(
             new(Restart, Started(Lacking("consul-0", "consul-1"))),
             savesSnapshot: true
         );
@@ -352,7 +358,7 @@ public class SameDataTests
             State = Started(Equal, request: suspend).State! with { Rejoins = observation.State!.Rejoins },
         };
         Assert.IsType<Suggestion.Resume>(Decide(observation, suspend).Refusal!.Suggestions[0]);
-        Assert.Null(OperationPreview.Of(Given.Request(OperationKind.Resume), observation).Refusal);
+        Assert.Null(OperationPreview.CreatePlan(Given.Request(OperationKind.Resume), observation).Refusal);
     }
 
     [Theory]
@@ -361,16 +367,16 @@ public class SameDataTests
     public void Snapshot_before_an_update_is_refused_if_the_leader_lacks_data(string server, ErrorId? refusal) =>
         Assert.Equal(
             refusal,
-            SameData
-                .Finding(new(Restart, Observe(Given.Healthy(), Lacking(server))), savesSnapshot: true)
+            DataGate
+                .GetFinding(new(Restart, Observe(Given.Healthy(), Lacking(server))), savesSnapshot: true)
                 .Refusal?.ErrorId
         );
 
     [Fact]
     public void Plan_says_if_the_servers_were_not_compared() =>
         Assert.Single(
-            SameData
-                .Finding(
+            DataGate
+                .GetFinding(
                     new(Restart, Observe(Given.Healthy(), new() { WaitReason = "no response" })),
                     savesSnapshot: false
                 )
@@ -380,17 +386,19 @@ public class SameDataTests
     [Fact]
     public void Restart_by_name_leaves_other_servers_alone()
     {
-        OperationRequest named = Given.Request(OperationKind.Restart) with { Pets = ["consul-1"] };
+        OperationRequest named = Given.Request(OperationKind.Restart) with { NamedServers = ["consul-1"] };
         Assert.Equal(["restart consul-1"], Plan(Observe(Given.Healthy(), Lacking("consul-2")), named));
     }
 
     [Fact]
     public void Reset_of_a_server_that_has_more_than_the_leader_is_refused()
     {
-        OperationRequest reset = Given.Request(OperationKind.Reset) with { Pets = ["consul-2"] };
+        OperationRequest reset = Given.Request(OperationKind.Reset) with { NamedServers = ["consul-2"] };
         Assert.Equal(
             ErrorId.ServerDataDiffers,
-            OperationPreview.Of(reset, Observe(Given.Healthy(), Lacking("consul-0", "consul-1"))).Refusal?.ErrorId
+            OperationPreview
+                .CreatePlan(reset, Observe(Given.Healthy(), Lacking("consul-0", "consul-1")))
+                .Refusal?.ErrorId
         );
     }
 
@@ -420,7 +428,7 @@ public class SameDataTests
     private static string[] Plan(OperationObservation observation, OperationRequest? request = null) =>
         [
             .. OperationPreview
-                .Of(request ?? Restart, observation)
+                .CreatePlan(request ?? Restart, observation)
                 .Steps.Select(static step => $"{step.Action} {step.Target}"),
         ];
 
@@ -428,12 +436,12 @@ public class SameDataTests
         Given.Observation(set) with
         {
             Data = data,
-            Following = Names,
+            CaughtUpServers = Names,
             LeavesOnTerminate = false,
             Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = false },
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
-                static _ => ServerUpdate.Of(UpdateMethod.Restart, "the command restarts it")
+                static _ => ServerUpdate.Create(UpdateMethod.Restart, "the command restarts it")
             ),
         };
 

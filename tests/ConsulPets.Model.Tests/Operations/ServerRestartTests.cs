@@ -11,7 +11,7 @@ public class ServerRestartTests
     private static OperationRequest Restart(params string[] pets) =>
         Given.Request(OperationKind.Restart) with
         {
-            Pets = pets,
+            NamedServers = pets,
         };
 
     private static OperationObservation Observe(PetSetObservation? set = null) => Given.Observation(set);
@@ -179,7 +179,7 @@ public class ServerRestartTests
             new OperationView(
                 Given.Request(OperationKind.Update) with
                 {
-                    Run = "earlier",
+                    RunId = "earlier",
                     TemplateHash = "template-2",
                 },
                 observation
@@ -193,7 +193,7 @@ public class ServerRestartTests
         // The update can continue later.
         if (decision.Step?.State is { } state)
         {
-            OperationStep canceled = OperationPlanner.Cancellation(reset, observation with { State = state })!;
+            OperationStep canceled = OperationPlanner.FindCancellationStep(reset, observation with { State = state })!;
             Assert.Equal((OperationStepKind.ReleaseOperation, update), (canceled.Kind, canceled.State));
         }
     }
@@ -243,7 +243,7 @@ public class ServerRestartTests
             Step(
                 operation with
                 {
-                    Pets = ["consul-0"],
+                    NamedServers = ["consul-0"],
                 },
                 started with
                 {
@@ -295,7 +295,7 @@ public class ServerRestartTests
             },
         };
         OperationDecision decision = OperationPlanner.Decide(operation, observation);
-        Assert.Equal((OperationDecisionKind.Hold, gate), (decision.Kind, decision.Gate));
+        Assert.Equal((OperationDecisionKind.Wait, gate), (decision.Kind, decision.Gate));
         Assert.Equal(decision.Gate, OperationPlanner.Decide(operation with { NoWait = true }, observation).Gate);
         Assert.Equal("consul-2", Step(operation, started with { Set = set }).Target);
     }
@@ -317,7 +317,7 @@ public class ServerRestartTests
                 _ => Replaced(set, "consul-1").Unhealthy("consul-2"),
             });
         Assert.Equal(
-            waits ? OperationDecisionKind.Hold : OperationDecisionKind.Step,
+            waits ? OperationDecisionKind.Wait : OperationDecisionKind.Step,
             OperationPlanner.Decide(operation, observation).Kind
         );
         Assert.Equal(
@@ -361,8 +361,8 @@ public class ServerRestartTests
                     }
                 )
         );
-        Assert.Equal(OperationDecisionKind.Hold, OperationPlanner.Decide(Restart(Two), stuck).Kind);
-        OperationStep step = OperationPlanner.Decide(Restart(Two) with { Run = "later" }, stuck).Step!;
+        Assert.Equal(OperationDecisionKind.Wait, OperationPlanner.Decide(Restart(Two), stuck).Kind);
+        OperationStep step = OperationPlanner.Decide(Restart(Two) with { RunId = "later" }, stuck).Step!;
         Assert.Equal((OperationStepKind.AnnotateOperation, "another"), (step.Kind, step.State!.InitialPods.Single()));
 
         // A new Pod can still start, for example when its volume exists.
@@ -370,8 +370,8 @@ public class ServerRestartTests
             set.Pod("consul-1", pod => pod with { Created = set.ObservedAt })
         );
         Assert.Equal(
-            OperationDecisionKind.Hold,
-            OperationPlanner.Decide(Restart(Two) with { Run = "later" }, young).Kind
+            OperationDecisionKind.Wait,
+            OperationPlanner.Decide(Restart(Two) with { RunId = "later" }, young).Kind
         );
     }
 
@@ -403,11 +403,11 @@ public class ServerRestartTests
                 ],
             }
         );
-        Assert.Equal(OperationDecisionKind.Hold, OperationPlanner.Decide(reset, stuck).Kind);
-        OperationStep step = OperationPlanner.Decide(reset with { Run = "later" }, stuck).Step!;
+        Assert.Equal(OperationDecisionKind.Wait, OperationPlanner.Decide(reset, stuck).Kind);
+        OperationStep step = OperationPlanner.Decide(reset with { RunId = "later" }, stuck).Step!;
         Assert.Equal(OperationStepKind.AnnotateOperation, step.Kind);
         OperationObservation again = stuck with { State = step.State };
-        Assert.Equal((OperationStepKind.DeleteClaim, "data-consul-1"), Step(reset with { Run = "later" }, again));
+        Assert.Equal((OperationStepKind.DeleteClaim, "data-consul-1"), Step(reset with { RunId = "later" }, again));
         Assert.Equal(2, step.State!.InitialPods.Count);
     }
 
@@ -416,15 +416,20 @@ public class ServerRestartTests
     {
         OperationRequest operation = Restart(Two);
         OperationObservation started = Start(operation);
-        Assert.Equal(OperationStepKind.ReleaseOperation, OperationPlanner.Cancellation(operation, started)?.Kind);
-        Assert.Null(OperationPlanner.Cancellation(operation, Observe()));
-        Assert.Null(OperationPlanner.Cancellation(Restart("consul-0"), started));
-        Assert.Null(OperationPlanner.Cancellation(operation, Change(started, static set => Stopping(set, "consul-1"))));
+        Assert.Equal(
+            OperationStepKind.ReleaseOperation,
+            OperationPlanner.FindCancellationStep(operation, started)?.Kind
+        );
+        Assert.Null(OperationPlanner.FindCancellationStep(operation, Observe()));
+        Assert.Null(OperationPlanner.FindCancellationStep(Restart("consul-0"), started));
         Assert.Null(
-            OperationPlanner.Cancellation(operation, Change(started, static set => set.WithoutPod("consul-1")))
+            OperationPlanner.FindCancellationStep(operation, Change(started, static set => Stopping(set, "consul-1")))
         );
         Assert.Null(
-            OperationPlanner.Cancellation(
+            OperationPlanner.FindCancellationStep(operation, Change(started, static set => set.WithoutPod("consul-1")))
+        );
+        Assert.Null(
+            OperationPlanner.FindCancellationStep(
                 Restart(),
                 started with
                 {
@@ -476,7 +481,7 @@ public class ServerRestartTests
                 .Decide(operation with { NoWait = true }, Change(observation, static set => set.WithoutPod("consul-1")))
                 .Kind
         );
-        Assert.Null(OperationPlanner.Cancellation(operation, observation));
+        Assert.Null(OperationPlanner.FindCancellationStep(operation, observation));
     }
 
     [Theory]

@@ -40,7 +40,7 @@ public class ServiceExitTests
         OperationObservation observation = Started();
         var denied = new StepOutcome(OperationPlanner.Decide(Restart, observation).Step!, ErrorId.KubernetesForbidden);
 
-        Assert.True(FailedSteps.HasAnswer(new(Restart, observation), denied));
+        Assert.True(FailedSteps.CanHandle(new(Restart, observation), denied));
         Assert.Equal(
             OperationStepKind.RestartInPlace,
             OperationPlanner.Decide(Restart, observation with { Outcomes = [denied] }).Step?.Kind
@@ -60,7 +60,10 @@ public class ServiceExitTests
             OperationStepKind.ReturnToService,
             OperationPlanner.Decide(Restart, observation with { Set = failing }).Step?.Kind
         );
-        Assert.Equal(OperationStepKind.ReturnToService, OperationPlanner.Cancellation(Restart, observation)?.Kind);
+        Assert.Equal(
+            OperationStepKind.ReturnToService,
+            OperationPlanner.FindCancellationStep(Restart, observation)?.Kind
+        );
     }
 
     [Fact]
@@ -77,14 +80,14 @@ public class ServiceExitTests
             ),
         };
 
-        Assert.Equal(3, OperationPreview.Of(Restart, observation).RestartsInPlace.Count);
+        Assert.Equal(3, OperationPreview.CreatePlan(Restart, observation).RestartsInPlace.Count);
     }
 
     [Fact]
     public void Server_that_version_0_6_has_restarted_stays_outside_until_it_is_verified()
     {
         OperationObservation observation = Started();
-        var signal = new InPlaceRestart(Restart.Run, Given.Now, "first", null, 0);
+        var signal = new InPlaceRestart(Restart.RunId, Given.Now, "first", null, 0);
         observation = observation with
         {
             Set = observation.Set.Pod("consul-2", pod =>
@@ -105,14 +108,17 @@ public class ServiceExitTests
         OperationObservation observation = Outside(Started()) with { State = null };
         OperationRequest update = new() { Kind = OperationKind.Update, TemplateHash = observation.TemplateHash };
 
-        Assert.Equal("allow new connections to", Assert.Single(OperationPreview.Of(update, observation).Steps).Action);
+        Assert.Equal(
+            "allow new connections to",
+            Assert.Single(OperationPreview.CreatePlan(update, observation).Steps).Action
+        );
     }
 
     [Fact]
     public void Plan_says_if_a_server_cannot_leave_a_Service() =>
         Assert.Contains(
             "connections through the Service 'consul-dns' fail",
-            Assert.Single(ServiceExit.Notes(Given.Healthy(), new([], ["consul-dns"]))),
+            Assert.Single(ServiceMembership.GetNotes(Given.Healthy(), new([], ["consul-dns"]))),
             StringComparison.Ordinal
         );
 
@@ -155,7 +161,7 @@ public class ServiceExitTests
             Assert.Equal(
                 transfers,
                 OperationPreview
-                    .Of(update, observation)
+                    .CreatePlan(update, observation)
                     .Steps.Count(static step => step.Action == "transfer leadership to")
             );
         });
@@ -181,9 +187,9 @@ public class ServiceExitTests
             new Dictionary<string, IReadOnlyList<string>>()
         );
 
-        Assert.Equal([note], affected.Notes());
-        Assert.Equal("This has ended the session 'Vault Lock'.", affected.Result([sessions[1]]));
-        Assert.Empty(affected.Result(after: null));
+        Assert.Equal([note], affected.GetNotes());
+        Assert.Equal("This has ended the session 'Vault Lock'.", affected.DescribeResult([sessions[1]]));
+        Assert.Empty(affected.DescribeResult(remainingSessions: null));
     }
 
     private static OperationObservation Outside(OperationObservation observation) =>
@@ -212,7 +218,7 @@ public class ServiceExitTests
         {
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
-                static _ => ServerUpdate.Of(UpdateMethod.Restart, "it must")
+                static _ => ServerUpdate.Create(UpdateMethod.Restart, "it must")
             ),
             Services = new(["consul-client"], []),
             Autopilot = observation.Autopilot! with { CleanupDeadServers = false },

@@ -48,7 +48,7 @@ public class SeveralSetsTests
     [Fact]
     public void Restart_waits_while_a_server_of_the_other_set_is_missing()
     {
-        var restart = new OperationRequest { Kind = OperationKind.Restart, Run = "run" };
+        var restart = new OperationRequest { Kind = OperationKind.Restart, RunId = "run" };
         OperationState state = Decide(restart, Zones()).Step!.State!;
         Assert.Equal(OperationDecisionKind.Step, Decide(restart, Zones(), state).Kind);
         Assert.Equal(
@@ -67,8 +67,8 @@ public class SeveralSetsTests
         var restart = new OperationRequest
         {
             Kind = OperationKind.Restart,
-            Run = "run",
-            Pets = ["consul-1"],
+            RunId = "run",
+            NamedServers = ["consul-1"],
         };
         Assert.Equal(OperationDecisionKind.Step, Decide(restart, Zones()).Kind);
         Assert.Equal(

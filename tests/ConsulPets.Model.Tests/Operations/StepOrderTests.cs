@@ -110,7 +110,7 @@ public class StepOrderTests
                 Asking(Calm(OperationKind.Reset, leader: leader, canTransfer: canTransfer), static request =>
                     request with
                     {
-                        Pets = ["consul-1"],
+                        NamedServers = ["consul-1"],
                     }
                 )
             )
@@ -192,7 +192,7 @@ public class StepOrderTests
         SimScenario scenario = Calm(OperationKind.Suspend);
         scenario = scenario with
         {
-            Operations = [.. scenario.Operations, Given.Request(OperationKind.Resume) with { Run = "later" }],
+            Operations = [.. scenario.Operations, Given.Request(OperationKind.Resume) with { RunId = "later" }],
         };
         Assert.Equal(
             "note size-2 forget-consul-2 min-1 size-1 forget-consul-1 size-0 note size-1 size-2 size-3 min-2 release",

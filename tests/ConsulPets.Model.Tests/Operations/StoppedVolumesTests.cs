@@ -101,7 +101,7 @@ public class StoppedVolumesTests
                 InitialPods = [set.Pods[1].Uid],
             },
         };
-        var request = Given.Request(kind) with { Replicas = 3, Pets = observation.State!.NamedServers };
+        var request = Given.Request(kind) with { Replicas = 3, NamedServers = observation.State!.NamedServers };
         OperationStep step = OperationPlanner.Decide(request, observation).Step!;
         Assert.Equal((OperationStepKind.AcceptVolumes, "data-consul-1"), (step.Kind, step.Target));
         Assert.NotEqual(
@@ -123,7 +123,7 @@ public class StoppedVolumesTests
         int seconds,
         string image,
         bool refuses
-    ) => Assert.Equal(refuses, StoppedVolumes.AreRefused(Refusing(image, code, seconds)));
+    ) => Assert.Equal(refuses, StoppedVolumes.IsRefusingOldData(Refusing(image, code, seconds)));
 
     /// <summary>It runs for a minute at a time, and then looks like a server that others can depend on.</summary>
     [Fact]
@@ -144,7 +144,7 @@ public class StoppedVolumesTests
                 ),
             ],
         };
-        var request = Given.Request(OperationKind.Restart) with { Pets = ["consul-0", "consul-1", "consul-2"] };
+        var request = Given.Request(OperationKind.Restart) with { NamedServers = ["consul-0", "consul-1", "consul-2"] };
         var observation = new OperationObservation { Set = set, TemplateHash = "template-1" };
         var steps = new List<OperationStep>();
         while (steps.Count < 3)

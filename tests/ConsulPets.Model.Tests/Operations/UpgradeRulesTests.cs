@@ -58,14 +58,14 @@ public class UpgradeRulesTests
     ) =>
         Assert.Equal(
             next is null ? null : [new Suggestion.Update(next)],
-            UpgradeRules.Refusal(VersionChange.Of(Running(build, present), image)!)?.Suggestions
+            UpgradeRules.Check(VersionChange.Find(Running(build, present), image)!)?.Suggestions
         );
 
     [Fact]
     public void Version_that_the_program_reports_outweighs_the_tag() =>
         Assert.Equal(
             ErrorId.UpgradeNotSupported,
-            UpgradeRules.Refusal(VersionChange.Of(Running("1.8.7"), "consul:1.9.5", "1.22.7")!)?.ErrorId
+            UpgradeRules.Check(VersionChange.Find(Running("1.8.7"), "consul:1.9.5", "1.22.7")!)?.ErrorId
         );
 
     [Fact]
@@ -73,7 +73,7 @@ public class UpgradeRulesTests
         Assert.Equal(
             "1.8.7",
             VersionChange
-                .Of(
+                .Find(
                     Running("1.10.12")
                         .Workload(static set =>
                             set with
@@ -89,7 +89,7 @@ public class UpgradeRulesTests
     [Fact]
     public void Forced_step_can_be_completed_without_force() =>
         Assert.Null(
-            UpgradeRules.Refusal(VersionChange.Of(With(Running("1.8.7"), "consul-2", "1.22.7"), "consul:1.22.7")!)
+            UpgradeRules.Check(VersionChange.Find(With(Running("1.8.7"), "consul-2", "1.22.7"), "consul:1.22.7")!)
         );
 
     [Theory]
@@ -99,7 +99,7 @@ public class UpgradeRulesTests
     public void Risky_step_gets_a_warning(string build, string tag, string warning) =>
         Assert.Contains(
             warning,
-            Assert.Single(UpgradeRules.Warnings(VersionChange.Of(Running(build), $"consul:{tag}")!)),
+            Assert.Single(UpgradeRules.GetWarnings(VersionChange.Find(Running(build), $"consul:{tag}")!)),
             StringComparison.Ordinal
         );
 
@@ -128,8 +128,8 @@ public class UpgradeRulesTests
 
         Assert.Equal(
             isRefused,
-            RollbackRules.Refusal(
-                VersionChange.Of(Running("2.1.1"), $"consul:{version}")!,
+            RollbackRules.Check(
+                VersionChange.Find(Running("2.1.1"), $"consul:{version}")!,
                 data with
                 {
                     DropsEnterpriseData = drops,
@@ -150,13 +150,13 @@ public class UpgradeRulesTests
         bool isRefused
     )
     {
-        VersionChange change = VersionChange.Of(Running(build), $"consul:{version}")!;
+        VersionChange change = VersionChange.Find(Running(build), $"consul:{version}")!;
 
         Assert.Equal(
             isRefused,
-            RollbackRules.Refusal(
+            RollbackRules.Check(
                 change,
-                new(null, [.. RollbackRules.NeedLogStore(change, inPlace: false)]),
+                new(null, [.. RollbackRules.GetPodsForLogStoreCheck(change, inPlace: false)]),
                 force: true
             )
                 is not null
@@ -207,7 +207,7 @@ public class UpgradeRulesTests
             changes,
             string.Join(
                 ' ',
-                from step in OperationPreview.Of(update, observation).Steps
+                from step in OperationPreview.CreatePlan(update, observation).Steps
                 where step.Action.Contains("migration", StringComparison.Ordinal)
                 select step.Action.Split(' ')[^2]
             )
@@ -217,7 +217,7 @@ public class UpgradeRulesTests
     [Fact]
     public void Trial_reports_errors_that_a_lone_server_does_not_explain()
     {
-        var trial = new UpgradeDryRun(VersionChange.Of(Running("1.21.4"), "consul:1.22.7")!)
+        var trial = new UpgradeDryRun(VersionChange.Find(Running("1.21.4"), "consul:1.22.7")!)
         {
             Log =
             [

@@ -36,7 +36,9 @@ public class VolumeReplacementTests
         );
         OperationState? stored =
             state == "Reset"
-                ? OperationPlanner.Decide(reset with { Pets = ["consul-2"], Run = "earlier" }, observation).Step!.State
+                ? OperationPlanner
+                    .Decide(reset with { NamedServers = ["consul-2"], RunId = "earlier" }, observation)
+                    .Step!.State
             : Enum.TryParse(state, out OperationKind kind) ? Given.State(kind, observation.Shape)
             : null;
         return VolumeReplacement.Plan(reset, canary, Wanted, Volumes(volumes), observation with { State = stored });
@@ -60,7 +62,7 @@ public class VolumeReplacementTests
         VolumeReplacement plan = Plan(volumes, state, canary);
         Assert.Equal((named, null, false), (string.Join(", ", plan.Servers), plan.Refusal, plan.IsDone));
         IEnumerable<string> restarted = plan.Preview?.Steps.Select(static step => step.Server).OfType<string>() ?? [];
-        Assert.Equal(plan.Servers.Order(), restarted.Union(plan.Later).Order());
+        Assert.Equal(plan.Servers.Order(), restarted.Union(plan.LaterServers).Order());
     }
 
     [Theory]
@@ -79,7 +81,7 @@ public class VolumeReplacementTests
     )
     {
         VolumeReplacement plan = Plan(volumes, state);
-        Assert.Equal((refusal, isBusy), (plan.Refusal?.ErrorId, plan.Busy is not null));
+        Assert.Equal((refusal, isBusy), (plan.Refusal?.ErrorId, plan.BusyRefusal is not null));
     }
 
     [Fact]
@@ -96,7 +98,10 @@ public class VolumeReplacementTests
     )
     {
         VolumeReplacement plan = Plan("ror", "Reset");
-        (OperationRequest reset, PlanRefusal? unconfirmed) = plan.Remaining(Wanted, Volumes(volumes));
-        Assert.Equal((true, replaced, error), (plan.ChecksAgain, string.Join(", ", reset.Pets!), unconfirmed?.ErrorId));
+        (OperationRequest reset, PlanRefusal? unconfirmed) = plan.PlanRemainingReset(Wanted, Volumes(volumes));
+        Assert.Equal(
+            (true, replaced, error),
+            (plan.ChecksAgain, string.Join(", ", reset.NamedServers!), unconfirmed?.ErrorId)
+        );
     }
 }

@@ -264,7 +264,7 @@ public class QuorumRepairPlannerTests
                 .Decide(
                     Given.Request(OperationKind.Restart) with
                     {
-                        Pets = server is null ? null : [server],
+                        NamedServers = server is null ? null : [server],
                     },
                     Given.Observation(set)
                 )

@@ -23,7 +23,7 @@ public class PlannerTests
             .Decide(
                 Given.Request(OperationKind.Restart) with
                 {
-                    Pets = [server],
+                    NamedServers = [server],
                     Waivers = new() { Limits = force },
                 },
                 new OperationObservation { Set = observation, TemplateHash = "template" }

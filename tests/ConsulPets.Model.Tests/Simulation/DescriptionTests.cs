@@ -97,7 +97,13 @@ public sealed class DescriptionTests
                         Run(update with { Kind = OperationKind.Undo }, []);
                         break;
                     case 2:
-                        Run(CreateRequest(OperationKind.Restart) with { Pets = [$"consul-{random.Next(3)}"] }, []);
+                        Run(
+                            CreateRequest(OperationKind.Restart) with
+                            {
+                                NamedServers = [$"consul-{random.Next(3)}"],
+                            },
+                            []
+                        );
                         break;
                     case 3:
                         Run(CreateRequest(OperationKind.Resize) with { Replicas = 5 }, []);
@@ -136,9 +142,9 @@ public sealed class DescriptionTests
                 ParseSetup(operation.TemplateHash ?? cluster.Template)
             )
             {
-                Named = requestedKeys,
-            }.For(view);
-            if (change.Refusal(view) is not null)
+                SpecifiedKeys = requestedKeys,
+            }.LimitToOperation(view);
+            if (change.CheckIncompleteUpdate(view) is not null)
             {
                 Ends.Add($"{operation.Kind} refused");
                 return;

@@ -125,7 +125,7 @@ public class ModelCheckTests(ITestOutputHelper output)
         Assert.Contains(outcomes, static outcome =>
             outcome.End is "released" or "done"
             && outcome.Steps.Any(static step =>
-                step.Description.StartsWith(ServerRestart.OfUnhealthyServer, StringComparison.Ordinal)
+                step.Description.StartsWith(ServerRestart.RestartUnhealthyAction, StringComparison.Ordinal)
             )
         );
         Assert.Equal(

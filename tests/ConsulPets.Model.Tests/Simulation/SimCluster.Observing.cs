@@ -101,7 +101,7 @@ internal sealed partial class SimCluster
                 Consul = consul,
                 ConsulProblem = consul is null ? "nobody answers" : null,
             },
-            Earlier = earlierObservation,
+            EarlierSet = earlierObservation,
             TemplateHash = template,
             OnDelete = onDelete,
             Autopilot = consul?.Health is null
@@ -121,7 +121,7 @@ internal sealed partial class SimCluster
                     : null,
             Services = scenario.HasService ? ClientService : null,
             Selector = Service.Selector,
-            Following = ListServersFollowingLeader(),
+            CaughtUpServers = ListServersFollowingLeader(),
             Data = scenario.DropsWrites ? CompareData(pods) : null,
             PodRefusal = scenario.RejectsPods ? Rejection : null,
             GossipKeys = scenario.GossipKeyDiffers ? OtherKey : null,
@@ -186,8 +186,8 @@ internal sealed partial class SimCluster
 
     private ServerUpdate ChooseUpdate(SimPod pod) =>
         scenario.Seed % 7 == (ulong)pod.Place
-            ? ServerUpdate.Of(UpdateMethod.NewPod, "it has no shell")
-            : ServerUpdate.Of(scenario.Way, "the scenario says so") with
+            ? ServerUpdate.Create(UpdateMethod.NewPod, "it has no shell")
+            : ServerUpdate.Create(scenario.Way, "the scenario says so") with
             {
                 NeedsFiles = scenario.ChangesFiles,
                 LimitsMemory = scenario.LimitsMemory,

@@ -14,7 +14,7 @@ internal sealed class SimHarmRules(SimCluster cluster)
 
     public void Before(OperationRequest operation, OperationStep step)
     {
-        run = operation.Run;
+        run = operation.RunId;
         bool stopsServer =
             step.Kind
             is OperationStepKind.RestartInPlace
@@ -29,10 +29,10 @@ internal sealed class SimHarmRules(SimCluster cluster)
         }
 
         SimBreach.Unless(
-            !stopsServer || operation.TakesBackFrom is null || operation.TakesBackFrom == pod.Name,
+            !stopsServer || operation.FailedServer is null || operation.FailedServer == pod.Name,
             $"{pod.Name} stops for the rollback of another server"
         );
-        if (!cluster.IsHarmful(cluster.Template) || operation.Pets is not null)
+        if (!cluster.IsHarmful(cluster.Template) || operation.NamedServers is not null)
         {
             return;
         }

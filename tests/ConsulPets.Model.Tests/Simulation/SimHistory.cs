@@ -37,7 +37,7 @@ internal sealed partial class SimHistory
     private readonly List<OperationStep> steps = [];
     private readonly List<StepOutcome> outcomes = [];
     private SimRandom random;
-    private TakeBack? rollback;
+    private AutomaticRollback? rollback;
     private OperationRequest operation;
     private int pauses;
     private PetSetObservation? previousObservation;
@@ -79,7 +79,7 @@ internal sealed partial class SimHistory
         }
         else if (request.Kind == OperationKind.Reset)
         {
-            foreach (string server in request.Pets!)
+            foreach (string server in request.NamedServers!)
             {
                 rules.NamedClaims.Add(PodNaming.ParseOrdinal(server, "consul")!.Value);
             }
@@ -169,7 +169,7 @@ internal sealed partial class SimHistory
             previousObservation = latestObservation;
             latestObservation = observation.Set;
         }
-        if (operation is { Pets: not null, ConfirmedPods: null })
+        if (operation is { NamedServers: not null, ConfirmedPods: null })
         {
             operation = operation with { ConfirmedPods = [.. observation.Set.Pods.Select(static pod => pod.Uid)] };
         }
@@ -186,9 +186,9 @@ internal sealed partial class SimHistory
 
         OperationDecision decision = OperationPlanner.Decide(operation, observation, disabledGate);
         rules.LookedAt = cluster.Now;
-        rollback = decision.TakeBack;
+        rollback = decision.Rollback;
         nextObservationAt =
-            cluster.Now + (decision.Kind == OperationDecisionKind.Hold ? random.Between(2, 5) : random.Between(1, 3));
+            cluster.Now + (decision.Kind == OperationDecisionKind.Wait ? random.Between(2, 5) : random.Between(1, 3));
         if (cluster.IsLogging && decision.Message != lastMessage)
         {
             cluster.Say($"{decision.Kind} {decision.Gate}{decision.Step?.Kind}: {decision.Message}");
@@ -212,12 +212,12 @@ internal sealed partial class SimHistory
                 nextObservationAt = cluster.Now + 5;
                 return null;
             case OperationDecisionKind.Refused
-                when operationIndex + 1 < scenario.Operations.Count && operation.Pets is not null:
+                when operationIndex + 1 < scenario.Operations.Count && operation.NamedServers is not null:
                 // If a server cannot be repaired, the user continues the previous operation.
                 return FinishOperation("refused");
             case OperationDecisionKind.Refused:
                 if (
-                    OperationPlanner.Cancellation(operation, observation) is { } cancellation
+                    OperationPlanner.FindCancellationStep(operation, observation) is { } cancellation
                     && cluster.ResourceVersion == version
                 )
                 {
@@ -269,7 +269,7 @@ internal sealed partial class SimHistory
         ErrorId? error = cluster.Write(step, isKilledBetween: diesAfterWrite && scenario.Seed % 2 == 0);
         var outcome = new StepOutcome(step, error) { Time = SimCluster.At(cluster.Now) };
         SimBreach.Unless(
-            outcome.Error is null || FailedSteps.HasAnswer(view, outcome),
+            outcome.Error is null || FailedSteps.CanHandle(view, outcome),
             $"the planner has no answer to {outcome.Error}"
         );
         if (error is not null || step.Kind is OperationStepKind.PrepareRestart or OperationStepKind.LeaveService)
@@ -283,7 +283,7 @@ internal sealed partial class SimHistory
         progressAt = cluster.Now;
         if (step.Kind == OperationStepKind.ReleaseOperation)
         {
-            return FinishOperation(operation.TakesBackFrom is null ? "released" : "taken back");
+            return FinishOperation(operation.FailedServer is null ? "released" : "taken back");
         }
 
         if (diesAfterWrite)
@@ -310,7 +310,7 @@ internal sealed partial class SimHistory
     private void StartRollback()
     {
         cluster.Say($"the run takes the change of {rollback!.Server} back");
-        operation = rollback.Request() with
+        operation = rollback.CreateRequest() with
         {
             TemplateHash = rollback.Revision,
             ReplacedTemplate = operation.TemplateHash,
@@ -325,7 +325,8 @@ internal sealed partial class SimHistory
         // A new operation accepts earlier edits. A restart during another operation does not.
         OperationRequest nextOperation = scenario.Operations[operationIndex];
         bool isInTheMiddle =
-            cluster.State is { NamedServers: null } && (nextOperation.Pets is not null || operation.Pets is not null);
+            cluster.State is { NamedServers: null }
+            && (nextOperation.NamedServers is not null || operation.NamedServers is not null);
         if (!isInTheMiddle && (isNewOperation || operation.Kind != nextOperation.Kind))
         {
             rules.AcceptEdit();
@@ -336,7 +337,7 @@ internal sealed partial class SimHistory
         // A pipeline repeats its canary once, and then continues.
         operation = nextOperation with
         {
-            Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}"),
+            RunId = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}"),
             Canary = nextOperation.Canary && pauses < 2,
         };
         previousObservation = latestObservation = null;

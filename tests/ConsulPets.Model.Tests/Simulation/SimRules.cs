@@ -119,7 +119,7 @@ internal sealed class SimRules(SimCluster cluster)
                 );
                 Check(
                     !scenario.LimitsMemory
-                        || operation.TakesBackFrom is not null
+                        || operation.FailedServer is not null
                         || cluster.Pods.Count < 3
                         || !pod.Server.IsVoter
                         || KeepsQuorum(CountOtherHealthyVoters(pod.Server, Notice)),
@@ -193,7 +193,7 @@ internal sealed class SimRules(SimCluster cluster)
     }
 
     private static bool IsRequested(OperationRequest operation, SimPod pod) =>
-        operation.Pets is null || operation.Pets.Contains(pod.Name);
+        operation.NamedServers is null || operation.NamedServers.Contains(pod.Name);
 
     private void CheckPartition(OperationRequest operation, int partition)
     {
@@ -227,7 +227,7 @@ internal sealed class SimRules(SimCluster cluster)
 
         bool nodeWasStuck = cluster.Now - cluster.StuckNodeUntil <= Notice;
         bool replacesStuckPods = operation.UnhealthyFirst || operation.Kind == OperationKind.Undo;
-        return operation.Pets is not null || (nodeWasStuck && replacesStuckPods);
+        return operation.NamedServers is not null || (nodeWasStuck && replacesStuckPods);
     }
 
     private bool MustPauseBefore(OperationRequest operation, SimPod pod)
@@ -246,7 +246,7 @@ internal sealed class SimRules(SimCluster cluster)
         SimServer server = pod.Server;
         Check(!scenario.RejectsPods, $"{pod.Name} is taken down, and Kubernetes rejects its new pod");
         Check(
-            operation.Pets is not null || cluster.State is not { StopsNoServer: true },
+            operation.NamedServers is not null || cluster.State is not { StopsNoServer: true },
             $"{pod.Name} is taken down by a rollout that will not wait for it"
         );
         bool isOnlyServer = cluster.Voters <= 1 && cluster.Pods.Count == 1;
@@ -287,7 +287,7 @@ internal sealed class SimRules(SimCluster cluster)
             return;
         }
 
-        if (operation.Pets is { } serverNames)
+        if (operation.NamedServers is { } serverNames)
         {
             Check(
                 cluster.State is { Kind: OperationKind.Restart or OperationKind.Reset, NamedServers: not null },
@@ -518,12 +518,12 @@ internal sealed class SimRules(SimCluster cluster)
             ),
             "the operation ends before every server was restarted"
         );
-        if (operation.Pets is null || operation.NoWait || scenario.IsDaemonSet)
+        if (operation.NamedServers is null || operation.NoWait || scenario.IsDaemonSet)
         {
             return;
         }
 
-        foreach (string serverName in operation.Pets)
+        foreach (string serverName in operation.NamedServers)
         {
             // Or somebody has evicted it at this moment.
             Check(

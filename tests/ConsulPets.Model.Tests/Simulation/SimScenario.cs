@@ -199,7 +199,7 @@ internal sealed record SimScenario
         }
 
         if (
-            operations is [{ Pets: null } request, ..]
+            operations is [{ NamedServers: null } request, ..]
             && (operations.Length == 1 || request.Kind == OperationKind.Resize)
             && random.Percent(25)
         )
@@ -219,7 +219,7 @@ internal sealed record SimScenario
                 size,
                 firstOrdinal
             );
-            operations = [request, restart with { Pets = [restart.Pets![0]] }, request];
+            operations = [request, restart with { NamedServers = [restart.NamedServers![0]] }, request];
             SimEventKind failureKind = random.Percent(50) ? SimEventKind.HangServer : SimEventKind.KillProcess;
             failures =
             [
@@ -308,14 +308,14 @@ internal sealed record SimScenario
 
     private static string DescribeRequest(OperationRequest request)
     {
-        string servers = string.Join(",", request.Pets ?? []);
+        string servers = string.Join(",", request.NamedServers ?? []);
         string noWait = request.NoWait ? " at once" : string.Empty;
         string order = request.UnhealthyFirst ? "UnhealthyFirst" : string.Empty;
         return $"{request.Kind} {request.TemplateHash}{request.Replicas} {request.StopAfter}{servers}{noWait} {order}";
     }
 
     private static bool IsRollout(OperationRequest request) =>
-        request is { Pets: null, Kind: OperationKind.Restart or OperationKind.Update or OperationKind.Undo };
+        request is { NamedServers: null, Kind: OperationKind.Restart or OperationKind.Update or OperationKind.Undo };
 
     private static (OperationRequest[] Operations, int Stuck) DrawOperations(
         ref SimRandom random,
@@ -335,7 +335,7 @@ internal sealed record SimScenario
             new()
             {
                 Kind = kind,
-                Run = "run-0",
+                RunId = "run-0",
                 TemplateHash = template,
                 Replicas = replicas,
                 UnhealthyFirst = unhealthyFirst,
@@ -428,7 +428,7 @@ internal sealed record SimScenario
         int[] indexes = random.Percent(40) && size > 1 ? [firstIndex, (firstIndex + 1) % size] : [firstIndex];
         return restartAll with
         {
-            Pets =
+            NamedServers =
             [
                 .. indexes.Select(index =>
                     isDaemonSet

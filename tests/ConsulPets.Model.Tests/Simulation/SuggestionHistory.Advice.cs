@@ -65,10 +65,10 @@ internal sealed partial class SuggestionHistory
         {
             Suggestion.Restart restart => CreateRequest(OperationKind.Restart) with
             {
-                Pets = restart.Servers,
+                NamedServers = restart.Servers,
                 NoWait = !restart.Waits,
             },
-            Suggestion.Reset reset => CreateRequest(OperationKind.Reset) with { Pets = reset.Servers },
+            Suggestion.Reset reset => CreateRequest(OperationKind.Reset) with { NamedServers = reset.Servers },
             Suggestion.Resize resize => CreateRequest(OperationKind.Resize) with
             {
                 Replicas = resize.Replicas,
@@ -79,7 +79,7 @@ internal sealed partial class SuggestionHistory
             Suggestion.Preview preview => ToRequest(preview.Command) is { } request
                 ? request with
                 {
-                    Waivers = Waivers.Of(request, force: true),
+                    Waivers = Waivers.Create(request, force: true),
                 }
                 : null,
             Suggestion.Suspend => CreateRequest(OperationKind.Suspend),

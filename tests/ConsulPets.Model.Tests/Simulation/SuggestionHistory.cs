@@ -143,7 +143,7 @@ internal sealed partial class SuggestionHistory(
             0 => CreateRequest(OperationKind.Restart),
             1 => CreateRequest(OperationKind.Suspend),
             2 => CreateRequest(OperationKind.Update) with { TemplateHash = random.Percent(50) ? "rev-2" : "bad-2" },
-            3 => CreateRequest(OperationKind.Restart) with { Pets = [GetServerName(random.Next(size))] },
+            3 => CreateRequest(OperationKind.Restart) with { NamedServers = [GetServerName(random.Next(size))] },
             _ => CreateRequest(OperationKind.Resize) with { Replicas = new[] { 1, 3, 5 }[random.Next(3)] },
         };
 
@@ -248,7 +248,7 @@ internal sealed partial class SuggestionHistory(
     }
 
     private OperationRequest CreateRequest(OperationKind kind) =>
-        new() { Kind = kind, Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}") };
+        new() { Kind = kind, RunId = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}") };
 
     // Runs a command until it ends, or until it is killed.
     private void RunCommand(OperationRequest operation, int seconds)
@@ -260,7 +260,7 @@ internal sealed partial class SuggestionHistory(
             int version = cluster.ResourceVersion;
             OperationObservation observation = Observe(earlier);
             earlier ??= observation.Set;
-            if (operation is { Pets: not null, ConfirmedPods: null })
+            if (operation is { NamedServers: not null, ConfirmedPods: null })
             {
                 operation = operation with { ConfirmedPods = [.. observation.Set.Pods.Select(static pod => pod.Uid)] };
             }
@@ -281,7 +281,7 @@ internal sealed partial class SuggestionHistory(
                 operation = operation with
                 {
                     Waivers = operation.Waivers with { ForeignChanges = true },
-                    Run = CreateRequest(operation.Kind).Run,
+                    RunId = CreateRequest(operation.Kind).RunId,
                 };
                 continue;
             }
@@ -289,7 +289,7 @@ internal sealed partial class SuggestionHistory(
             if (decision.Refusal is { } refusal)
             {
                 pastSuggestions.AddRange(refusal.Suggestions);
-                if (OperationPlanner.Cancellation(operation, observation) is { } cancellation)
+                if (OperationPlanner.FindCancellationStep(operation, observation) is { } cancellation)
                 {
                     cluster.Write(cancellation);
                 }

@@ -46,7 +46,7 @@ public class TwoOperatorTests
                         ? restart
                         : restart with
                         {
-                            Pets = [setIndex == 0 ? "consul-0" : "consul-2"],
+                            NamedServers = [setIndex == 0 ? "consul-0" : "consul-2"],
                             NoWait = random.Percent(50),
                         }
                 )),

@@ -99,7 +99,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
                     !change.StartsWith($"{SetupKey.Checksum}", StringComparison.Ordinal)
                 ),
             ],
-            PreviousRevision = isFirstUse ? RevisionHistory.LastHealthy(revisions)?.Revision : null,
+            PreviousRevision = isFirstUse ? RevisionHistory.FindLastCompleted(revisions)?.Revision : null,
         };
     }
 

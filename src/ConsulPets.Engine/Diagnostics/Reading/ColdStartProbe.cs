@@ -33,8 +33,12 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
 
     public async Task<StartDryRun> RunAsync(ObservedStart start, CancellationToken cancellationToken)
     {
-        var admission = new ReturnReader(cluster, new OperationRequest { Kind = OperationKind.Restart }, null);
-        if (await admission.PodRefusalAsync(set, workloadJson, cancellationToken) is { } refusal)
+        var admission = new StartPrerequisiteReader(
+            cluster,
+            new OperationRequest { Kind = OperationKind.Restart },
+            null
+        );
+        if (await admission.CheckNewPodAsync(set, workloadJson, cancellationToken) is { } refusal)
         {
             return new() { Refusal = refusal };
         }
@@ -56,7 +60,13 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
         Task<string?[]> pullChecks = Task.WhenAll(
             otherImages.Select(
                 (image, index) =>
-                    imageChecker.PullProblemAsync(workload, $"{podName}-{index}", template, image, cancellationToken)
+                    imageChecker.FindPullProblemAsync(
+                        workload,
+                        $"{podName}-{index}",
+                        template,
+                        image,
+                        cancellationToken
+                    )
             )
         );
         string[] joinHosts =

@@ -59,7 +59,7 @@ internal sealed partial class DiagnosisReader
             : Task.FromResult(new Fact<IReadOnlyList<CatalogNode>>(null, null));
         Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(async () =>
             workload is { IsCreatedByModule: true, Credentials.GossipKey: not null }
-                ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken)
+                ? await new RevisionReader(cluster, workload).ReadSetupsAsync(cancellationToken)
                 : []
         );
         Task<SourceDifferences?> source = new SetSource(cluster, workload)
@@ -70,7 +70,7 @@ internal sealed partial class DiagnosisReader
             ? TryReadAsync(() => ReadWanAsync(cluster.Agent(set), datacenter, cancellationToken))
             : Task.FromResult(new Fact<ObservedWan>(null, null));
         Task<ProbeAccess> probeAccess = workload.IsReadyWhenVoting
-            ? new ProbePreparer(cluster, workload).AccessAsync(set, cancellationToken)
+            ? new ProbePreparer(cluster, workload).CheckAccessAsync(set, cancellationToken)
             : Task.FromResult<ProbeAccess>(default);
 
         // Each request starts as soon as it can, because the API server can be far away.

@@ -6,9 +6,9 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Carries out <see cref="ServiceExit"/>. The selector of the set's own Service changes only while a server is outside.
-/// A permanent label would empty that Service after a rollback to a revision without it. Any other Service must have
-/// the label in its selector already.
+/// Carries out <see cref="ServiceMembership"/>. The selector of the set's own Service changes only while a server is
+/// outside. A permanent label would empty that Service after a rollback to a revision without it. Any other Service
+/// must have the label in its selector already.
 /// </summary>
 internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload workload)
 {
@@ -38,7 +38,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     }
 
     /// <inheritdoc cref="OperationObservation.Selector"/>
-    public async Task<TemporarySelector?> TemporaryAsync(CancellationToken cancellationToken)
+    public async Task<TemporarySelector?> FindTemporarySelectorAsync(CancellationToken cancellationToken)
     {
         JsonElement? json = await cluster.TryAsync(
             "cannot read the client Service",
@@ -55,7 +55,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         return json is { } service ? ServiceSelectors.FindTemporary(service) : null;
     }
 
-    public Task<bool> RestoreAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
+    public Task<bool> RestoreSelectorAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
         cluster.Api.TryMergeAsync(
             KubernetesResource.Services,
             workload.Namespace,
@@ -66,7 +66,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
 
     /// <summary>Removes a server from the Services' endpoints, and waits until Kubernetes has noticed that.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
-    public async Task<bool> LeaveAsync(
+    public async Task<bool> RemoveServerAsync(
         OperationStep step,
         IReadOnlyList<string> serviceNames,
         CancellationToken cancellationToken
@@ -107,7 +107,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     }
 
     /// <returns>False if the Pod no longer exists.</returns>
-    public async Task<bool> ReturnAsync(OperationStep step, ObservedPod pod, CancellationToken cancellationToken)
+    public async Task<bool> RestoreServerAsync(OperationStep step, ObservedPod pod, CancellationToken cancellationToken)
     {
         await cluster.TryAsync(
             "cannot restore the selector",

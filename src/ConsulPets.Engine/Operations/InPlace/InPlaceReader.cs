@@ -23,7 +23,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     /// <inheritdoc cref="OperationRequest.OutdatedSettings"/>
     public IReadOnlyList<string> OutdatedSettings { get; set; } = [];
 
-    public PodChange ChangeOf(ObservedPod pod) => changesByUid[pod.Uid].Change;
+    public PodChange GetChange(ObservedPod pod) => changesByUid[pod.Uid].Change;
 
     /// <returns>What each server that responded needs, by the UID of its Pod.</returns>
     public async Task<IReadOnlyDictionary<string, ServerUpdate>> ReadAsync(
@@ -90,7 +90,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         }
         catch (ConsulPetsException exception) when (FailedSteps.IsObstacle(exception.ErrorId))
         {
-            var update = new ServerUpdate([]) { PodObstacle = FailedSteps.Reason(exception.Message) };
+            var update = new ServerUpdate([]) { PodObstacle = FailedSteps.FormatReason(exception.Message) };
             changesByUid[pod.Uid] = (pod, new PodChange(update));
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
@@ -121,7 +121,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
                 () =>
                     cluster.Api.DryRunCreateAsync(
                         KubernetesResource.Pods,
-                        ReturnReader.Pod(workload, workloadJson, desiredTemplate),
+                        StartPrerequisiteReader.CreateDryRunPod(workload, workloadJson, desiredTemplate),
                         cancellationToken
                     ),
                 ErrorId.KubernetesForbidden,
@@ -148,18 +148,18 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         JsonElement podJson = sources.Pods.FirstOrDefault(candidate => candidate.Uid() == pod.Uid);
         if (podJson.ValueKind == JsonValueKind.Undefined)
         {
-            return new PodChange(ServerUpdate.Of(UpdateMethod.NewPod, "it was deleted"));
+            return new PodChange(ServerUpdate.Create(UpdateMethod.NewPod, "it was deleted"));
         }
 
         PodChange change = Compare(workload, podJson, sources);
-        if (change.Update.Way == UpdateMethod.NewPod)
+        if (change.Update.Method == UpdateMethod.NewPod)
         {
             return change;
         }
 
         // The version decides which settings Consul reloads. The request also shows that the server responds.
         bool canRestart =
-            change.Update.Has(UpdateMethod.Restart)
+            change.Update.Requires(UpdateMethod.Restart)
             || (change.Update.LimitsMemory && pod is { HasGuard: true, MemoryLimit: not null });
         bool usesConsul = change.Update.NeedsFiles || canRestart || OutdatedSettings.Contains(pod.Uid);
         (Version? version, bool? skipsLeave) = usesConsul
@@ -170,7 +170,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             change = Compare(workload, podJson, sources, version);
         }
 
-        if (change.Update.Way == UpdateMethod.NewPod)
+        if (change.Update.Method == UpdateMethod.NewPod)
         {
             return change;
         }
@@ -180,13 +180,13 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             workload,
             pod,
             change
-        ).TryOutAsync(usesConsul, cancellationToken);
+        ).DryRunAsync(usesConsul, cancellationToken);
         if (skipsLeave is false or null)
         {
             restartObstacle = "skip_leave_on_interrupt is false";
         }
 
-        restartObstacle = PodComparison.RestartObstacle(podJson) ?? restartObstacle;
+        restartObstacle = PodComparison.FindRestartObstacle(podJson) ?? restartObstacle;
         return change with
         {
             Update = change.Update with
@@ -201,33 +201,38 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     {
         ObservedPod pod = WorkloadReader.Pod(podJson);
         PodChange change = template is null
-            ? new PodChange(ServerUpdate.Of(UpdateMethod.Restart, "the command restarts it"))
+            ? new PodChange(ServerUpdate.Create(UpdateMethod.Restart, "the command restarts it"))
             : CompareTemplates(workload, podJson, sources);
         change = sources.Files.Compare(podJson, change, OutdatedSettings.Contains(pod.Uid), version);
-        return template is null ? change : change with { Update = change.Update.After(pod.LastInPlaceChange) };
+        return template is null
+            ? change
+            : change with
+            {
+                Update = change.Update.WithInterruptedChange(pod.LastInPlaceChange),
+            };
     }
 
     private PodChange CompareTemplates(ObservedWorkload workload, JsonElement podJson, Sources sources)
     {
         string? revision = WorkloadReader.Pod(podJson).CompleteRevision;
         JsonElement revisionJson = sources.Revisions.FirstOrDefault(candidate =>
-            TemplatePreparer.Revision(candidate).PodRevision == revision
+            TemplatePreparer.ParseRevision(candidate).PodRevision == revision
         );
         if (revisionJson.ValueKind == JsonValueKind.Undefined)
         {
-            return new PodChange(ServerUpdate.Of(UpdateMethod.NewPod, "its revision is unknown"));
+            return new PodChange(ServerUpdate.Create(UpdateMethod.NewPod, "its revision is unknown"));
         }
 
         // Another tool can delete the previous ConfigMap, which the Pod keeps using.
         JsonElement currentTemplate = revisionJson.GetProperty("data").Template();
-        string? currentMap = MountedFiles.OwnMap(currentTemplate, workload);
-        string? desiredMap = MountedFiles.OwnMap(template!.Template, workload);
+        string? currentMap = MountedFiles.FindManagedMap(currentTemplate, workload);
+        string? desiredMap = MountedFiles.FindManagedMap(template!.Template, workload);
         bool canSwitch =
             currentMap is not null
             && desiredMap is not null
             && workload.Tool is null
             && SettingsOverlay.IsIn(podJson.GetProperty("spec"));
-        return new PodComparison(podJson, currentTemplate, template.Template, sources.Admitted)
+        return new PodComparison(podJson, currentTemplate, template.Template, sources.DryRunPod)
         {
             SwitchedConfigMap = canSwitch ? (currentMap!, desiredMap!) : null,
         }.Compare();
@@ -236,7 +241,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     private sealed record Sources(
         IReadOnlyList<JsonElement> Pods,
         IReadOnlyList<JsonElement> Revisions,
-        JsonElement? Admitted,
+        JsonElement? DryRunPod,
         MountedFiles Files
     );
 }

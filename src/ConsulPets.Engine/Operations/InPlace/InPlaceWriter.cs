@@ -38,7 +38,7 @@ internal sealed class InPlaceWriter(
     /// <exception cref="ConsulPetsException">
     /// KubernetesForbidden, KubernetesInvalid, PodCommandFailed, and others.
     /// </exception>
-    public async Task<(string? Restart, string? Pod)> TryOutAsync(bool usesConsul, CancellationToken cancellationToken)
+    public async Task<(string? Restart, string? Pod)> DryRunAsync(bool usesConsul, CancellationToken cancellationToken)
     {
         // The last patch can replace the very image that a webhook would change in the earlier patches.
         var record = new InPlaceChange("dry-run", "dry-run", []);
@@ -61,7 +61,7 @@ internal sealed class InPlaceWriter(
         }
 
         bool canSetResources =
-            !change.Update.Has(UpdateMethod.Resources)
+            !change.Update.Requires(UpdateMethod.Resources)
             || await resourceWriter.WriteAsync(change.Resources, dryRun: true, cancellationToken);
         string output = await command;
         string? restartObstacle = output.Length > 0 ? output : null;
@@ -85,7 +85,10 @@ internal sealed class InPlaceWriter(
             state.TemplateHash is not null && pod.Revision != workload.UpdateRevision ? InPlaceChange.Revision : null;
 
         // The resources come first, so that nothing else has changed if the kubelet refuses them.
-        if (change.Update.Has(UpdateMethod.Resources) && !await SetResourcesAsync(record, revision, cancellationToken))
+        if (
+            change.Update.Requires(UpdateMethod.Resources)
+            && !await SetResourcesAsync(record, revision, cancellationToken)
+        )
         {
             return false;
         }
@@ -102,7 +105,7 @@ internal sealed class InPlaceWriter(
         if (change.Update.NeedsFiles)
         {
             List<string> arguments = [ShellScript.ReadWithoutComments("wait-for-files.sh"), "sh"];
-            foreach ((string folder, string digest) in change.Folders)
+            foreach ((string folder, string digest) in change.FolderDigests)
             {
                 arguments.Add(folder);
                 arguments.Add(digest);
@@ -123,7 +126,7 @@ internal sealed class InPlaceWriter(
             return false;
         }
 
-        if (change.Update.Has(UpdateMethod.Reload))
+        if (change.Update.Requires(UpdateMethod.Reload))
         {
             await cluster.Agent(workload, pod).ReloadAsync(cancellationToken);
         }
@@ -266,7 +269,7 @@ internal sealed class InPlaceWriter(
             workload,
             cancellationToken
         );
-        return revisions.Select(TemplatePreparer.Revision).MaxBy(static revision => revision.Number)!.PodRevision;
+        return revisions.Select(TemplatePreparer.ParseRevision).MaxBy(static revision => revision.Number)!.PodRevision;
     }
 
     /// <param name="arguments">The script, and its arguments from <c>$0</c> on.</param>
@@ -323,7 +326,7 @@ internal sealed class InPlaceWriter(
 
     private JsonObject CreateFinalPatch(InPlaceChange record, string? revision)
     {
-        DateTimeOffset?[] editTimes = [record.FilesChangedAt, change.FilesOf];
+        DateTimeOffset?[] editTimes = [record.FilesChangedAt, change.FilesEditedAt];
         JsonObject patch = CreatePatch(
             record with
             {

@@ -22,7 +22,8 @@ internal sealed class MountedFiles(
     private readonly JsonElement spec = template.GetProperty("spec");
 
     /// <summary>The settings in the ConfigMaps of the template.</summary>
-    public ServerSetup Present => TemplateSetup.Flatten(Mounts.SelectMany(mount => Parse(maps[mount.Map].Map("data"))));
+    public ServerSetup TemplateSettings =>
+        TemplateSetup.Flatten(Mounts.SelectMany(mount => Parse(maps[mount.Map].Map("data"))));
 
     // The ConfigMaps that the kubelet keeps up to date in a folder of the Consul container, and that nothing else in
     // the Pod uses.
@@ -48,7 +49,7 @@ internal sealed class MountedFiles(
     )
     {
         IEnumerable<string> names = ListConfigMaps(template)
-            .Union(pods.Select(pod => OwnMap(pod, workload)).OfType<string>());
+            .Union(pods.Select(pod => FindManagedMap(pod, workload)).OfType<string>());
         Task<JsonElement?[]> mapsTask = Task.WhenAll(names.Select(FindMapAsync));
         bool needsHistory = pods.Any(pod => FindChecksum(pod) != FindChecksum(template));
         IReadOnlyList<HelmRevision> history = needsHistory
@@ -74,14 +75,14 @@ internal sealed class MountedFiles(
     }
 
     /// <summary>Returns the ConfigMap of a Pod or a template that the module manages. Null if there is none.</summary>
-    public static string? OwnMap(JsonElement owner, ObservedWorkload workload) =>
+    public static string? FindManagedMap(JsonElement owner, ObservedWorkload workload) =>
         owner
             .Items("spec", "volumes")
             .Select(static volume => volume.Text("configMap", "name"))
             .FirstOrDefault(name => ServerConfigMaps.IsGeneratedName(name, workload.Name));
 
     /// <summary>Returns the digest that <see cref="InPlaceWriter"/> computes in a folder with these files.</summary>
-    public static string Digest(IEnumerable<(string Name, byte[] Content)> files)
+    public static string ComputeDigest(IEnumerable<(string Name, byte[] Content)> files)
     {
         IEnumerable<string> lines = files
             .Where(static file => !file.Name.StartsWith('.'))
@@ -95,7 +96,7 @@ internal sealed class MountedFiles(
     /// Returns the settings of the Helm revision that a Pod has. Null if they are unknown, or if it has the checksum of
     /// the template.
     /// </summary>
-    public ServerSetup? Loaded(JsonElement pod)
+    public ServerSetup? FindLoadedSettings(JsonElement pod)
     {
         if (FindHelmRevision(pod) is null)
         {
@@ -121,7 +122,7 @@ internal sealed class MountedFiles(
     /// Returns the ConfigMap in which another tool can have changed a setting since a server started or was updated, or
     /// null.
     /// </summary>
-    public string? MapThatMayHaveChanged(JsonElement pod, string setting)
+    public string? FindEditedMap(JsonElement pod, string setting)
     {
         var key = new SetupKey(SetupKey.Configuration, setting);
         string? editedMap = Mounts.Select(static mount => mount.Map).FirstOrDefault(map => HasUnloadedEdit(pod, map));
@@ -130,8 +131,8 @@ internal sealed class MountedFiles(
             return null;
         }
 
-        ServerSetup? loadedSettings = Loaded(pod);
-        bool isUnchanged = loadedSettings is not null && loadedSettings[key] == Present[key];
+        ServerSetup? loadedSettings = FindLoadedSettings(pod);
+        bool isUnchanged = loadedSettings is not null && loadedSettings[key] == TemplateSettings[key];
         return isUnchanged ? null : editedMap;
     }
 
@@ -145,7 +146,7 @@ internal sealed class MountedFiles(
             return AddEdits(pod, change, version);
         }
 
-        if (!change.Update.Has(UpdateMethod.Reload) && !change.Update.Has(UpdateMethod.Restart))
+        if (!change.Update.Requires(UpdateMethod.Reload) && !change.Update.Requires(UpdateMethod.Restart))
         {
             return change;
         }
@@ -166,8 +167,8 @@ internal sealed class MountedFiles(
     private PodChange AddOverlayChange(JsonElement pod, PodChange change, Version? version)
     {
         string currentOverlay = pod.Annotations().GetValueOrDefault(SettingsOverlay.AnnotationName, string.Empty);
-        string? mountedMap = OwnMap(pod, workload);
-        string? desiredMap = OwnMap(template, workload);
+        string? mountedMap = FindManagedMap(pod, workload);
+        string? desiredMap = FindManagedMap(template, workload);
         bool wasInterrupted = WorkloadReader.Pod(pod).LastInPlaceChange is { IsComplete: false };
         bool isUpToDate = mountedMap == desiredMap && currentOverlay.Length == 0 && !wasInterrupted;
         if (isUpToDate || !SettingsOverlay.IsIn(pod.GetProperty("spec")))
@@ -188,7 +189,7 @@ internal sealed class MountedFiles(
 
         if (mountedMap != desiredMap)
         {
-            change = change with { FilesOf = FindLastEditTime(desiredMap!) };
+            change = change with { FilesEditedAt = FindLastEditTime(desiredMap!) };
         }
 
         if (overlay == currentOverlay && !wasInterrupted)
@@ -211,7 +212,10 @@ internal sealed class MountedFiles(
         return change
             .With(SetupDifference.FindBetween(currentSetup, desiredSetup), version)
             .WithAnnotation(SettingsOverlay.AnnotationName, overlay.Length == 0 ? null : overlay)
-            .WithFolder(SettingsOverlay.Folder, Digest([(SettingsOverlay.File, Encoding.UTF8.GetBytes(overlay))]));
+            .WithFolder(
+                SettingsOverlay.Folder,
+                ComputeDigest([(SettingsOverlay.File, Encoding.UTF8.GetBytes(overlay))])
+            );
     }
 
     private PodChange AddEdits(JsonElement pod, PodChange change, Version? version)
@@ -228,7 +232,7 @@ internal sealed class MountedFiles(
 
         foreach ((string map, string folder) in Mounts)
         {
-            bool isNewManagedMap = OwnMap(template, workload) == map && OwnMap(pod, workload) != map;
+            bool isNewManagedMap = FindManagedMap(template, workload) == map && FindManagedMap(pod, workload) != map;
             if (isNewManagedMap)
             {
                 continue;
@@ -291,8 +295,8 @@ internal sealed class MountedFiles(
             .Concat(
                 maps[map].Map("binaryData").Select(static file => (file.Key, Convert.FromBase64String(file.Value)))
             );
-        DateTimeOffset?[] editTimes = [change.FilesOf, FindLastEditTime(map)];
-        return change.WithFolder(folder, Digest(files)) with { FilesOf = editTimes.Max() };
+        DateTimeOffset?[] editTimes = [change.FilesEditedAt, FindLastEditTime(map)];
+        return change.WithFolder(folder, ComputeDigest(files)) with { FilesEditedAt = editTimes.Max() };
     }
 
     private JsonObject? FindSettings(string? map)

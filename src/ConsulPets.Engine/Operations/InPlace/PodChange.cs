@@ -27,26 +27,34 @@ internal sealed record PodChange(ServerUpdate Update)
     public JsonObject? RunningResources { get; init; }
 
     /// <summary>The folders of the Consul container that must have new files, with the digest of these.</summary>
-    public IReadOnlyDictionary<string, string> Folders { get; init; } = new Dictionary<string, string>();
+    public IReadOnlyDictionary<string, string> FolderDigests { get; init; } = new Dictionary<string, string>();
 
     /// <inheritdoc cref="InPlaceChange.FilesChangedAt"/>
-    public DateTimeOffset? FilesOf { get; init; }
+    public DateTimeOffset? FilesEditedAt { get; init; }
 
-    public PodChange With(UpdateMethod method, string reason) => this with { Update = Update.With(method, reason) };
+    public PodChange With(UpdateMethod method, string reason) =>
+        this with
+        {
+            Update = Update.WithRequirement(method, reason),
+        };
 
     public PodChange With(IEnumerable<SetupDifference> differences, Version? version) =>
         this with
         {
             Update = Update with
             {
-                Needs = [.. Update.Needs, .. differences.Select(difference => CheapestWay.For(difference, version))],
+                Requirements =
+                [
+                    .. Update.Requirements,
+                    .. differences.Select(difference => UpdateMethods.GetRequirement(difference, version)),
+                ],
             },
         };
 
     public PodChange WithFolder(string folder, string digest) =>
         this with
         {
-            Folders = new Dictionary<string, string>(Folders) { [folder] = digest },
+            FolderDigests = new Dictionary<string, string>(FolderDigests) { [folder] = digest },
             Update = Update with { NeedsFiles = true },
         };
 

@@ -27,7 +27,7 @@ internal sealed class PodComparison(
     public (string Old, string New)? SwitchedConfigMap { get; init; }
 
     /// <summary>Returns why Consul cannot restart inside a Pod. Null if it can.</summary>
-    public static string? RestartObstacle(JsonElement json)
+    public static string? FindRestartObstacle(JsonElement json)
     {
         ObservedPod pod = WorkloadReader.Pod(json);
         JsonElement spec = json.GetProperty("spec");
@@ -281,7 +281,9 @@ internal sealed class PodComparison(
     }
 
     private static IEnumerable<string> ListManagedAnnotations(JsonElement template) =>
-        template.Annotations().Keys.Where(static name => CheapestWay.IsOwn(SetupKey.Checksum with { Name = name }));
+        template
+            .Annotations()
+            .Keys.Where(static name => UpdateMethods.IsInternalAnnotation(SetupKey.Checksum with { Name = name }));
 
     private PodChange CompareAnnotations(PodChange change)
     {

@@ -43,7 +43,7 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
         [
             .. from pod in candidates
             join json in pods on pod.Uid equals json.Uid()
-            join revision in revisions on pod.Revision equals TemplatePreparer.Revision(revision).PodRevision
+            join revision in revisions on pod.Revision equals TemplatePreparer.ParseRevision(revision).PodRevision
             where
                 new PodComparison(
                     json,

@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>
 /// Finds what admission webhooks add to an operation, so that the plan names it and a Pod tries its images.
 /// </summary>
-internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject subject)
+internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutContext subject)
 {
     private readonly OperationView view = subject.View;
     private readonly ObservedWorkload workload = subject.View.Workload;
@@ -33,22 +33,22 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
         }
 
         // A new template contains the change already, and the planner's refusal is more useful than this one.
-        bool needsDecision = subject.Template is null && subject.First.Refusal is null;
+        bool needsDecision = subject.Template is null && subject.FirstDecision.Refusal is null;
         return needsDecision
-            ? AdmissionRules.ForMutation(view, mutation)
+            ? AdmissionRules.CheckMutation(view, mutation)
             : new RolloutFinding { Notes = [mutation.Description] };
     }
 
     public async Task<RolloutFinding> CheckNewPodsAsync(CancellationToken cancellationToken)
     {
-        ConsulPetPlan plan = OperationPreview.Of(
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
             view.Operation,
             view.Observation,
             updatedRevision: subject.Template?.PodRevision
         );
         string[] replacedUids =
         [
-            .. view.Pets.Where(pod => pod.Running && plan.NewPods.Contains(pod.Name)).Select(static pod => pod.Uid),
+            .. view.Pods.Where(pod => pod.Running && plan.NewPods.Contains(pod.Name)).Select(static pod => pod.Uid),
         ];
         if (!subject.ChangesServers || replacedUids.Length == 0)
         {
@@ -57,7 +57,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
 
         JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
         template = subject.Template?.Template ?? workloadJson.Template();
-        JsonObject manifest = ReturnReader.Pod(workload, workloadJson, template);
+        JsonObject manifest = StartPrerequisiteReader.CreateDryRunPod(workload, workloadJson, template);
         if (await DryRunCreateAsync(manifest, cancellationToken) is not { } dryRunPod)
         {
             return RolloutFinding.None;
@@ -70,7 +70,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
 
     /// <summary>Tries each image on the nodes of the servers that get it. The caller holds the Lease.</summary>
     /// <exception cref="ConsulPetsException">ImageNotUsable.</exception>
-    public async Task TryImagesAsync(CancellationToken cancellationToken)
+    public async Task CheckImagesAsync(CancellationToken cancellationToken)
     {
         foreach (AdmittedImage image in Images.DistinctBy(static image => image.Image))
         {
@@ -79,7 +79,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
             {
                 if (await FindProblemAsync(image, node, cancellationToken) is { } problem)
                 {
-                    throw AdmissionRules.ImageRefusal(image, problem).ToException(workload.FullName);
+                    throw AdmissionRules.CreateImageRefusal(image, problem).ToException(workload.FullName);
                 }
             }
         }
@@ -125,7 +125,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
         var checker = new ImageChecker(cluster);
         if (image.Container != ConsulContainer.Find(template.GetProperty("spec")).Text("name"))
         {
-            return await checker.PullProblemAsync(pod, cancellationToken);
+            return await checker.FindPullProblemAsync(pod, cancellationToken);
         }
 
         ImageCheck check = await checker.RunAsync(pod, cancellationToken);

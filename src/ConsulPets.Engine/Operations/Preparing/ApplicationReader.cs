@@ -33,7 +33,7 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
     /// <summary>
     /// Describes how a completed operation has affected applications. The text starts with a space, or is empty.
     /// </summary>
-    public async Task<string> ResultAsync(PreparedRollout rollout, CancellationToken cancellationToken)
+    public async Task<string> DescribeResultAsync(PreparedRollout rollout, CancellationToken cancellationToken)
     {
         if (rollout.Checks.Applications is not { } applications)
         {
@@ -49,6 +49,6 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
         IReadOnlyList<ObservedSession>? sessions = set is null
             ? null
             : await cluster.ReadSessionsAsync(set, cancellationToken);
-        return $" {applications.Result(sessions)}".TrimEnd();
+        return $" {applications.DescribeResult(sessions)}".TrimEnd();
     }
 }

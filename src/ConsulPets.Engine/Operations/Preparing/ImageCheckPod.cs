@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Operations;
 internal static class ImageCheckPod
 {
     /// <summary>Precedes the error of <c>consul validate</c> in the result.</summary>
-    public const string Invalid = "Config validation failed:";
+    public const string ValidationErrorPrefix = "Config validation failed:";
 
     /// <summary>The index of the Consul program in the command.</summary>
     public const int ProgramIndex = 4;

@@ -48,20 +48,20 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         // Without a ready server, one check runs on any node.
         IEnumerable<string?> nodes = outdatedPods.Select(static pod => pod.Node).DefaultIfEmpty();
         ImageCheck[] checks = await Task.WhenAll(nodes.Select(CheckOnNodeAsync));
-        ImageCheck check = ImageRules.Worst(checks);
+        ImageCheck check = ImageRules.GetWorstResult(checks);
         ImageCheck originalCheck = check;
-        if (check.Complaint is { } validationError && !await IsCurrentConfigurationValidAsync())
+        if (check.ValidationError is { } validationError && !await IsCurrentConfigurationValidAsync())
         {
             cluster.OnWarning?.Invoke(
                 $"Cannot check whether '{image}' accepts the configuration of the servers: "
                     + $"{validationError.TrimEnd('.')}."
             );
-            check = check with { Complaint = null };
+            check = check with { ValidationError = null };
         }
 
         string[] currentImages = ListCurrentImages(workload, pods);
         ImageRules
-            .Refusal(workload, currentImages, image, check, pods.Any(OperationView.IsStuck))
+            .CheckImage(workload, currentImages, image, check, pods.Any(OperationView.IsStuck))
             ?.Throw(workload.FullName);
         if (checks.FirstOrDefault(static result => result.Version is null) is { } skippedCheck)
         {
@@ -95,7 +95,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
             JsonElement currentTemplate = await ReadTemplateAsync(workload, cancellationToken);
             JsonObject pod = ImageCheckPod.Build(workload, name, currentTemplate, server.Image, server.Node, null);
             ImageCheck result = await RunAsync(pod, cancellationToken);
-            return result is { Version: not null, Complaint: null };
+            return result is { Version: not null, ValidationError: null };
         }
     }
 
@@ -110,7 +110,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     {
         foreach (string image in images)
         {
-            string? problem = await PullProblemAsync(
+            string? problem = await FindPullProblemAsync(
                 workload,
                 $"{workload.Name}-init-check",
                 template!.Value,
@@ -119,23 +119,23 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
             );
             if (problem is not null)
             {
-                throw ImageRules.InitImageRefusal(workload, image, problem).ToException(workload.FullName);
+                throw ImageRules.CreateInitImageRefusal(workload, image, problem).ToException(workload.FullName);
             }
         }
     }
 
     /// <summary>Returns why a node cannot get an image. Null if it can, or if that is unknown.</summary>
     /// <param name="name">The name of the Pod that tries it.</param>
-    public Task<string?> PullProblemAsync(
+    public Task<string?> FindPullProblemAsync(
         ObservedWorkload workload,
         string name,
         JsonElement template,
         string image,
         CancellationToken cancellationToken
-    ) => PullProblemAsync(ImageCheckPod.Build(workload, name, template, image, null, null), cancellationToken);
+    ) => FindPullProblemAsync(ImageCheckPod.Build(workload, name, template, image, null, null), cancellationToken);
 
     /// <summary>Returns the same for a Pod of <see cref="ImageCheckPod"/>.</summary>
-    public async Task<string?> PullProblemAsync(JsonObject pod, CancellationToken cancellationToken)
+    public async Task<string?> FindPullProblemAsync(JsonObject pod, CancellationToken cancellationToken)
     {
         string? image = (string?)pod["spec"]!["containers"]![0]!["image"];
         pod["spec"]!["containers"]![0]!["command"] = new JsonArray("true");
@@ -181,12 +181,12 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         );
         ImageCheck check = await RunAsync(pod, cancellationToken);
         ImageRules
-            .FilesRefusal(workload, check, IsStartKnown(workload), areWritten: preparedTemplate?.ConfigMap is null)
+            .CheckFiles(workload, check, IsStartKnown(workload), areWritten: preparedTemplate?.ConfigMap is null)
             ?.Throw(workload.FullName);
-        if (check is not { Version: not null, Complaint: null })
+        if (check is not { Version: not null, ValidationError: null })
         {
             cluster.OnDetail?.Invoke(
-                $"{workload.FullName}: cannot validate the settings: {check.Complaint ?? check.Problem}"
+                $"{workload.FullName}: cannot validate the settings: {check.ValidationError ?? check.Problem}"
             );
         }
     }
@@ -249,8 +249,8 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         {
             return new ImageCheck(version.Value)
             {
-                Complaint = FindValidationError(result.Output),
-                Built = FindBuildDate(result.Output),
+                ValidationError = FindValidationError(result.Output),
+                BuildDate = FindBuildDate(result.Output),
             };
         }
 
@@ -271,7 +271,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
 
     private static string? FindValidationError(string output)
     {
-        if (output.Split(ImageCheckPod.Invalid) is not [_, var error])
+        if (output.Split(ImageCheckPod.ValidationErrorPrefix) is not [_, var error])
         {
             return null;
         }

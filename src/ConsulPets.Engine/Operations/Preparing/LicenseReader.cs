@@ -5,7 +5,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Reads the license with which a server of Consul Enterprise would start.</summary>
-internal sealed class LicenseReader(ClusterConnection cluster, RolloutSubject subject)
+internal sealed class LicenseReader(ClusterConnection cluster, RolloutContext subject)
 {
     // Earlier versions keep the license in Raft, and start without one.
     private static readonly Version LicenseRequiredSince = new(1, 10);

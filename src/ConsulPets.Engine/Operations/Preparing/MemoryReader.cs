@@ -5,9 +5,9 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Measures the servers whose memory limit gets lower.</summary>
 internal static class MemoryReader
 {
-    public static bool IsRaised(RolloutChange change)
+    public static bool IsLimitRaised(RolloutChange change)
     {
-        long newLimit = FindLimit(change.Next) ?? long.MaxValue;
+        long newLimit = FindLimit(change.NextTemplate) ?? long.MaxValue;
         return change.Servers.Values.Any(server => FindLimit(server) is { } limit && limit < newLimit);
     }
 
@@ -19,7 +19,7 @@ internal static class MemoryReader
         CancellationToken cancellationToken
     )
     {
-        if (FindLimit(change.Next) is not { } newLimit)
+        if (FindLimit(change.NextTemplate) is not { } newLimit)
         {
             return null;
         }

@@ -19,7 +19,7 @@ internal sealed record PreparedRollout
     private PreparedRollout(
         RolloutPreparer preparer,
         RolloutChecks checks,
-        RolloutSubject subject,
+        RolloutContext subject,
         RolloutFinding findings,
         InPlaceReader inPlace
     )
@@ -51,7 +51,7 @@ internal sealed record PreparedRollout
     public OperationObservation Observation => Subject.View.Observation;
 
     /// <summary>The planner's decision for <see cref="Observation"/>.</summary>
-    public OperationDecision First => Subject.First;
+    public OperationDecision FirstDecision => Subject.FirstDecision;
 
     /// <summary>Null if the operation keeps the template.</summary>
     public PreparedTemplate? Template => Subject.Template;
@@ -66,12 +66,12 @@ internal sealed record PreparedRollout
     public OperationView View => new(Operation, Observation);
 
     /// <summary>What this operation changes for the servers.</summary>
-    public RolloutChange Effect => Change.For(View);
+    public RolloutChange Effect => Change.LimitToOperation(View);
 
     /// <summary>The lines of the plan that precede the operation itself.</summary>
-    public IEnumerable<ConsulPetStep> FirstSteps => Findings.Steps.Select(static step => step.Shown);
+    public IEnumerable<ConsulPetStep> FirstSteps => Findings.Steps.Select(static step => step.PlanStep);
 
-    private RolloutSubject Subject { get; }
+    private RolloutContext Subject { get; }
 
     /// <param name="confirmedRollout">The same operation as the user has confirmed it. Null before the prompt.</param>
     /// <param name="comparer">The comparer of an earlier plan of this command, to reuse its results.</param>
@@ -88,13 +88,13 @@ internal sealed record PreparedRollout
         var inPlace = new InPlaceReader(preparer.Cluster, template);
         comparer ??= new DataComparer(preparer.Cluster)
         {
-            TrustsGuard = !GuardRules.EndsCopy(request, workload),
+            TrustsGuard = !StartGuardRules.CanDeleteDataCopy(request, workload),
 
             // The mesh decides between a restart in place and new Pods, and the user has confirmed one of them.
             WatchesMesh = confirmedRollout is null && request.InPlace && template is not null,
             MeshIsChanging = confirmedRollout is not null && confirmedRollout.Comparer.MeshIsChanging,
         };
-        RolloutSubject subject = await RolloutSubject.ReadAsync(
+        RolloutContext subject = await RolloutContext.ReadAsync(
             preparer.Cluster,
             workload,
             request,
@@ -105,19 +105,19 @@ internal sealed record PreparedRollout
         );
         if (confirmedRollout is not null)
         {
-            PlanRefusal? refusal = ConfirmedPlan.Refusal(
+            PlanRefusal? refusal = ConfirmedPlan.Check(
                 (confirmedRollout.View, confirmedRollout.Effect),
-                (subject.View, subject.Change.For(subject.View))
+                (subject.View, subject.Change.LimitToOperation(subject.View))
             );
             preparer.Report(RolloutFinding.Refuse(refusal), workload);
         }
 
         var checks = new RolloutChecks(preparer, subject, inPlace);
-        RolloutFinding findings = await checks.BeforePromptAsync(cancellationToken);
+        RolloutFinding findings = await checks.RunBeforePromptAsync(cancellationToken);
         if (confirmedRollout is not null)
         {
             ConfirmedPlan
-                .ImageRefusal(subject.View, confirmedRollout.Checks.AdmittedImages, checks.AdmittedImages)
+                .CheckImages(subject.View, confirmedRollout.Checks.AdmittedImages, checks.AdmittedImages)
                 ?.Throw(workload.FullName);
         }
 
@@ -131,7 +131,7 @@ internal sealed record PreparedRollout
     /// <exception cref="ConsulPetsException">
     /// PetSetChanged, and the refusals of <see cref="RolloutChecks"/>.
     /// </exception>
-    public async Task<PreparedRollout> ConfirmAsync(CancellationToken cancellationToken)
+    public async Task<PreparedRollout> RefreshAsync(CancellationToken cancellationToken)
     {
         ClusterConnection cluster = preparer.Cluster;
         bool isFresh = cluster.Clock.GetElapsedTime(preparedAt) < MaxPlanAge;
@@ -155,7 +155,10 @@ internal sealed record PreparedRollout
     }
 
     /// <summary>Returns the rollback of this operation. The caller holds the Lease.</summary>
-    public async Task<PreparedRollout> TakeBackAsync(TakeBack rollback, CancellationToken cancellationToken)
+    public async Task<PreparedRollout> PrepareRollbackAsync(
+        AutomaticRollback rollback,
+        CancellationToken cancellationToken
+    )
     {
         // A script that stops at warnings must not stop in the middle of the rollback.
         ClusterConnection cluster = preparer.Cluster with { OnWarning = preparer.Cluster.OnDetail };
@@ -164,23 +167,23 @@ internal sealed record PreparedRollout
             cancellationToken
         );
         long? number = revisions
-            .Select(TemplatePreparer.Revision)
+            .Select(TemplatePreparer.ParseRevision)
             .FirstOrDefault(revision => revision.PodRevision == rollback.Revision)
             ?.Number;
-        PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(
+        PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUndoAsync(
             Workload,
             number,
             cancellationToken
         );
         var rollbackPreparer = new RolloutPreparer(cluster, force: false);
-        return await CreateAsync(rollbackPreparer, Workload, rollback.Request(), template, cancellationToken);
+        return await CreateAsync(rollbackPreparer, Workload, rollback.CreateRequest(), template, cancellationToken);
     }
 
     /// <summary>Returns the steps that are left.</summary>
     public ConsulPetPlan Plan(OperationObservation observation)
     {
-        string? backupCronJobName = (string?)Template?.Backups?.Json["metadata"]!["name"];
-        ConsulPetPlan plan = OperationPreview.Of(
+        string? backupCronJobName = (string?)Template?.BackupCronJob?.Json["metadata"]!["name"];
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
             Operation,
             observation,
             Change.Summary,

@@ -5,11 +5,11 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>
 /// The snapshot for -SnapshotPath before a change that needs none by itself, because the version stays.
 /// </summary>
-internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver saver, RolloutSubject subject)
+internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver saver, RolloutContext subject)
 {
     private readonly PetSetObservation set = subject.View.Set;
 
-    private VersionChange? Change => VersionChange.Of(set, subject.Template?.Image ?? set.Workload.Image);
+    private VersionChange? Change => VersionChange.Find(set, subject.Template?.Image ?? set.Workload.Image);
 
     /// <summary>
     /// Returns the step, or why there is none. The change continues without a snapshot, because it might be needed to
@@ -17,7 +17,7 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
     /// </summary>
     public async Task<RolloutFinding> CheckAsync(CancellationToken cancellationToken)
     {
-        if (!subject.ChangesServers || subject.First.Refusal is not null)
+        if (!subject.ChangesServers || subject.FirstDecision.Refusal is not null)
         {
             return RolloutFinding.None;
         }
@@ -25,12 +25,12 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
         // A second file would look like the one from before the change.
         if (
             OperationContinuation.Continues(subject.View.Operation, subject.View.Observation)
-            && saver.HasFileOf(set.Workload)
+            && saver.HasSnapshotOf(set.Workload)
         )
         {
             return new()
             {
-                Notes = [$"The update has already begun, so the snapshot in {saver.Place} stays as it is."],
+                Notes = [$"The update has already begun, so the snapshot in {saver.Destination} stays as it is."],
             };
         }
 
@@ -42,7 +42,7 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
         ConsulClient agent = cluster.Agent(set.Workload, change.Servers[^1].Pod);
         bool isAllowed = await agent.CanSaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
         return isAllowed
-            ? new RolloutFinding { Steps = [saver.Step(set.Workload)] }
+            ? new RolloutFinding { Steps = [saver.CreateStep(set.Workload)] }
             : SkipSnapshot("the token lacks the permission acl:write");
     }
 
@@ -60,7 +60,7 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
         catch (ConsulPetsException exception)
             when (exception is { ErrorId: ErrorId.SnapshotUnwritable, InnerException: { } cause })
         {
-            saver.Omission = $"No snapshot was saved. {cause.Message}";
+            saver.SkipReason = $"No snapshot was saved. {cause.Message}";
             await saver.OnUnwritable(cause.Message);
         }
     }
@@ -68,7 +68,7 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
     // Not a warning, because pipelines pass -SnapshotPath with every update, and this one needs no snapshot.
     private RolloutFinding SkipSnapshot(string reason)
     {
-        saver.Omission = $"No snapshot was saved, because {reason}.";
+        saver.SkipReason = $"No snapshot was saved, because {reason}.";
         return new() { Notes = [$"No snapshot is saved for -SnapshotPath, because {reason}."] };
     }
 }

@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Operations;
 /// The rules that hold for every operation before it stops or starts a server. The gates of the planner follow before
 /// each server.
 /// </summary>
-internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject subject, InPlaceReader inPlace)
+internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext subject, InPlaceReader inPlace)
 {
     private readonly ClusterConnection cluster = preparer.Cluster;
     private readonly OperationView view = subject.View;
@@ -40,8 +40,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private string[] InitImages =>
         [
             .. view
-                .Pets.Where(pod => view.UpdateOf(pod) is { Way: < UpdateMethod.NewPod })
-                .SelectMany(pod => inPlace.ChangeOf(pod).InitImages.Values)
+                .Pods.Where(pod => view.FindUpdate(pod) is { Method: < UpdateMethod.NewPod })
+                .SelectMany(pod => inPlace.GetChange(pod).InitImages.Values)
                 .Distinct(),
         ];
 
@@ -49,7 +49,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> OrderedChecks =>
         [
             CheckPendingSettingsAsync,
-            _ => Task.FromResult(RolloutRules.UnfinishedProtection(view)),
+            _ => Task.FromResult(RolloutRules.CheckUnfinishedProtection(view)),
             CheckMergedClustersAsync,
             CheckRestartHelpsAsync,
             CheckRollbackAsync,
@@ -57,33 +57,33 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             CheckFilesAsync,
             CheckIneffectiveSettingsAsync,
             CheckHarmfulValuesAsync,
-            IfServersChange(() => AllowedWriters.Finding(subject.Change.For(view))),
+            IfServersChange(() => AllowedWriters.GetFinding(subject.Change.LimitToOperation(view))),
             CheckLicenseAsync,
             CheckVersionAsync,
-            IfServersChange(() => SameData.Finding(view, plansSnapshot)),
+            IfServersChange(() => DataGate.GetFinding(view, plansSnapshot)),
             CheckResumeImageAsync,
-            IfServersChange(() => LastCopy.Finding(view)),
-            IfServersChange(() => EmptyReturn.Finding(view)),
+            IfServersChange(() => DataLossRules.GetFinding(view)),
+            IfServersChange(() => WipedVolumeGate.GetFinding(view)),
             CheckDependentSetsAsync,
             CheckCatchUpRisksAsync,
             CheckPlanAsync,
             admissionChecker.CheckTemplateAsync,
             admissionChecker.CheckNewPodsAsync,
-            IfServersChange(() => new() { Notes = [.. GuardRules.Notes(view, subject.Change)] }),
+            IfServersChange(() => new() { Notes = [.. StartGuardRules.GetNotes(view, subject.Change)] }),
             new SelectorChecker(cluster, subject).CheckAsync,
             CheckApplicationsAsync,
         ];
 
     /// <summary>Runs each check, and returns what they have found. It writes nothing.</summary>
     /// <exception cref="ConsulPetsException">The first refusal.</exception>
-    public async Task<RolloutFinding> BeforePromptAsync(CancellationToken cancellationToken)
+    public async Task<RolloutFinding> RunBeforePromptAsync(CancellationToken cancellationToken)
     {
         RolloutFinding findings = RolloutFinding.None;
         foreach (Func<CancellationToken, Task<RolloutFinding>> check in OrderedChecks)
         {
             RolloutFinding finding = await check(cancellationToken);
             preparer.Report(finding, view.Workload);
-            findings = findings.And(finding);
+            findings = findings.Merge(finding);
         }
 
         return findings;
@@ -93,7 +93,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     /// Runs the steps of the findings and the checks that need a Pod. The caller holds the Lease, and has not written
     /// anything yet.
     /// </summary>
-    public async Task UnderLeaseAsync(RolloutFinding findings, CancellationToken cancellationToken)
+    public async Task RunUnderLeaseAsync(RolloutFinding findings, CancellationToken cancellationToken)
     {
         bool validatesFiles = false;
         bool storesMutation = false;
@@ -122,9 +122,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         bool canChangeImage =
             view.Operation.Kind is not (OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume);
         ImageCheck? check = null;
-        if (canChangeImage && !subject.Waivers.Trial)
+        if (canChangeImage && !subject.Waivers.Preflight)
         {
-            await admissionChecker.TryImagesAsync(cancellationToken);
+            await admissionChecker.CheckImagesAsync(cancellationToken);
             Task<ImageCheck?> serverImageTask = imageChecker.CheckAsync(
                 view.Workload,
                 subject.Template?.Template,
@@ -144,14 +144,14 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         }
 
         // The check of an image validates the files too.
-        if (validatesFiles && check is not { Version: not null, Complaint: null })
+        if (validatesFiles && check is not { Version: not null, ValidationError: null })
         {
             await imageChecker.ValidateAsync(view.Workload, subject.Template, cancellationToken);
         }
 
-        if (check?.Built is { } buildDate && license is not null)
+        if (check?.BuildDate is { } buildDate && license is not null)
         {
-            preparer.Report(license.Finding(view.Workload, view.Set.ObservedAt, buildDate), view.Workload);
+            preparer.Report(license.Check(view.Workload, view.Set.ObservedAt, buildDate), view.Workload);
         }
 
         await versionChecker.ConfirmAsync(check?.Version, cancellationToken);
@@ -169,7 +169,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
     private Task<RolloutFinding> CheckPendingSettingsAsync(CancellationToken cancellationToken)
     {
-        if (subject.WaitingConfigMap is not { } map)
+        if (subject.PendingConfigMap is not { } map)
         {
             return Task.FromResult(RolloutFinding.None);
         }
@@ -190,14 +190,14 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     {
         bool isRestart =
             view.Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Purpose: not RunPurpose.Protection }
-            && subject.First.Refusal is null;
+            && subject.FirstDecision.Refusal is null;
         if (!isRestart || view.Set.Pods.All(static pod => pod.Ready))
         {
             return RolloutFinding.None;
         }
 
         Cause? cause = await cluster.FindCause(view.Set, cancellationToken);
-        return RolloutFinding.Warn(ServerRestart.Warning(view.Operation, view.Workload, cause));
+        return RolloutFinding.Warn(ServerRestart.FindWarning(view.Operation, view.Workload, cause));
     }
 
     private async Task<RolloutFinding> CheckRollbackAsync(CancellationToken cancellationToken)
@@ -214,7 +214,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         Cause? cause = view.Set.Pods.Any(static pod => !pod.Ready)
             ? await cluster.FindCause(view.Set, cancellationToken)
             : null;
-        return RolloutRules.Rollback(number, revisions, cause);
+        return RolloutRules.CheckRollback(number, revisions, cause);
     }
 
     private async Task<RolloutFinding> CheckCertificateAsync(CancellationToken cancellationToken)
@@ -227,12 +227,12 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         IReadOnlyList<ObservedCertificate>? certificates = await cluster.TryAsync("cannot read the certificates", () =>
             CertificateReader.ReadServedCertificatesAsync(cluster, view.Set, cancellationToken)
         );
-        return RolloutRules.Certificate(view, subject.Change, certificates ?? [], subject.Waivers);
+        return RolloutRules.CheckCertificate(view, subject.Change, certificates ?? [], subject.Waivers);
     }
 
     private async Task<RolloutFinding> CheckFilesAsync(CancellationToken cancellationToken)
     {
-        if (!subject.ChangesServers || subject.Waivers.Trial)
+        if (!subject.ChangesServers || subject.Waivers.Preflight)
         {
             return RolloutFinding.None;
         }
@@ -261,26 +261,35 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
     private Task<RolloutFinding> CheckIneffectiveSettingsAsync(CancellationToken cancellationToken) =>
         Task.FromResult(
-            new RolloutFinding { Notes = [.. CheapestWay.Limits(view.Workload, subject.Change.For(view).Differences)] }
+            new RolloutFinding
+            {
+                Notes =
+                [
+                    .. UpdateMethods.DescribeIneffectiveSettings(
+                        view.Workload,
+                        subject.Change.LimitToOperation(view).Differences
+                    ),
+                ],
+            }
         );
 
     private Task<RolloutFinding> CheckHarmfulValuesAsync(CancellationToken cancellationToken)
     {
-        if (subject.Waivers.Harm || subject.Template is null)
+        if (subject.Waivers.HarmfulChanges || subject.Template is null)
         {
             return Task.FromResult(RolloutFinding.None);
         }
 
-        PlanRefusal? refusal = subject.Memory?.Refusal(view.Workload)
-            ?? RolloutRules.SlowHarm(view.Workload, subject.Change);
+        PlanRefusal? refusal = subject.Memory?.Check(view.Workload)
+            ?? RolloutRules.CheckZeroRpcRate(view.Workload, subject.Change);
         return Task.FromResult(RolloutFinding.Refuse(refusal));
     }
 
     private async Task<RolloutFinding> CheckLicenseAsync(CancellationToken cancellationToken)
     {
-        bool isNeeded = subject.ChangesServers && !subject.Waivers.Trial && RolloutRules.StopsRunningServer(view);
+        bool isNeeded = subject.ChangesServers && !subject.Waivers.Preflight && RolloutRules.StopsRunningServer(view);
         license = isNeeded ? await new LicenseReader(cluster, subject).ReadAsync(cancellationToken) : null;
-        return license?.Finding(view.Workload, view.Set.ObservedAt) ?? RolloutFinding.None;
+        return license?.Check(view.Workload, view.Set.ObservedAt) ?? RolloutFinding.None;
     }
 
     // A later check refuses a change that is not rolled out yet. That refusal is more useful than one about the
@@ -290,20 +299,20 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         if (
             subject.Template is null
             || view.Operation.Purpose == RunPurpose.Protection
-            || subject.Change.Refusal(view) is not null
+            || subject.Change.CheckIncompleteUpdate(view) is not null
         )
         {
             return RolloutFinding.None;
         }
 
         (Version, RolloutFinding finding) = await versionChecker.CheckAsync(
-            reported: null,
+            reportedVersion: null,
             view.Set,
             cancellationToken
         );
         if (finding.Refusal is null && !SavesSnapshot(finding) && RequestedSnapshot is { } snapshot)
         {
-            finding = finding.And(await snapshot.CheckAsync(cancellationToken));
+            finding = finding.Merge(await snapshot.CheckAsync(cancellationToken));
         }
 
         plansSnapshot = SavesSnapshot(finding);
@@ -321,8 +330,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         }
 
         var volumeImages = new VolumeImages(cluster, view.Workload.Namespace, view.Workload.Name);
-        string? previousImage = await volumeImages.BeforeSuspensionAsync(view.Workload, cancellationToken);
-        return RolloutFinding.Refuse(StoppedData.ResumeRefusal(view.Workload, previousImage));
+        string? previousImage = await volumeImages.FindImageBeforeSuspensionAsync(view.Workload, cancellationToken);
+        return RolloutFinding.Refuse(StoppedData.CheckResume(view.Workload, previousImage));
     }
 
     private async Task<RolloutFinding> CheckDependentSetsAsync(CancellationToken cancellationToken) =>
@@ -340,19 +349,21 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private async Task<RolloutFinding> CheckPlanAsync(CancellationToken cancellationToken)
     {
         if (
-            view.Operation is { Pets: not null } or { Purpose: not RunPurpose.Command }
-            || subject.First.Kind == OperationDecisionKind.Done
+            view.Operation is { NamedServers: not null } or { Purpose: not RunPurpose.Command }
+            || subject.FirstDecision.Kind == OperationDecisionKind.Done
         )
         {
             return RolloutFinding.None;
         }
 
-        ConsulPetPlan plan = OperationPreview.Of(
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
             view.Operation,
             view.Observation,
             updatedRevision: subject.Template?.PodRevision
         );
-        PlanRefusal? refusal = subject.First.Refusal ?? subject.Change.For(view).Refusal(view) ?? plan.Refusal;
+        PlanRefusal? refusal = subject.FirstDecision.Refusal
+            ?? subject.Change.LimitToOperation(view).CheckIncompleteUpdate(view)
+            ?? plan.Refusal;
         if (refusal is not null || plan.Writes.Count == 0)
         {
             return RolloutFinding.Refuse(refusal);
@@ -368,8 +379,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             cluster.OnRemark?.Invoke(remark);
         }
 
-        bool restoresVoters = view.Operation.Replicas is { } size && ResizeGoal.SizeWithVoters(view, size) is not null;
-        if (subject.Waivers.Controller || restoresVoters)
+        bool restoresVoters =
+            view.Operation.Replicas is { } size && ResizeGoal.FindSizeThatRestoresQuorum(view, size) is not null;
+        if (subject.Waivers.GitOps || restoresVoters)
         {
             return RolloutFinding.None;
         }
@@ -384,12 +396,12 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
     private async Task<RolloutFinding> CheckApplicationsAsync(CancellationToken cancellationToken)
     {
-        ConsulPetPlan plan = OperationPreview.Of(
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
             view.Operation,
             view.Observation,
             updatedRevision: subject.Template?.PodRevision
         );
-        IReadOnlyDictionary<string, ServerStop> stops = AffectedApplications.StopsOf(view, plan);
+        IReadOnlyDictionary<string, ServerStop> stops = AffectedApplications.GetStops(view, plan);
         if (!subject.ChangesServers || stops.Count == 0)
         {
             return RolloutFinding.None;
@@ -398,8 +410,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         Applications = await new ApplicationReader(cluster).ReadAsync(view.Set, stops, cancellationToken);
         ObservedServices? services =
             plan.RestartsInPlace.Count > 0 && !view.IsOnlyServer ? view.Observation.Services : null;
-        IEnumerable<string> serviceNotes = services is null ? [] : ServiceExit.Notes(view.Set, services);
-        return new RolloutFinding { Notes = [.. serviceNotes, .. Applications.Notes()] };
+        IEnumerable<string> serviceNotes = services is null ? [] : ServiceMembership.GetNotes(view.Set, services);
+        return new RolloutFinding { Notes = [.. serviceNotes, .. Applications.GetNotes()] };
     }
 
     private async Task LoadCertificateAsync(CancellationToken cancellationToken)
@@ -408,7 +420,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         {
             await new CertificateRotator(cluster, view.Workload, null).ReloadAsync(cancellationToken);
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.WaitTimedOut && subject.Waivers.Reload)
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId == ErrorId.WaitTimedOut && subject.Waivers.CertificateReload)
         {
             cluster.OnWarning?.Invoke($"{exception.Message} The command continues because of -Force.");
         }

@@ -15,7 +15,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
     /// <summary>Saves the snapshot before the version changes. Null for no snapshot.</summary>
     public UpgradeSaver? Saver { get; init; }
 
-    public async Task<PreparedRollout> UpdateAsync(
+    public async Task<PreparedRollout> PrepareUpdateAsync(
         ObservedWorkload workload,
         OperationRequest request,
         TemplateChange change,
@@ -32,12 +32,12 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             change = change with { RespellsImage = !request.InPlace || hasImageProblem };
         }
 
-        request = request with { Waivers = Waivers.Of(request, force) };
+        request = request with { Waivers = Waivers.Create(request, force) };
         PreparedRollout rollout = await PlanAsync(change, null);
         if (
             change.HasGuard is not null
             || !ExpectedObjects.IsFromParameters(workload)
-            || !GuardRules.IsFreeToAdd(rollout.View)
+            || !StartGuardRules.CanAddWithoutExtraRestart(rollout.View)
         )
         {
             return rollout;
@@ -51,12 +51,12 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 
         async Task<PreparedRollout> PlanAsync(TemplateChange plannedChange, DataComparer? comparer)
         {
-            PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(
+            PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUpdateAsync(
                 workload,
                 plannedChange,
                 cancellationToken
             );
-            template = template with { Named = [.. TemplateSetup.GetSpecifiedKeys(change)] };
+            template = template with { SpecifiedKeys = [.. TemplateSetup.GetSpecifiedKeys(change)] };
             return await PreparedRollout.CreateAsync(
                 this,
                 workload,
@@ -69,14 +69,14 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
     }
 
     /// <param name="revision">Null for the previous one.</param>
-    public async Task<PreparedRollout> UndoAsync(
+    public async Task<PreparedRollout> PrepareUndoAsync(
         ObservedWorkload workload,
         OperationRequest request,
         long? revision,
         CancellationToken cancellationToken
     )
     {
-        PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(
+        PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUndoAsync(
             workload,
             revision,
             cancellationToken
@@ -97,7 +97,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             workload,
             request with
             {
-                Waivers = Waivers.Of(request, force),
+                Waivers = Waivers.Create(request, force),
             },
             template,
             cancellationToken

@@ -6,14 +6,14 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>
 /// Finds a Service that <see cref="LostLabels"/> would empty. An operation that keeps all labels needs no request.
 /// </summary>
-internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject subject)
+internal sealed class SelectorChecker(ClusterConnection cluster, RolloutContext subject)
 {
     private readonly ObservedWorkload workload = subject.View.Workload;
 
     public async Task<RolloutFinding> CheckAsync(CancellationToken cancellationToken)
     {
         OperationView view = subject.View;
-        ConsulPetPlan plan = OperationPreview.Of(
+        ConsulPetPlan plan = OperationPreview.CreatePlan(
             view.Operation,
             view.Observation,
             updatedRevision: subject.Template?.PodRevision
@@ -22,7 +22,7 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
             ?? workload.TemplateLabels;
         if (
             !subject.ChangesServers
-            || LostLabels.Of(view, subject.Change.For(view), plan, desiredLabels) is not { } labels
+            || LostLabels.Find(view, subject.Change.LimitToOperation(view), plan, desiredLabels) is not { } labels
         )
         {
             return RolloutFinding.None;
@@ -53,7 +53,7 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
         foreach (JsonElement service in services)
         {
             Dictionary<string, string> selector = ServiceSelectors.GetNormal(service);
-            string[] lostLabels = labels.In(selector);
+            string[] lostLabels = labels.FindInSelector(selector);
             if (lostLabels.Length == 0)
             {
                 continue;
@@ -68,7 +68,7 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
                 cancellationToken
             );
             if (
-                labels.Refusal(workload, service.Name(), lostLabels, [.. pods.Select(WorkloadReader.Pod)]) is
+                labels.CheckService(workload, service.Name(), lostLabels, [.. pods.Select(WorkloadReader.Pod)]) is
                 { } refusal
             )
             {

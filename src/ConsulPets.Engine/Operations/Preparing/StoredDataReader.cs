@@ -20,7 +20,7 @@ internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTempla
     {
         string? firstProblem = null;
         ClusterConnection recordingCluster = cluster with { OnDetail = text => firstProblem ??= text };
-        SnapshotContent? content = RollbackRules.NeedsRecords(change, set.FindLeaderName())
+        SnapshotContent? content = RollbackRules.MustCheckRecords(change, set.FindLeaderName())
             ? await recordingCluster.TryAsync("Cannot read a snapshot", () =>
                 SnapshotTester.ReadAsync(
                     cluster.Agent(set.Workload, change.Servers[^1].Pod),
@@ -30,7 +30,7 @@ internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTempla
             )
             : null;
         var podsWithIgnoredLog = new List<ObservedPod>();
-        foreach (ObservedPod pod in RollbackRules.NeedLogStore(change, inPlace))
+        foreach (ObservedPod pod in RollbackRules.GetPodsForLogStoreCheck(change, inPlace))
         {
             bool ignoresLog = await recordingCluster.TryAsync($"Cannot read the volume of {pod.Name}", () =>
                 WouldIgnoreLogAsync(change, pod, cancellationToken)

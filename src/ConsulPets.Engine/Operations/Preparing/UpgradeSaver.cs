@@ -37,7 +37,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
     public UpgradeSnapshot? Record { get; private set; }
 
     /// <summary>Why the requested snapshot is not saved, for the result. Null if nothing prevents it.</summary>
-    public string? Omission { get; set; }
+    public string? SkipReason { get; set; }
 
     /// <summary>What the plan says about the location of the file.</summary>
     public string? Remark { get; init; }
@@ -46,7 +46,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
     public bool? IsAllowed { get; private set; }
 
     // Not the current folder, which can be read-only, or a checkout that a pipeline publishes.
-    public string Place { get; } =
+    public string Destination { get; } =
         requestedPath
         ?? Path.GetFullPath(
             Path.Combine(
@@ -63,11 +63,11 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
     /// <exception cref="ConsulPetsException">ConsulPermissionDenied, SnapshotExists.</exception>
     public async Task<string?> CheckAsync(VersionChange change, CancellationToken cancellationToken)
     {
-        if (File.Exists(Place) && !await IsSnapshotOfSetAsync(change, Place, cancellationToken))
+        if (File.Exists(Destination) && !await IsSnapshotOfSetAsync(change, Destination, cancellationToken))
         {
             throw new ConsulPetsException(
                 ErrorId.SnapshotExists,
-                $"Cannot save a snapshot before the update, because the file '{Place}' already exists.",
+                $"Cannot save a snapshot before the update, because the file '{Destination}' already exists.",
                 "Specify a new file or a folder with -SnapshotPath. "
                     + "If you have another recent snapshot, use -SkipSnapshot.",
                 change.Workload.FullName
@@ -89,19 +89,22 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
 
         if (IsRequested)
         {
-            throw UpgradeRules.NoSnapshotRefusal(change).ToException(change.Workload.FullName);
+            throw UpgradeRules.CreateNoSnapshotRefusal(change).ToException(change.Workload.FullName);
         }
 
         return UpgradeRules.NoSnapshotWarning;
     }
 
-    public FirstStep Step(ObservedWorkload set) =>
-        new(FirstStepKind.SaveSnapshot, new("save a snapshot of", set.Name, $"to {Place}"));
+    public FirstStep CreateStep(ObservedWorkload set) =>
+        new(FirstStepKind.SaveSnapshot, new("save a snapshot of", set.Name, $"to {Destination}"));
 
     /// <summary>Returns whether the destination has a snapshot of a set already.</summary>
-    public bool HasFileOf(ObservedWorkload set) =>
-        File.Exists(Place)
-        || (Directory.Exists(Place) && Directory.EnumerateFiles(Place, $"{set.Namespace}-{set.Name}-*.snap").Any());
+    public bool HasSnapshotOf(ObservedWorkload set) =>
+        File.Exists(Destination)
+        || (
+            Directory.Exists(Destination)
+            && Directory.EnumerateFiles(Destination, $"{set.Namespace}-{set.Name}-*.snap").Any()
+        );
 
     /// <summary>
     /// Saves the snapshot before anything is written, so that a failure changes nothing. No existing file is lost.
@@ -116,9 +119,12 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
         try
         {
             // A path that ends with a separator is a folder itself.
-            string? requestedFolder = IsRequested ? Path.GetDirectoryName(Place) : null;
-            Directory.CreateDirectory(requestedFolder ?? Place);
-            string file = SnapshotFile.PathFor(Place, $"{workload.Namespace}-{workload.Name}-{change.From.Number}");
+            string? requestedFolder = IsRequested ? Path.GetDirectoryName(Destination) : null;
+            Directory.CreateDirectory(requestedFolder ?? Destination);
+            string file = SnapshotFile.PathFor(
+                Destination,
+                $"{workload.Namespace}-{workload.Name}-{change.From.Number}"
+            );
             if (File.Exists(file) && !isUpgrade)
             {
                 file = SnapshotFile.Beside(file, DateTime.UtcNow);

@@ -3,17 +3,19 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Applies the rules for another version of Consul to an operation.</summary>
-internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject subject)
+internal sealed class VersionChecker(RolloutPreparer preparer, RolloutContext subject)
 {
     private readonly ClusterConnection cluster = preparer.Cluster;
     private readonly ObservedWorkload workload = subject.View.Workload;
     private bool? isRollback;
 
-    /// <param name="reported">The version that the program in the image reports. Null to rely on the tag.</param>
+    /// <param name="reportedVersion">
+    /// The version that the program in the image reports. Null to rely on the tag.
+    /// </param>
     /// <param name="set">Null to observe the set again.</param>
     /// <returns>The change is null if the image stays, or if no server works.</returns>
     public async Task<(VersionChange? Change, RolloutFinding Finding)> CheckAsync(
-        string? reported,
+        string? reportedVersion,
         PetSetObservation? set,
         CancellationToken cancellationToken
     )
@@ -28,11 +30,11 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
 
         isRollback ??= await IsRollbackAsync(image, cancellationToken);
         bool isWaived = subject.Waivers.VersionRules;
-        bool isImageSpecified = subject.Change.Named.Contains(SetupKey.Image);
+        bool isImageSpecified = subject.Change.SpecifiedKeys.Contains(SetupKey.Image);
         bool checksDowngrade = !isWaived && !isRollback.Value;
         if (
             checksDowngrade
-            && DowngradeRule.Refusal(workload, pods, image, reported, isImageSpecified) is { } downgradeRefusal
+            && DowngradeRule.Check(workload, pods, image, reportedVersion, isImageSpecified) is { } downgradeRefusal
         )
         {
             IReadOnlyList<ConsulRevision>? revisions = await cluster.TryAsync("cannot read the revisions", () =>
@@ -49,19 +51,19 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
             new ConsulReadOptions(ToleratesRefusal: true),
             cancellationToken
         );
-        if (subject.Template is not { } template || VersionChange.Of(set, image, reported) is not { } change)
+        if (subject.Template is not { } template || VersionChange.Find(set, image, reportedVersion) is not { } change)
         {
             return (null, RolloutFinding.None);
         }
 
-        if (!isWaived && FollowsUpgradeRules(change) && UpgradeRules.Refusal(change) is { } upgradeRefusal)
+        if (!isWaived && FollowsUpgradeRules(change) && UpgradeRules.Check(change) is { } upgradeRefusal)
         {
             return (change, RolloutFinding.Refuse(upgradeRefusal));
         }
 
         var dataReader = new StoredDataReader(cluster, template, subject.View.Operation.InPlace);
         StoredData storedData = await dataReader.ReadAsync(change, set, cancellationToken);
-        if (RollbackRules.Refusal(change, storedData, isWaived) is { } dataRefusal)
+        if (RollbackRules.Check(change, storedData, isWaived) is { } dataRefusal)
         {
             return (change, RolloutFinding.Refuse(dataRefusal));
         }
@@ -104,12 +106,18 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
     {
         UpgradeSaver? saver = preparer.Saver;
         string? snapshotWarning = saver is null ? null : await saver.CheckAsync(change, cancellationToken);
-        ObservedWan? wan = await new DependentReader(cluster).WanAsync(set, cancellationToken);
+        ObservedWan? wan = await new DependentReader(cluster).ReadWanAsync(set, cancellationToken);
         return new RolloutFinding
         {
-            Warnings = [.. UpgradeRules.Warnings(change).Append(snapshotWarning).OfType<string>()],
-            Notes = [.. UpgradeRules.Notes(change).Append(UpgradeRules.OrderNote(change, wan)).OfType<string>()],
-            Steps = saver is { IsAllowed: true } ? [saver.Step(workload)] : [],
+            Warnings = [.. UpgradeRules.GetWarnings(change).Append(snapshotWarning).OfType<string>()],
+            Notes =
+            [
+                .. UpgradeRules
+                    .GetNotes(change)
+                    .Append(UpgradeRules.CheckDatacenterOrder(change, wan))
+                    .OfType<string>(),
+            ],
+            Steps = saver is { IsAllowed: true } ? [saver.CreateStep(workload)] : [],
         };
     }
 
@@ -121,8 +129,8 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
             return true;
         }
 
-        bool isFromGit = subject.IsWritten && workload.Controller is not null;
-        return isFromGit && await new RevisionReader(cluster, workload).HasRunAsync(image, cancellationToken);
+        bool isFromGit = subject.IsExternalChange && workload.Controller is not null;
+        return isFromGit && await new RevisionReader(cluster, workload).HasRunImageAsync(image, cancellationToken);
     }
 
     // A rollback to a newer version is an upgrade too.

@@ -187,7 +187,7 @@ internal static class ConsulCauses
         string detail = $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.";
         Suggestion fix =
             clues.Workload.Operation is { } state && state.Run == pod.LastInPlaceRestart!.Run
-                ? OperationContinuation.Continuation(clues.Workload, state)
+                ? OperationContinuation.SuggestCommand(clues.Workload, state)
                 : new Suggestion.Restart([pod.Name]);
         return new Cause(CauseKind.ShutdownHangs, "Pods", detail, [pod.Name])
         {

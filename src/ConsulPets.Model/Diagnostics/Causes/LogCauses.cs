@@ -50,7 +50,7 @@ internal static class LogCauses
 
             // A server that has just started again has logged no error yet.
             bool hasNoErrors = log.Lines.All(static line => line.Level < ConsulLogLevel.Error);
-            return StoppedVolumes.AreRefused(pod) && hasNoErrors && clues.FindServer(pod) is null;
+            return StoppedVolumes.IsRefusingOldData(pod) && hasNoErrors && clues.FindServer(pod) is null;
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public LeaderDiagnosis? Diagnosis { get; } = LeaderDiagnosis.Diagnose(observation);
 
     /// <summary>The servers that run, but are not connected to the others.</summary>
-    public IReadOnlyList<ObservedServer> IsolatedServers { get; } = GossipRejoin.Alone(observation);
+    public IReadOnlyList<ObservedServer> IsolatedServers { get; } = GossipRejoin.FindIsolatedServers(observation);
 
     public ObservedWorkload Workload => Observation.Workload;
 

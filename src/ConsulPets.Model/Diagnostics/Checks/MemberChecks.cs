@@ -138,7 +138,7 @@ internal static class MemberChecks
     /// </summary>
     public static CheckVerdict? CheckIsolatedServers(PetSetObservation set)
     {
-        ObservedServer[] isolatedServers = [.. GossipRejoin.Alone(set).Where(HadTimeToJoin)];
+        ObservedServer[] isolatedServers = [.. GossipRejoin.FindIsolatedServers(set).Where(HadTimeToJoin)];
         if (isolatedServers is not [var firstServer, ..])
         {
             return null;

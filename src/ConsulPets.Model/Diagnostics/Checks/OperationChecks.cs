@@ -62,7 +62,7 @@ internal static class OperationChecks
     {
         if (state.Purpose == RunPurpose.Protection)
         {
-            return OperationContinuation.Continuation(subject.Workload, state);
+            return OperationContinuation.SuggestCommand(subject.Workload, state);
         }
 
         bool isRollout = state.Kind is OperationKind.Update or OperationKind.Undo;
@@ -89,7 +89,7 @@ internal static class OperationChecks
         // A fix makes the set work again, even if the user wanted to suspend it.
         return state.Kind == OperationKind.Suspend
             ? new Suggestion.Resume()
-            : OperationContinuation.Continuation(subject.Workload, state);
+            : OperationContinuation.SuggestCommand(subject.Workload, state);
     }
 
     private static bool NeedsRollback(CheckSubject subject) =>

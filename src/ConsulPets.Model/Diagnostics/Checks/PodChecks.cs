@@ -175,7 +175,7 @@ internal static class PodChecks
         }
 
         bool isCrashing = pod is { Running: false, Restarts: > 0 } && FindImageProblem(pod) is null;
-        VersionChange? change = isCrashing ? VersionChange.Of(set, pod.Image) : null;
+        VersionChange? change = isCrashing ? VersionChange.Find(set, pod.Image) : null;
         if (change?.To is { } podVersion && podVersion.Series < change.Servers[^1].Build.Series)
         {
             // An older version crashes on newer data. Another rollback would continue the one that has caused this.

@@ -29,7 +29,7 @@ internal static class SizeChecks
         {
             bool canResize = isStatefulSet && subject.HasLeader && !subject.Observation.HasNonVoters;
             return CheckVerdict.Warning(
-                SizeRules.DescribeEven(size),
+                SizeRules.DescribeEvenSize(size),
                 canResize ? new Suggestion.Resize(workload.Replicas + 1) : null
             );
         }

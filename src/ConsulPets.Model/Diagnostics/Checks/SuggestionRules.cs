@@ -19,8 +19,12 @@ internal static class SuggestionRules
         OperationState? state = set.Workload.Operation;
         OperationRequest? request = suggestion switch
         {
-            Suggestion.Restart restart => new OperationRequest { Kind = OperationKind.Restart, Pets = restart.Servers },
-            Suggestion.Reset reset => new OperationRequest { Kind = OperationKind.Reset, Pets = reset.Servers },
+            Suggestion.Restart restart => new OperationRequest
+            {
+                Kind = OperationKind.Restart,
+                NamedServers = restart.Servers,
+            },
+            Suggestion.Reset reset => new OperationRequest { Kind = OperationKind.Reset, NamedServers = reset.Servers },
             Suggestion.Resize resize => new OperationRequest
             {
                 Kind = OperationKind.Resize,

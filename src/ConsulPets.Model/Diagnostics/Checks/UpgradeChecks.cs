@@ -61,8 +61,8 @@ internal static class UpgradeChecks
 
     private static CheckVerdict CheckUpgradePath(VersionChange change)
     {
-        PlanRefusal? refusal = UpgradeRules.Refusal(change);
-        refusal ??= DowngradeRule.Refusal(
+        PlanRefusal? refusal = UpgradeRules.Check(change);
+        refusal ??= DowngradeRule.Check(
             change.Workload.Name,
             [$"consul:{change.Servers[^1].Build}"],
             $"consul:{change.To}"
@@ -82,7 +82,7 @@ internal static class UpgradeChecks
             return CheckVerdict.Unknown($"The version in '{change.Image}' is unknown.");
         }
 
-        string warnings = string.Join(' ', UpgradeRules.Warnings(change));
+        string warnings = string.Join(' ', UpgradeRules.GetWarnings(change));
         if (warnings.Length > 0)
         {
             return CheckVerdict.Warning(warnings, null);

@@ -34,7 +34,7 @@ internal static class VolumeChecks
             return CheckVerdict.Skipped("Cannot read the volume claims that the Pods name.");
         }
 
-        if (observation.Workload is { Replicas: 0, HasOperation: true } && LastCopy.HasLostVolumes(observation))
+        if (observation.Workload is { Replicas: 0, HasOperation: true } && DataLossRules.HasLostVolumes(observation))
         {
             return CheckVerdict.Failed(
                 "The volumes of the suspended set are gone. Start empty servers with the suggested command, "

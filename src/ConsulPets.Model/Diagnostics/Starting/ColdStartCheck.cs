@@ -102,7 +102,7 @@ internal static class ColdStartCheck
             { Trial.Consul: null or { Version: null } } => Phrases.Sentence(
                 $"No Pod could try the image and the settings: {start.Trial.Consul?.Problem ?? "the reason is unknown"}"
             ),
-            { Trial.Consul.Complaint: { } complaint } =>
+            { Trial.Consul.ValidationError: { } complaint } =>
                 "Unless the command of the Pod completes the settings, Consul refuses them: "
                     + $"{LogTail.Quote(complaint)}",
             _ when subject.Workload.Replicas <= 1 => null,
@@ -160,7 +160,7 @@ internal static class ColdStartCheck
 
         string source = workload.Tool ?? "its ConfigMap";
         return new StartProblem(
-            $"Consul refuses the present settings: {LogTail.Quote(check.Complaint!)}",
+            $"Consul refuses the present settings: {LogTail.Quote(check.ValidationError!)}",
             $"Correct the setting in {source}."
         );
     }

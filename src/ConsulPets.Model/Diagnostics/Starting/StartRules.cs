@@ -91,7 +91,7 @@ internal static partial class StartRules
     public static StartProblem? FindVolumeWipe(ObservedWorkload workload) =>
         workload.EmptiedBy is { } container
             ? new StartProblem(
-                $"{EmptyReturn.Describe(container)} All data is lost if all servers restart.",
+                $"{WipedVolumeGate.Describe(container)} All data is lost if all servers restart.",
                 "Save a snapshot with Save-ConsulSnapshot. Then remove that command from the Pod template."
             )
             : null;

@@ -8,20 +8,20 @@ namespace ConsulPets.Operations;
 internal static class AdmissionGates
 {
     /// <summary>Refuses to stop a server if Kubernetes would reject its new Pod.</summary>
-    public static Blocker? PodIsAccepted(OperationView view) => Blocker.FromRefusal(FindPodRejection(view));
+    public static Blocker? CheckNewPod(OperationView view) => Blocker.FromRefusal(FindPodRejection(view));
 
     public static PlanRefusal? FindPodRejection(OperationView view) =>
-        view.Guards(OperationGate.Admission) ? view.Observation.PodRefusal : null;
+        view.IsGateEnabled(OperationGate.Admission) ? view.Observation.PodRefusal : null;
 
     /// <summary>Refuses to add a server that Kubernetes would reject, or that could not join the others.</summary>
-    public static Blocker? NewServerIsAccepted(OperationView view)
+    public static Blocker? CheckNewServer(OperationView view)
     {
-        if (PodIsAccepted(view) is { } blocker)
+        if (CheckNewPod(view) is { } blocker)
         {
             return blocker;
         }
 
-        if (!view.Guards(OperationGate.GossipKey) || view.Operation.Kind != OperationKind.Resize)
+        if (!view.IsGateEnabled(OperationGate.GossipKey) || view.Operation.Kind != OperationKind.Resize)
         {
             return null;
         }
@@ -31,10 +31,10 @@ internal static class AdmissionGates
     }
 
     /// <summary>Refuses to restart a server without its data if it could not join the others again.</summary>
-    public static PlanRefusal? EmptyServerRefusal(OperationView view, ObservedPod server)
+    public static PlanRefusal? CheckGossipKey(OperationView view, ObservedPod server)
     {
         bool losesData = view.Operation.Kind == OperationKind.Reset || !server.KeepsData;
-        if (!view.Guards(OperationGate.GossipKey) || !losesData)
+        if (!view.IsGateEnabled(OperationGate.GossipKey) || !losesData)
         {
             return null;
         }

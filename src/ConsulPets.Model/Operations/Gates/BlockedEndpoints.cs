@@ -4,7 +4,7 @@ namespace ConsulPets.Operations;
 internal static class BlockedEndpoints
 {
     /// <summary>Returns what the set's operation has recorded, and adds what further servers block now.</summary>
-    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? Record(
+    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? GetBaseline(
         OperationView view,
         IEnumerable<ObservedPod> pods
     )
@@ -14,7 +14,7 @@ internal static class BlockedEndpoints
         {
             if (FindBlockedEndpoints(view, pod) is { } blockedEndpoints)
             {
-                baseline.TryAdd(view.NameOf(pod), blockedEndpoints);
+                baseline.TryAdd(view.GetServerName(pod), blockedEndpoints);
             }
         }
 
@@ -30,15 +30,15 @@ internal static class BlockedEndpoints
             return null;
         }
 
-        IEnumerable<ObservedPod> pendingPods = view.Pets.Where(view.IsPending);
-        if (Record(view, pendingPods) is not { } baseline)
+        IEnumerable<ObservedPod> pendingPods = view.Pods.Where(view.IsPending);
+        if (GetBaseline(view, pendingPods) is not { } baseline)
         {
             return null;
         }
 
         // A server has no record if it was down, or if an earlier version started the operation. It can then block what
         // the others do.
-        IEnumerable<string> previousEndpoints = baseline.GetValueOrDefault(view.NameOf(pod))
+        IEnumerable<string> previousEndpoints = baseline.GetValueOrDefault(view.GetServerName(pod))
             ?? baseline.Values.SelectMany(static endpoints => endpoints);
         string[] addedEndpoints = [.. blockedEndpoints.Except(previousEndpoints)];
         if (addedEndpoints.Length == 0)
@@ -49,7 +49,7 @@ internal static class BlockedEndpoints
         // The answer can still be from the process that is stopping.
         return pod.LastInPlaceRestart?.Container == pod.ContainerId
             ? Blocker.Wait(OperationGate.Serving, $"{pod.Name} has not restarted yet")
-            : ServingFailure.Stop(
+            : ServingFailure.StopRollout(
                 view,
                 pod,
                 $"the setting 'http_config.block_endpoints' blocks {Phrases.List(addedEndpoints)}"

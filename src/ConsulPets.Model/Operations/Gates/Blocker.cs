@@ -6,7 +6,7 @@ namespace ConsulPets.Operations;
 internal abstract record Blocker
 {
     /// <summary>The rollback that follows if the run ends for this reason. Null if the change stays.</summary>
-    public TakeBack? TakeBack { get; init; }
+    public AutomaticRollback? Rollback { get; init; }
 
     public static Blocker Wait(OperationGate gate, string reason) => new Waiting(gate, reason);
 

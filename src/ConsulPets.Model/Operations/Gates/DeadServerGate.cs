@@ -9,13 +9,13 @@ internal static class DeadServerGate
     public static Blocker? Check(OperationView view)
     {
         StalePet? deadServer = FindDeadServers(view).FirstOrDefault();
-        string? remainingServer = view.Guards(OperationGate.DeadServer) ? FindRemainingServer(view) : null;
+        string? remainingServer = view.IsGateEnabled(OperationGate.DeadServer) ? FindRemainingServer(view) : null;
         if (deadServer is null && remainingServer is null)
         {
             return null;
         }
 
-        if (HealthGates.ConsulIsKnown(view) is { } blocker)
+        if (HealthGates.CheckConsulIsKnown(view) is { } blocker)
         {
             return blocker;
         }
@@ -25,7 +25,7 @@ internal static class DeadServerGate
             return Blocker.Wait(OperationGate.DeadServer, $"waiting for {remainingServer} to leave Raft and gossip");
         }
 
-        if (view.Guards(OperationGate.Quorum))
+        if (view.IsGateEnabled(OperationGate.Quorum))
         {
             var peer = RemoveStalePlanner.Peer(deadServer, view.Set);
             PlanRefusal? refusal = ConsulPreconditions.CheckPeerRemoval(deadServer.Name, peer, view.Set);
@@ -48,10 +48,10 @@ internal static class DeadServerGate
         }
 
         bool WasInSet(string? id) => id is not null && view.State.InitialServers.Contains(id);
-        if (!view.Guards(OperationGate.DeadServer))
+        if (!view.IsGateEnabled(OperationGate.DeadServer))
         {
             return consul
-                .Members.Where(member => WasInSet(member.NodeId) && !view.Pets.Any(pod => pod.Name == member.Name))
+                .Members.Where(member => WasInSet(member.NodeId) && !view.Pods.Any(pod => pod.Name == member.Name))
                 .Select(static member => new StalePet
                 {
                     Name = member.Name,
@@ -64,7 +64,7 @@ internal static class DeadServerGate
                 });
         }
 
-        IReadOnlyList<StalePet> staleServers = view.Earlier is { } earlier
+        IReadOnlyList<StalePet> staleServers = view.EarlierSet is { } earlier
             ? StaleRules.Confirm(earlier, view.Set, view.State.InitialServers)
             : [];
         return staleServers.Where(server =>
@@ -75,7 +75,7 @@ internal static class DeadServerGate
     // Returns the name of a server that has no Pod anymore, but is still in gossip or Raft.
     private static string? FindRemainingServer(OperationView view)
     {
-        IEnumerable<string> currentIds = view.Set.Pods.Select(view.IdOf).OfType<string>();
+        IEnumerable<string> currentIds = view.Set.Pods.Select(view.FindNodeId).OfType<string>();
         HashSet<string> removedIds = [.. view.State.InitialServers.Except(currentIds)];
         if (view.Consul is not { } consul)
         {

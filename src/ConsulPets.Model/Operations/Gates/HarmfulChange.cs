@@ -4,17 +4,17 @@ namespace ConsulPets.Operations;
 /// <param name="Server">The server that has rejected the change, or that the change has harmed.</param>
 /// <param name="Revision">The label <c>controller-revision-hash</c> that the servers had before.</param>
 /// <param name="Advice">What the user can do after the rollback.</param>
-internal sealed record TakeBack(string Server, string Revision, string Advice)
+internal sealed record AutomaticRollback(string Server, string Revision, string Advice)
 {
-    public OperationRequest Request() =>
+    public OperationRequest CreateRequest() =>
         new()
         {
             Kind = OperationKind.Undo,
             Purpose = RunPurpose.TakeBack,
             InPlace = true,
             UnhealthyFirst = true,
-            TakesBackFrom = Server,
-            Waivers = Waivers.OfTakeBack,
+            FailedServer = Server,
+            Waivers = Waivers.ForAutomaticRollback,
         };
 }
 
@@ -27,7 +27,7 @@ internal static class HarmfulChange
     private const string RetryAdvice = "Correct the change, then run the command again.";
 
     /// <param name="alternative">A sentence for a user who wants the change anyway.</param>
-    public static Blocker Stop(
+    public static Blocker StopRollout(
         OperationView view,
         string server,
         ErrorId error,
@@ -35,10 +35,10 @@ internal static class HarmfulChange
         string? alternative = null
     )
     {
-        Advice advice = $"{alternative} ".TrimStart() + Return(view.Workload, view.Operation);
+        Advice advice = $"{alternative} ".TrimStart() + GetRollbackAdvice(view.Workload, view.Operation);
         return Blocker.Refuse(error, $"{message} The rollout has stopped there.", advice) with
         {
-            TakeBack = FindRollback(view, server, $"{RetryAdvice} {alternative}".TrimEnd()),
+            Rollback = FindRollback(view, server, $"{RetryAdvice} {alternative}".TrimEnd()),
         };
     }
 
@@ -46,22 +46,26 @@ internal static class HarmfulChange
     /// Waits for a server that the change can have harmed. If the server does not recover in time, the command rolls
     /// the change back.
     /// </summary>
-    public static Blocker Hold(OperationView view, OperationGate gate, ObservedPod pod, string reason)
+    public static Blocker WaitForRecovery(OperationView view, OperationGate gate, ObservedPod pod, string reason)
     {
         Blocker blocker = Blocker.Wait(gate, reason);
-        if (view.Operation.Waivers.Harm || view.Operation.RaisesMemory)
+        if (view.Operation.Waivers.HarmfulChanges || view.Operation.RaisesMemory)
         {
             return blocker;
         }
 
-        TakeBack? rollback = FindRollback(view, pod.Name, "Fix the reported problem, then run the command again.");
-        return blocker with { TakeBack = rollback };
+        AutomaticRollback? rollback = FindRollback(
+            view,
+            pod.Name,
+            "Fix the reported problem, then run the command again."
+        );
+        return blocker with { Rollback = rollback };
     }
 
     /// <summary>
     /// Returns how a user gets the previous state back: with a rollback, or in the tool that has made the change.
     /// </summary>
-    public static Advice Return(ObservedWorkload workload, OperationRequest operation)
+    public static Advice GetRollbackAdvice(ObservedWorkload workload, OperationRequest operation)
     {
         if (operation.Kind != OperationKind.Update || operation.Purpose == RunPurpose.Protection)
         {
@@ -90,9 +94,9 @@ internal static class HarmfulChange
     /// Returns the Pods that may stop. An automatic rollback stops only the failed server, because nobody has confirmed
     /// an outage or the restart of another server.
     /// </summary>
-    public static ObservedPod[] CanStop(OperationView view, ObservedPod[] outdatedPods)
+    public static ObservedPod[] GetStoppablePods(OperationView view, ObservedPod[] outdatedPods)
     {
-        if (view.Operation.TakesBackFrom is not { } failedServer)
+        if (view.Operation.FailedServer is not { } failedServer)
         {
             return outdatedPods;
         }
@@ -106,7 +110,7 @@ internal static class HarmfulChange
     /// Returns the harmed servers for an operation that replaces another one, so that a retry of the same change stops
     /// at these servers again.
     /// </summary>
-    public static IReadOnlyList<HarmedServer> Inherited(OperationView view)
+    public static IReadOnlyList<HarmedServer> GetHarmedServers(OperationView view)
     {
         if (view.Observation.State is not { TemplateHash: { } template } replacedState)
         {
@@ -114,12 +118,12 @@ internal static class HarmfulChange
         }
 
         IEnumerable<HarmedServer> newlyHarmedServers =
-            from pod in view.Pets
-            let turn = view.TurnOf(pod)
+            from pod in view.Pods
+            let turn = view.GetTurn(pod)
             where
                 replacedState.Purpose == RunPurpose.Command
                 && turn is { WasHealthy: true, Method: < UpdateMethod.Restart }
-            where turn.Phase != TurnPhase.Done || !view.IsHealthy(pod) || pod.Name == view.Operation.TakesBackFrom
+            where turn.Phase != TurnPhase.Done || !view.IsHealthy(pod) || pod.Name == view.Operation.FailedServer
             select new HarmedServer(pod.Uid, template);
         return [.. replacedState.HarmedServers.Union(newlyHarmedServers)];
     }
@@ -140,7 +144,7 @@ internal static class HarmfulChange
         workload.Tool is not null && operation.TemplateHash == operation.ReplacedTemplate;
 
     // A server that has restarted can have a newer version and newer data, so only the user decides about its rollback.
-    private static TakeBack? FindRollback(OperationView view, string server, string advice)
+    private static AutomaticRollback? FindRollback(OperationView view, string server, string advice)
     {
         OperationRequest operation = view.Operation;
         bool isTemplateChange =
@@ -150,15 +154,15 @@ internal static class HarmfulChange
             return null;
         }
 
-        if (view.Pets.Any(pod => view.TurnOf(pod) is { HasChange: true, Method: >= UpdateMethod.Restart }))
+        if (view.Pods.Any(pod => view.GetTurn(pod) is { HasChange: true, Method: >= UpdateMethod.Restart }))
         {
             return null;
         }
 
         string?[] previousRevisions =
         [
-            .. from pod in view.Pets
-            let revision = view.IsPending(pod) ? pod.CompleteRevision : view.TurnOf(pod).PreviousRevision
+            .. from pod in view.Pods
+            let revision = view.IsPending(pod) ? pod.CompleteRevision : view.GetTurn(pod).PreviousRevision
             group pod by revision into podsWithRevision
             orderby podsWithRevision.Count() descending
             select podsWithRevision.Key,
@@ -170,6 +174,6 @@ internal static class HarmfulChange
         }
 
         bool canRollBack = previousRevisions.Length == 1 || view.State.StopsNoServer;
-        return canRollBack ? new TakeBack(server, mostCommonRevision, advice) : null;
+        return canRollBack ? new AutomaticRollback(server, mostCommonRevision, advice) : null;
     }
 }

@@ -10,9 +10,9 @@ internal static class HealthGates
     /// <summary>
     /// Waits until Consul's state is known. Refuses if a permission is missing, because waiting does not help.
     /// </summary>
-    public static Blocker? ConsulIsKnown(OperationView view)
+    public static Blocker? CheckConsulIsKnown(OperationView view)
     {
-        if (!view.Guards(OperationGate.KnownState) || ConsulPreconditions.Check(view.Set) is not { } refusal)
+        if (!view.IsGateEnabled(OperationGate.KnownState) || ConsulPreconditions.Check(view.Set) is not { } refusal)
         {
             return null;
         }
@@ -26,20 +26,20 @@ internal static class HealthGates
     /// <summary>
     /// Waits until the controller has processed the latest write. Until then, the status describes an earlier state.
     /// </summary>
-    public static Blocker? ControllerIsCurrent(OperationView view) =>
-        view.Guards(OperationGate.Controller) && !view.Workload.ControllerIsCurrent
+    public static Blocker? CheckControllerIsCurrent(OperationView view) =>
+        view.IsGateEnabled(OperationGate.Controller) && !view.Workload.ControllerIsCurrent
             ? Blocker.Wait(OperationGate.Controller, "the controller has not processed the latest change yet")
             : null;
 
     /// <summary>Waits until all servers have restarted and are healthy voters again.</summary>
     /// <param name="previousPods">The Pods that were deleted, or will be.</param>
-    public static Blocker? ServersAreBack(
+    public static Blocker? CheckServersAreBack(
         OperationView view,
         IEnumerable<string> servers,
         IEnumerable<ObservedPod> previousPods
     )
     {
-        if (!view.Guards(OperationGate.Pods))
+        if (!view.IsGateEnabled(OperationGate.Pods))
         {
             return null;
         }
@@ -57,21 +57,21 @@ internal static class HealthGates
         return null;
     }
 
-    public static Blocker? NoOtherPodStops(PlannedServerChange change)
+    public static Blocker? CheckNoOtherPodStops(PlannedServerChange change)
     {
-        IEnumerable<ObservedPod> otherPods = change.View.Set.Pods.Where(pod => pod.Name != change.Excluded);
+        IEnumerable<ObservedPod> otherPods = change.View.Set.Pods.Where(pod => pod.Name != change.ExcludedServer);
         ObservedPod? stoppingPod = otherPods
             .Concat(change.View.NeighborPods)
             .FirstOrDefault(static pod => pod.Deleting);
         return stoppingPod is null ? null : Blocker.Wait(OperationGate.Pods, $"{stoppingPod.Name} is stopping");
     }
 
-    public static Blocker? AllPodsAreReady(PlannedServerChange change)
+    public static Blocker? CheckPodsAreReady(PlannedServerChange change)
     {
         OperationView view = change.View;
-        ObservedPod[] pods = [.. view.Pets.Where(pod => pod.Name != change.Excluded)];
+        ObservedPod[] pods = [.. view.Pods.Where(pod => pod.Name != change.ExcludedServer)];
         string? serverAwaitingProbe =
-            change.Kind == ServerChange.Replace ? InPlaceReturn.AheadOfProbe(view)?.Name : null;
+            change.Kind == ServerChange.Replace ? InPlaceRestartGate.FindPodAwaitingProbe(view)?.Name : null;
         foreach (ObservedPod pod in pods.Where(pod => pod.Name != serverAwaitingProbe))
         {
             bool isReady = pod.Running && (pod.Ready || HasJustJoined(change, pod));
@@ -83,16 +83,16 @@ internal static class HealthGates
             }
         }
 
-        int expectedCount = change.Excluded is null ? view.Workload.Replicas : view.Workload.Replicas - 1;
+        int expectedCount = change.ExcludedServer is null ? view.Workload.Replicas : view.Workload.Replicas - 1;
         return CheckPodCount(pods.Length, expectedCount);
     }
 
     // An unhealthy server can still vote, and a crashed one can return at any moment. So only one server is replaced at
     // a time.
-    public static Blocker? ReplacedServersAreHealthy(PlannedServerChange change)
+    public static Blocker? CheckReplacedServersAreHealthy(PlannedServerChange change)
     {
         OperationView view = change.View;
-        foreach (ObservedPod pod in view.Pets.Where(pod => pod.Name != change.Excluded && !view.IsPending(pod)))
+        foreach (ObservedPod pod in view.Pods.Where(pod => pod.Name != change.ExcludedServer && !view.IsPending(pod)))
         {
             if (!pod.Ready || !view.IsHealthyInRole(pod))
             {
@@ -100,16 +100,16 @@ internal static class HealthGates
             }
         }
 
-        return CheckPodCount(view.Pets.Count, view.Workload.Replicas);
+        return CheckPodCount(view.Pods.Count, view.Workload.Replicas);
     }
 
-    public static Blocker? RestartedServersAreHealthy(PlannedServerChange change) =>
-        ServersAreBack(change.View, change.Restarted, change.View.Set.Pods.Where(change.View.IsPending));
+    public static Blocker? CheckRestartedServersAreHealthy(PlannedServerChange change) =>
+        CheckServersAreBack(change.View, change.RestartedServers, change.View.Set.Pods.Where(change.View.IsPending));
 
-    public static Blocker? AllServersVote(PlannedServerChange change)
+    public static Blocker? CheckAllServersVote(PlannedServerChange change)
     {
         OperationView view = change.View;
-        foreach (ObservedPod pod in view.Pets.Where(pod => pod.Name != change.Excluded))
+        foreach (ObservedPod pod in view.Pods.Where(pod => pod.Name != change.ExcludedServer))
         {
             if (FindProblem(pod) is { } problem)
             {
@@ -133,7 +133,7 @@ internal static class HealthGates
             );
         }
 
-        bool needsSpareVoter = change.Excluded is null && view.Set.ExpectedVoters >= 3;
+        bool needsSpareVoter = change.ExcludedServer is null && view.Set.ExpectedVoters >= 3;
         if (needsSpareVoter && new RaftQuorum(voters, healthyVoters).Tolerance < 1)
         {
             return Blocker.Wait(
@@ -162,14 +162,14 @@ internal static class HealthGates
 
     // A server that leaves when it restarts is not in Raft meanwhile, so the number of voters does not show that it is
     // missing.
-    public static Blocker? NeighborsVote(PlannedServerChange change)
+    public static Blocker? CheckNeighborsVote(PlannedServerChange change)
     {
         OperationView view = change.View;
         foreach ((ObservedWorkload workload, IReadOnlyList<ObservedPod> pods) in view.Set.Neighbors)
         {
             int voters = pods.Count(pod =>
                 pod is { Ready: true, Running: true }
-                && view.NeighborId(pod) is { } id
+                && view.FindNeighborId(pod) is { } id
                 && view.Consul!.HasExpectedRole(id)
                 && view.Consul.IsHealthy(id)
             );
@@ -191,7 +191,7 @@ internal static class HealthGates
 
     // Autopilot promotes a returning server only after ServerStabilizationTime (hashicorp/raft-autopilot). That time
     // starts again whenever the server becomes unhealthy.
-    public static Blocker? AllVotersAreStable(PlannedServerChange change)
+    public static Blocker? CheckVotersAreStable(PlannedServerChange change)
     {
         IEnumerable<ObservedPeer> peers = change.View.Consul?.Peers ?? [];
         IEnumerable<(string Name, string? Id)> voters = peers
@@ -200,15 +200,15 @@ internal static class HealthGates
         return CheckStability(change.View, voters);
     }
 
-    public static Blocker? RestartedServersAreStable(PlannedServerChange change)
+    public static Blocker? CheckRestartedServersAreStable(PlannedServerChange change)
     {
         OperationView view = change.View;
         IEnumerable<ObservedPod> restartedPods = view.Set.Pods.Where(pod =>
-            !view.IsStatefulSet || change.Restarted.Contains(pod.Name, StringComparer.OrdinalIgnoreCase)
+            !view.IsStatefulSet || change.RestartedServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase)
         );
-        return change.Restarted.Length == 0
+        return change.RestartedServers.Length == 0
             ? null
-            : CheckStability(view, restartedPods.Select(pod => (pod.Name, view.IdOf(pod))));
+            : CheckStability(view, restartedPods.Select(pod => (pod.Name, view.FindNodeId(pod))));
     }
 
     // The probe sees a new vote some seconds later. Nothing stops while a set grows, so only its end waits for that.
@@ -245,7 +245,7 @@ internal static class HealthGates
             }
 
             TimeSpan stableTime = view.Set.ObservedAt - stableSince;
-            if (stableTime < requiredTime && !InPlaceReturn.IsStable(view, id!))
+            if (stableTime < requiredTime && !InPlaceRestartGate.IsStable(view, id!))
             {
                 double seconds = Math.Max(0, stableTime.TotalSeconds);
                 return Blocker.Wait(

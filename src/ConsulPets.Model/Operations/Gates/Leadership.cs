@@ -9,13 +9,13 @@ internal static class Leadership
     /// <summary>
     /// Returns the server that must lead before the leader can stop. Null if no other server can lead.
     /// </summary>
-    public static Blocker? Leave(OperationView view, ObservedPod leader)
+    public static Blocker? RequireSuccessor(OperationView view, ObservedPod leader)
     {
         // Among equal versions, prefer a server that does not restart again, then the one that restarts or is removed
         // last.
         ObservedPod[] olderPods = FindOlderPods(view);
         ObservedPod[] candidates = [.. FindCandidates(view, leader)];
-        candidates = Prefer(candidates, pod => !view.Consul!.IsNewer(view.IdOf(pod), view.IdOf(leader)));
+        candidates = Prefer(candidates, pod => !view.Consul!.IsNewer(view.FindNodeId(pod), view.FindNodeId(leader)));
         candidates = Prefer(candidates, pod => olderPods.Contains(pod));
         candidates = Prefer(candidates, pod => !view.IsPending(pod));
         ObservedPod? successor = candidates.FirstOrDefault();
@@ -26,11 +26,11 @@ internal static class Leadership
     /// Returns the server with the older image that must lead instead. Null if none is needed or available.
     /// </summary>
     /// <param name="nextPod">The server that stops next.</param>
-    public static Blocker? ReturnToOlder(OperationView view, ObservedPod? nextPod)
+    public static Blocker? CheckOlderVersionLeads(OperationView view, ObservedPod? nextPod)
     {
         ObservedPod[] olderPods = FindOlderPods(view);
-        bool newerVersionLeads = olderPods.Length > 0 && view.Pets.Except(olderPods).Any(view.IsLeader);
-        if (!newerVersionLeads || !view.CanTransfer)
+        bool newerVersionLeads = olderPods.Length > 0 && view.Pods.Except(olderPods).Any(view.IsLeader);
+        if (!newerVersionLeads || !view.CanTransferLeadership)
         {
             return null;
         }
@@ -44,12 +44,12 @@ internal static class Leadership
     /// </summary>
     public static bool KeepsVersion(OperationView view)
     {
-        if (!view.Pets.All(pod => HaveSameVersion(pod.Image, view.Workload.Image)))
+        if (!view.Pods.All(pod => HaveSameVersion(pod.Image, view.Workload.Image)))
         {
             return false;
         }
 
-        IEnumerable<string?> builds = view.Pets.Select(pod => view.Matcher.FindMember(pod)?.Build);
+        IEnumerable<string?> builds = view.Pods.Select(pod => view.Matcher.FindMember(pod)?.Build);
         return builds.Where(static build => !string.IsNullOrEmpty(build)).Distinct().Count() <= 1;
     }
 
@@ -78,7 +78,7 @@ internal static class Leadership
     {
         ObservedPod[] pendingPods =
         [
-            .. view.Pets.Where(pod =>
+            .. view.Pods.Where(pod =>
                 view.Operation.TemplateHash is not null && pod.Image != view.Workload.Image && view.IsPending(pod)
             ),
         ];
@@ -93,7 +93,7 @@ internal static class Leadership
             currentVersion is null || targetVersion is null
                 ? view.Operation.Kind == OperationKind.Undo
                 : targetVersion < currentVersion;
-        return isRollback ? [.. view.Pets.Except(pendingPods)] : pendingPods;
+        return isRollback ? [.. view.Pods.Except(pendingPods)] : pendingPods;
     }
 
     // The tag "1.22" means the latest 1.22 version.
@@ -111,10 +111,10 @@ internal static class Leadership
     private static IEnumerable<ObservedPod> FindCandidates(OperationView view, ObservedPod? stoppingPod)
     {
         IEnumerable<ObservedPod> voters = view
-            .Pets.Where(pod =>
+            .Pods.Where(pod =>
                 pod.Name != stoppingPod?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod)
             )
-            .OrderBy(view.Place);
+            .OrderBy(view.GetIndex);
         if (view.Observation.Data is not { IncompleteServers.Count: > 0 } data)
         {
             return voters;

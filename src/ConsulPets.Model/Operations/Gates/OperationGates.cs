@@ -28,39 +28,39 @@ internal static class OperationGates
     )[] Gates =
     [
         (OperationGate.Admission, AnyRestart | ServerChange.SetResources | ServerChange.LimitMemory, static change =>
-            AdmissionGates.PodIsAccepted(change.View)
+            AdmissionGates.CheckNewPod(change.View)
         ),
         (OperationGate.GossipKey, AnyRestart, static change =>
-            Blocker.FromRefusal(AdmissionGates.EmptyServerRefusal(change.View, change.Server!))
+            Blocker.FromRefusal(AdmissionGates.CheckGossipKey(change.View, change.Server!))
         ),
-        (OperationGate.Data, SpreadsChange, static change => EmptyReturn.Check(change.View)),
+        (OperationGate.Data, SpreadsChange, static change => WipedVolumeGate.Check(change.View)),
         (OperationGate.Serving, SpreadsChange, static change => ServingGate.Check(change.View)),
         (OperationGate.KnownState, NeedsHealthySet | CanStopVoter, static change =>
-            HealthGates.ConsulIsKnown(change.View)
+            HealthGates.CheckConsulIsKnown(change.View)
         ),
-        (OperationGate.Pods, NeedsHealthySet | AnyRestart, HealthGates.NoOtherPodStops),
+        (OperationGate.Pods, NeedsHealthySet | AnyRestart, HealthGates.CheckNoOtherPodStops),
         (OperationGate.InPlace, NeedsHealthySet | AnyRestart | CanStopVoter, static change =>
-            InPlaceReturn.Check(change.View, change.Excluded)
+            InPlaceRestartGate.Check(change.View, change.ExcludedServer)
         ),
-        (OperationGate.Pods, NeedsHealthySet, HealthGates.AllPodsAreReady),
-        (OperationGate.Pods, ServerChange.ReplaceUnhealthy, HealthGates.ReplacedServersAreHealthy),
+        (OperationGate.Pods, NeedsHealthySet, HealthGates.CheckPodsAreReady),
+        (OperationGate.Pods, ServerChange.ReplaceUnhealthy, HealthGates.CheckReplacedServersAreHealthy),
         (OperationGate.DeadServer, ServerChange.RestartNamed, CheckNoStalePeersRemain),
-        (OperationGate.Pods, ServerChange.RestartNamed, HealthGates.RestartedServersAreHealthy),
-        (OperationGate.Voters, NeedsHealthySet, HealthGates.AllServersVote),
-        (OperationGate.Voters, NeedsHealthySet, HealthGates.NeighborsVote),
-        (OperationGate.Stable, NeedsHealthySet, HealthGates.AllVotersAreStable),
-        (OperationGate.Stable, ServerChange.RestartNamed, HealthGates.RestartedServersAreStable),
-        (OperationGate.Quorum, CanStopVoter, QuorumGates.QuorumRemainsDuringRestart),
-        (OperationGate.Quorum, ServerChange.Remove, QuorumGates.QuorumRemainsAfterRemoval),
-        (OperationGate.MinQuorum, ServerChange.Remove, QuorumGates.MinQuorumAllowsRemoval),
-        (OperationGate.Data, NeedsSameData, static change => SameData.Check(change.View, change.Kind, change.Server)),
+        (OperationGate.Pods, ServerChange.RestartNamed, HealthGates.CheckRestartedServersAreHealthy),
+        (OperationGate.Voters, NeedsHealthySet, HealthGates.CheckAllServersVote),
+        (OperationGate.Voters, NeedsHealthySet, HealthGates.CheckNeighborsVote),
+        (OperationGate.Stable, NeedsHealthySet, HealthGates.CheckVotersAreStable),
+        (OperationGate.Stable, ServerChange.RestartNamed, HealthGates.CheckRestartedServersAreStable),
+        (OperationGate.Quorum, CanStopVoter, QuorumGates.CheckQuorumDuringRestart),
+        (OperationGate.Quorum, ServerChange.Remove, QuorumGates.CheckQuorumAfterRemoval),
+        (OperationGate.MinQuorum, ServerChange.Remove, QuorumGates.CheckMinQuorum),
+        (OperationGate.Data, NeedsSameData, static change => DataGate.Check(change.View, change.Kind, change.Server)),
         (
             OperationGate.Leader,
             AnyRestart | ServerChange.Remove | ServerChange.Rejoin,
-            QuorumGates.LeadershipIsElsewhere
+            QuorumGates.CheckServerIsNotLeader
         ),
         (OperationGate.Leader, ServerChange.Replace, static change =>
-            Leadership.ReturnToOlder(change.View, change.Server)
+            Leadership.CheckOlderVersionLeads(change.View, change.Server)
         ),
     ];
 
@@ -73,7 +73,7 @@ internal static class OperationGates
         var change = new PlannedServerChange(view, kind, server);
         foreach ((OperationGate gate, ServerChange appliesTo, Func<PlannedServerChange, Blocker?> check) in Gates)
         {
-            bool applies = (appliesTo & kind) != 0 && view.Guards(gate);
+            bool applies = (appliesTo & kind) != 0 && view.IsGateEnabled(gate);
             if (applies && check(change) is { } blocker)
             {
                 return blocker;
@@ -92,11 +92,11 @@ internal static class OperationGates
     /// <summary>
     /// Returns whether an operation starts servers without data. Only then, the gossip keys are compared.
     /// </summary>
-    public static bool EmptiesServers(OperationRequest operation, PetSetObservation set) =>
+    public static bool StartsEmptyServers(OperationRequest operation, PetSetObservation set) =>
         operation.Kind == OperationKind.Reset
         || (operation.Kind == OperationKind.Resize && operation.RequestsMoreThan(set.Workload.Replicas))
         || set.Pods.Any(static pod => !pod.KeepsData);
 
     private static Blocker? CheckNoStalePeersRemain(PlannedServerChange change) =>
-        change.Restarted.Length == 0 || !change.View.ReplacesServers ? null : DeadServerGate.Check(change.View);
+        change.RestartedServers.Length == 0 || !change.View.ReplacesServers ? null : DeadServerGate.Check(change.View);
 }

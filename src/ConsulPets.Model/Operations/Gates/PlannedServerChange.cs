@@ -24,15 +24,15 @@ internal sealed class PlannedServerChange
         bool isRemoval = (kind & AnyRemoval) != 0;
         if (canRestartUnhealthyServer)
         {
-            Excluded = server!.Name;
+            ExcludedServer = server!.Name;
         }
         else if (isRemoval && (server is null || !view.IsHealthyVoter(server)))
         {
             // It costs no vote to remove an unhealthy server, or one that never joined.
             int lastOrdinal = view.Workload.FirstOrdinal + view.Workload.Replicas - 1;
-            Excluded = Invariant($"{view.Workload.Name}-{lastOrdinal}");
-            string? nodeId = server is null ? null : view.IdOf(server);
-            ExcludedId = nodeId ?? view.Consul?.Members.FirstOrDefault(member => member.Name == Excluded)?.NodeId;
+            ExcludedServer = Invariant($"{view.Workload.Name}-{lastOrdinal}");
+            string? nodeId = server is null ? null : view.FindNodeId(server);
+            ExcludedId = nodeId ?? view.Consul?.Members.FirstOrDefault(member => member.Name == ExcludedServer)?.NodeId;
         }
 
         if (kind == ServerChange.RestartNamed)
@@ -40,7 +40,7 @@ internal sealed class PlannedServerChange
             IEnumerable<string> pendingServers = view
                 .Set.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting)
                 .Select(static pod => pod.Name);
-            Restarted = [.. view.State.NamedServers!.Except(pendingServers, StringComparer.OrdinalIgnoreCase)];
+            RestartedServers = [.. view.State.NamedServers!.Except(pendingServers, StringComparer.OrdinalIgnoreCase)];
         }
     }
 
@@ -51,10 +51,10 @@ internal sealed class PlannedServerChange
     public ObservedPod? Server { get; }
 
     /// <summary>The server that may be unhealthy.</summary>
-    public string? Excluded { get; }
+    public string? ExcludedServer { get; }
 
     public string? ExcludedId { get; }
 
     /// <summary>The named servers that have already restarted.</summary>
-    public string[] Restarted { get; } = [];
+    public string[] RestartedServers { get; } = [];
 }

@@ -8,15 +8,15 @@ namespace ConsulPets.Operations;
 internal static class QuorumGates
 {
     /// <summary>Refuses to stop a server if the others would lose quorum, whatever the user confirmed.</summary>
-    public static PlanRefusal? QuorumRefusal(OperationView view, ObservedPod server, string action = "Restarting")
+    public static PlanRefusal? FindQuorumLoss(OperationView view, ObservedPod server, string action = "Restarting")
     {
-        if (!view.Guards(OperationGate.Quorum) || IsKnownNonVoter(view, server))
+        if (!view.IsGateEnabled(OperationGate.Quorum) || IsKnownNonVoter(view, server))
         {
             return null;
         }
         // A restart of the only server keeps its data, but a reset deletes it.
         bool restartsOnlyServer = view.IsOnlyServer && view.Operation.Kind != OperationKind.Reset;
-        bool keepsQuorum = view.ToleranceWithout(server) is { } tolerance && tolerance >= 0;
+        bool keepsQuorum = view.GetToleranceWithout(server) is { } tolerance && tolerance >= 0;
         if (restartsOnlyServer || keepsQuorum)
         {
             return null;
@@ -25,20 +25,20 @@ internal static class QuorumGates
         // One of two voters can only leave gracefully.
         bool canLeave =
             view.Observation.LeavesOnTerminate == true
-            && view.Operation.Pets is null
+            && view.Operation.NamedServers is null
             && view.Quorum is { Voters: 2, HealthyVoters: 2 };
-        return canLeave && view.HealthyVotersWithout(server) == 1
+        return canLeave && view.CountHealthyVotersWithout(server) == 1
             ? null
             : ConsulPreconditions.RefuseQuorumLoss($"{action} '{server.Name}'", view.Quorum);
     }
 
-    public static Blocker? QuorumRemainsDuringRestart(PlannedServerChange change)
+    public static Blocker? CheckQuorumDuringRestart(PlannedServerChange change)
     {
         string action =
             change.Kind == ServerChange.LimitMemory
                 ? "A lower memory limit can kill a server, and losing"
                 : "Restarting";
-        if (QuorumRefusal(change.View, change.Server!, action) is not { } refusal)
+        if (FindQuorumLoss(change.View, change.Server!, action) is not { } refusal)
         {
             return null;
         }
@@ -49,11 +49,11 @@ internal static class QuorumGates
             : Blocker.Refuse(refusal);
     }
 
-    public static Blocker? QuorumRemainsAfterRemoval(PlannedServerChange change)
+    public static Blocker? CheckQuorumAfterRemoval(PlannedServerChange change)
     {
         OperationView view = change.View;
         RaftQuorum quorum = view.Quorum ?? new RaftQuorum(0, 0);
-        int lostVotes = change.Excluded is null ? 1 : 0;
+        int lostVotes = change.ExcludedServer is null ? 1 : 0;
         RaftQuorum? remainingQuorum = view.State.LeavesOnTerminate
             ? quorum.AfterLeave(lostVotes)
             : quorum.AfterStop(lostVotes);
@@ -64,7 +64,7 @@ internal static class QuorumGates
             );
     }
 
-    public static Blocker? MinQuorumAllowsRemoval(PlannedServerChange change)
+    public static Blocker? CheckMinQuorum(PlannedServerChange change)
     {
         OperationView view = change.View;
         if (view.Observation.Autopilot is not { } autopilot)
@@ -72,28 +72,29 @@ internal static class QuorumGates
             return Blocker.Wait(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
         }
 
-        int majority = RaftQuorum.Majority(view.VotersWith(view.Workload.Replicas - 1));
+        int majority = RaftQuorum.Majority(view.CountVotersAtSize(view.Workload.Replicas - 1));
         return autopilot.HasMinQuorum && autopilot.MinQuorum > majority ? new Blocker.MinQuorumTooHigh(majority) : null;
     }
 
-    public static Blocker? LeadershipIsElsewhere(PlannedServerChange change)
+    public static Blocker? CheckServerIsNotLeader(PlannedServerChange change)
     {
         OperationView view = change.View;
-        if (change.Server is not { } leader || !view.IsLeader(leader) || view.Pets.Count == 1)
+        if (change.Server is not { } leader || !view.IsLeader(leader) || view.Pods.Count == 1)
         {
             return null;
         }
 
-        if (!view.CanTransfer)
+        if (!view.CanTransferLeadership)
         {
             bool othersGoFirst =
-                view.Operation.Pets is null && view.Pets.Any(pod => view.IsPending(pod) && pod.Name != leader.Name);
+                view.Operation.NamedServers is null
+                && view.Pods.Any(pod => view.IsPending(pod) && pod.Name != leader.Name);
             return othersGoFirst
                 ? Blocker.Wait(OperationGate.Leader, $"{leader.Name} is the leader and restarts last")
                 : null;
         }
 
-        return Leadership.Leave(view, leader);
+        return Leadership.RequireSuccessor(view, leader);
     }
 
     // A server that Autopilot reports as unhealthy can still vote. Only one that is known not to be a voter cannot.

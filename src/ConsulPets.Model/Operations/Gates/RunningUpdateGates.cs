@@ -7,17 +7,17 @@ internal static class RunningUpdateGates
 
     /// <summary>Returns why a running server must not get the change now.</summary>
     public static Blocker? Check(OperationView view, ObservedPod pod) =>
-        Harm(view) ?? CheckFirstReplacement(view) ?? CheckResize(view, pod);
+        CheckChangedServers(view) ?? CheckFirstReplacement(view) ?? CheckResize(view, pod);
 
     /// <summary>Waits for a server that has stopped responding during or after a reload or a resize.</summary>
-    public static Blocker? WaitIfSilent(OperationView view, ObservedPod pod)
+    public static Blocker? CheckServerResponds(OperationView view, ObservedPod pod)
     {
         if (!view.Operation.InPlace || view.Operation.UnhealthyFirst || view.State.ReplacesPods)
         {
             return null;
         }
 
-        bool responds = view.UpdateOf(pod) is not null;
+        bool responds = view.FindUpdate(pod) is not null;
         if (responds)
         {
             return null;
@@ -30,17 +30,18 @@ internal static class RunningUpdateGates
         }
 
         string reason = $"{pod.Name} does not respond in the middle of its change {OverrideHint}";
-        return Harm(view) ?? HarmfulChange.Hold(view, OperationGate.PartialChange, pod, reason);
+        return CheckChangedServers(view)
+            ?? HarmfulChange.WaitForRecovery(view, OperationGate.PartialChange, pod, reason);
     }
 
     // A change does not spread while a server that has it is worse off.
-    public static Blocker? Harm(OperationView view) =>
+    public static Blocker? CheckChangedServers(OperationView view) =>
         CheckOutOfMemoryKills(view) ?? ServingGate.Check(view) ?? CheckHealth(view);
 
     private static Blocker? CheckResize(OperationView view, ObservedPod pod)
     {
-        ServerUpdate? update = view.UpdateOf(pod);
-        if (update is null || !update.Has(UpdateMethod.Resources))
+        ServerUpdate? update = view.FindUpdate(pod);
+        if (update is null || !update.Requires(UpdateMethod.Resources))
         {
             return null;
         }
@@ -52,15 +53,19 @@ internal static class RunningUpdateGates
     // If the first server gets the change with a new Pod, the others wait for the result too.
     private static Blocker? CheckFirstReplacement(OperationView view)
     {
-        if (view.State.StopsNoServer || view.Operation.UnhealthyFirst || !view.Guards(OperationGate.PartialChange))
+        if (
+            view.State.StopsNoServer
+            || view.Operation.UnhealthyFirst
+            || !view.IsGateEnabled(OperationGate.PartialChange)
+        )
         {
             return null;
         }
 
-        ObservedPod[] activePods = [.. view.Pets.Where(static pod => !pod.Deleting)];
+        ObservedPod[] activePods = [.. view.Pods.Where(static pod => !pod.Deleting)];
         bool isStarting =
             activePods.Length < view.Workload.Replicas
-            || activePods.Any(pod => view.TurnOf(pod) is { HasChange: true, Method: >= UpdateMethod.Restart });
+            || activePods.Any(pod => view.GetTurn(pod) is { HasChange: true, Method: >= UpdateMethod.Restart });
         return isStarting && !activePods.Any(pod => !view.IsPending(pod) && pod.Ready)
             ? Blocker.Wait(OperationGate.PartialChange, "no server is ready with the change yet")
             : null;
@@ -69,14 +74,14 @@ internal static class RunningUpdateGates
     // The server starts again with little data, so it can look healthy for a while.
     private static Blocker? CheckOutOfMemoryKills(OperationView view)
     {
-        ObservedPod? killedPod = view.Pets.FirstOrDefault(pod => WasKilledAtNewLimit(view, pod));
-        if (killedPod is null || view.Operation.Waivers.Harm)
+        ObservedPod? killedPod = view.Pods.FirstOrDefault(pod => WasKilledAtNewLimit(view, pod));
+        if (killedPod is null || view.Operation.Waivers.HarmfulChanges)
         {
             return null;
         }
 
         string message = $"{killedPod.Name} was killed at its new memory limit.";
-        return HarmfulChange.Stop(view, killedPod.Name, ErrorId.MemoryLimitTooLow, message);
+        return HarmfulChange.StopRollout(view, killedPod.Name, ErrorId.MemoryLimitTooLow, message);
     }
 
     private static bool WasKilledAtNewLimit(OperationView view, ObservedPod pod)
@@ -86,7 +91,7 @@ internal static class RunningUpdateGates
             return false;
         }
 
-        bool wasHealthyBeforeChange = view.TurnOf(pod).WasHealthy && pod.LastInPlaceChange.Run == view.State.Run;
+        bool wasHealthyBeforeChange = view.GetTurn(pod).WasHealthy && pod.LastInPlaceChange.Run == view.State.Run;
         if (!wasHealthyBeforeChange && !HarmfulChange.HasHarmed(view, pod))
         {
             return false;
@@ -99,18 +104,18 @@ internal static class RunningUpdateGates
 
     private static Blocker? CheckHealth(OperationView view)
     {
-        if (!view.Guards(OperationGate.Pods))
+        if (!view.IsGateEnabled(OperationGate.Pods))
         {
             return null;
         }
 
-        foreach (ObservedPod pod in view.Pets.Where(pod => !view.IsPending(pod)))
+        foreach (ObservedPod pod in view.Pods.Where(pod => !view.IsPending(pod)))
         {
-            bool wasHealthy = view.TurnOf(pod).WasHealthy;
+            bool wasHealthy = view.GetTurn(pod).WasHealthy;
             if ((wasHealthy || HarmfulChange.HasHarmed(view, pod)) && !view.IsHealthy(pod))
             {
                 string reason = $"{pod.Name} was healthy before its update, and is not healthy now";
-                return HarmfulChange.Hold(
+                return HarmfulChange.WaitForRecovery(
                     view,
                     OperationGate.Pods,
                     pod,

@@ -4,15 +4,15 @@ namespace ConsulPets.Operations;
 internal static class ServingFailure
 {
     // A follower fails to forward requests until it notices that its leader is gone.
-    public static readonly TimeSpan LongestErrors = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan ErrorTimeout = TimeSpan.FromSeconds(30);
 
-    public static Blocker Stop(OperationView view, ObservedPod pod, string reason, string requests = "requests")
+    public static Blocker StopRollout(OperationView view, ObservedPod pod, string reason, string requests = "requests")
     {
         string message = $"{pod.Name} served {requests} before its change, and refuses them now: {reason}.";
         string alternative = view.State.TemplateHash is null
             ? "Correct the configuration files. Then end this operation by running the command with -Force, "
                 + $"and restart {pod.Name} again."
             : "If you intend this, add -Force.";
-        return HarmfulChange.Stop(view, pod.Name, ErrorId.ServerNotServing, message, alternative);
+        return HarmfulChange.StopRollout(view, pod.Name, ErrorId.ServerNotServing, message, alternative);
     }
 }

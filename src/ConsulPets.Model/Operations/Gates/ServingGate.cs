@@ -32,15 +32,15 @@ internal static class ServingGate
     /// </summary>
     public static bool HasStoppedServing(OperationView view, ObservedPod pod)
     {
-        bool hasServed = view.State.MustServe is { } servers && servers.Contains(view.NameOf(pod));
-        bool refusesReads = ResultOf(view, pod) == ReadResult.Throttled;
+        bool hasServed = view.State.MustServe is { } servers && servers.Contains(view.GetServerName(pod));
+        bool refusesReads = GetReadResult(view, pod) == ReadResult.Throttled;
         return (hasServed && refusesReads) || WriteGate.HasStoppedWriting(view, pod);
     }
 
     /// <summary>Waits or refuses while a server that has the change does not serve.</summary>
     public static Blocker? Check(OperationView view)
     {
-        if (!view.Guards(OperationGate.Serving) || view.Operation.Waivers.Harm)
+        if (!view.IsGateEnabled(OperationGate.Serving) || view.Operation.Waivers.HarmfulChanges)
         {
             return null;
         }
@@ -51,7 +51,7 @@ internal static class ServingGate
             return null;
         }
 
-        ObservedPod[] changedPods = [.. view.Pets.Where(pod => !pod.Deleting && view.TurnOf(pod).HasChange)];
+        ObservedPod[] changedPods = [.. view.Pods.Where(pod => !pod.Deleting && view.GetTurn(pod).HasChange)];
         foreach (ObservedPod pod in changedPods)
         {
             if (BlockedEndpoints.Check(view, pod) is { } blocker)
@@ -70,8 +70,8 @@ internal static class ServingGate
     )
     {
         // The other servers forward their reads to the leader, so they cannot serve before it has the change.
-        ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsPending(pod));
-        if (leader is not null && ResultOf(view, leader) is ReadResult.Throttled or ReadResult.Failed)
+        ObservedPod? leader = view.Pods.FirstOrDefault(pod => view.IsLeader(pod) && view.IsPending(pod));
+        if (leader is not null && GetReadResult(view, leader) is ReadResult.Throttled or ReadResult.Failed)
         {
             return null;
         }
@@ -79,8 +79,10 @@ internal static class ServingGate
         // A harmed leader can also answer its own reads, and close the connections of the others.
         bool leaderCanBeCause = leader is not null && view.Operation.Kind == OperationKind.Undo;
         return changedPods
-            .Where(pod => ResultOf(view, pod) != ReadResult.Answered && requiredServers.Contains(view.NameOf(pod)))
-            .Where(pod => !leaderCanBeCause || ResultOf(view, pod) == ReadResult.Throttled)
+            .Where(pod =>
+                GetReadResult(view, pod) != ReadResult.Answered && requiredServers.Contains(view.GetServerName(pod))
+            )
+            .Where(pod => !leaderCanBeCause || GetReadResult(view, pod) == ReadResult.Throttled)
             .Select(pod => CheckServer(view, pod))
             .FirstOrDefault(static blocker => blocker is not null);
     }
@@ -90,23 +92,28 @@ internal static class ServingGate
         // Other gates wait for a server that is down or starts.
         ObservedReads? reads = view.Observation.Reads!.GetValueOrDefault(pod.Uid);
         bool isThrottled = reads is { Result: ReadResult.Throttled };
-        if (!isThrottled && !pod.Ready && !view.Observation.Following.Contains(pod.Name))
+        if (!isThrottled && !pod.Ready && !view.Observation.CaughtUpServers.Contains(pod.Name))
         {
             return null;
         }
 
         if (reads is null || reads.Result == ReadResult.Silent)
         {
-            return HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{pod.Name} does not serve yet");
+            return HarmfulChange.WaitForRecovery(view, OperationGate.Serving, pod, $"{pod.Name} does not serve yet");
         }
 
-        TimeSpan timeout = isThrottled ? ThrottlingTimeout : ServingFailure.LongestErrors;
+        TimeSpan timeout = isThrottled ? ThrottlingTimeout : ServingFailure.ErrorTimeout;
         if (reads.Duration < timeout)
         {
-            return HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{pod.Name} does not serve ({reads.Message})");
+            return HarmfulChange.WaitForRecovery(
+                view,
+                OperationGate.Serving,
+                pod,
+                $"{pod.Name} does not serve ({reads.Message})"
+            );
         }
 
-        return ServingFailure.Stop(view, pod, reads.Message);
+        return ServingFailure.StopRollout(view, pod, reads.Message);
     }
 
     // Consul's default is 100, and a value below 1 turns the limit off.
@@ -120,6 +127,6 @@ internal static class ServingGate
         return limit < 1 ? int.MaxValue : limit;
     }
 
-    public static ReadResult ResultOf(OperationView view, ObservedPod pod) =>
+    public static ReadResult GetReadResult(OperationView view, ObservedPod pod) =>
         view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;
 }

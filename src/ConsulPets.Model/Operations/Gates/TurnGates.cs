@@ -4,7 +4,7 @@ namespace ConsulPets.Operations;
 internal static class TurnGates
 {
     /// <summary>A server that was not ready for a shorter time recovers by itself.</summary>
-    public static readonly TimeSpan UnhealthyForLong = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns why a server must not get the change now. Null if it can.</summary>
     public static Blocker? CheckChange(OperationView view, ObservedPod pod) =>
@@ -22,7 +22,7 @@ internal static class TurnGates
             return blocker;
         }
 
-        ObservedPod? unhealthyPod = view.Pets.FirstOrDefault(other =>
+        ObservedPod? unhealthyPod = view.Pods.FirstOrDefault(other =>
             view.IsPending(other) && IsUnhealthyForLong(view, other)
         );
         if (unhealthyPod is null)
@@ -45,17 +45,17 @@ internal static class TurnGates
         }
 
         // A Pod that is lost below the partition returns with the previous template.
-        if (view.Pets.Count(static pod => !pod.Deleting) < view.Workload.Replicas)
+        if (view.Pods.Count(static pod => !pod.Deleting) < view.Workload.Replicas)
         {
             return Blocker.Wait(OperationGate.Controller, "the controller has not recreated all Pods yet");
         }
 
-        return RunningUpdateGates.Harm(view);
+        return RunningUpdateGates.CheckChangedServers(view);
     }
 
     // A server that is stuck on an outdated template, or in its restart, blocks the turns of all others. So does the
     // only server that is not ready.
-    public static bool GoesFirst(OperationView view, ObservedPod pod)
+    public static bool ShouldGoFirst(OperationView view, ObservedPod pod)
     {
         if (OperationView.IsStuck(pod))
         {
@@ -74,24 +74,24 @@ internal static class TurnGates
             return false;
         }
 
-        IEnumerable<ObservedPod> otherPods = view.Pets.Where(other => other.Name != pod.Name);
+        IEnumerable<ObservedPod> otherPods = view.Pods.Where(other => other.Name != pod.Name);
         bool isOnlyUnreadyPod = !pod.Ready && otherPods.All(static other => other.Ready);
         return !isHealthy || isOnlyUnreadyPod;
     }
 
     private static ServerChange ClassifyStop(OperationView view, ObservedPod pod)
     {
-        if (view.CostsNothing(pod))
+        if (view.CanReplaceStuckPod(pod))
         {
             return ServerChange.ReplaceStuck;
         }
 
-        return GoesFirst(view, pod) ? ServerChange.ReplaceUnhealthy : ServerChange.Replace;
+        return ShouldGoFirst(view, pod) ? ServerChange.ReplaceUnhealthy : ServerChange.Replace;
     }
 
     private static bool IsUnhealthyForLong(OperationView view, ObservedPod pod) =>
         !pod.Deleting
         && !view.IsLeader(pod)
-        && view.Matcher.FindHealth(view.IdOf(pod)) is { Healthy: false, StableSince: { } unhealthySince }
-        && view.Set.ObservedAt - unhealthySince >= UnhealthyForLong;
+        && view.Matcher.FindHealth(view.FindNodeId(pod)) is { Healthy: false, StableSince: { } unhealthySince }
+        && view.Set.ObservedAt - unhealthySince >= RecoveryTimeout;
 }

@@ -11,7 +11,7 @@ internal static class WriteGate
     /// <summary>
     /// Returns whether a server is available for a test write. Otherwise, other gates wait for the server.
     /// </summary>
-    public static bool CanTry(OperationView view, ObservedPod pod)
+    public static bool CanProbe(OperationView view, ObservedPod pod)
     {
         if (view.Consul is not { HasLeader: true } || !pod.Running || pod.Deleting)
         {
@@ -27,7 +27,7 @@ internal static class WriteGate
     /// <summary>
     /// Returns what the set's operation has recorded, and adds the writes that work on further servers.
     /// </summary>
-    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? Record(
+    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? GetBaseline(
         OperationView view,
         IEnumerable<ObservedPod> pods
     )
@@ -36,7 +36,7 @@ internal static class WriteGate
         foreach (ObservedPod pod in pods)
         {
             // A server in the middle of a change no longer shows what worked before.
-            if (pod.LastInPlaceChange is { IsComplete: false } || TrialOf(view, pod) is not { } probe)
+            if (pod.LastInPlaceChange is { IsComplete: false } || FindProbe(view, pod) is not { } probe)
             {
                 continue;
             }
@@ -46,7 +46,7 @@ internal static class WriteGate
                 IEnumerable<ProbedWrite> acceptedWrites = probe.Writes.Where(static write =>
                     write.Result == WriteResult.Works
                 );
-                baseline.TryAdd(view.NameOf(pod), [.. acceptedWrites.Select(static write => write.Endpoint)]);
+                baseline.TryAdd(view.GetServerName(pod), [.. acceptedWrites.Select(static write => write.Endpoint)]);
             }
         }
 
@@ -61,18 +61,19 @@ internal static class WriteGate
     /// <summary>Returns whether the rollout waits for another attempt with a server.</summary>
     public static bool NeedsRetry(OperationView view, ObservedPod pod)
     {
-        if (view.Observation.State is null || view.Operation.Waivers.Harm)
+        if (view.Observation.State is null || view.Operation.Waivers.HarmfulChanges)
         {
             return false;
         }
 
-        return view.TurnOf(pod).HasChange && (FindTransientFailure(view, pod) is not null || AwaitsSettings(view, pod));
+        return view.GetTurn(pod).HasChange
+            && (FindTransientFailure(view, pod) is not null || AwaitsSettings(view, pod));
     }
 
     /// <param name="changedPods">The servers that have the change.</param>
     public static Blocker? Check(OperationView view, IEnumerable<ObservedPod> changedPods)
     {
-        if (view.Observation.WriteTrials is null)
+        if (view.Observation.WriteProbes is null)
         {
             return null;
         }
@@ -86,30 +87,30 @@ internal static class WriteGate
             .FirstOrDefault(static blocker => blocker is not null);
     }
 
-    public static WriteProbeResult? TrialOf(OperationView view, ObservedPod pod) =>
-        view.Observation.WriteTrials?.GetValueOrDefault(pod.Uid);
+    public static WriteProbeResult? FindProbe(OperationView view, ObservedPod pod) =>
+        view.Observation.WriteProbes?.GetValueOrDefault(pod.Uid);
 
     private static Blocker? CheckServer(OperationView view, ObservedPod pod)
     {
-        if (!CanTry(view, pod) || GetRequiredEndpoints(view, pod).Count == 0)
+        if (!CanProbe(view, pod) || GetRequiredEndpoints(view, pod).Count == 0)
         {
             return null;
         }
 
         if (DescribeRefusal(view, pod) is { } reason)
         {
-            return ServingFailure.Stop(view, pod, reason, "writes");
+            return ServingFailure.StopRollout(view, pod, reason, "writes");
         }
 
-        if (!pod.Ready && !view.Observation.Following.Contains(pod.Name))
+        if (!pod.Ready && !view.Observation.CaughtUpServers.Contains(pod.Name))
         {
             return null;
         }
 
         string waitReason = $"{pod.Name} has not accepted a write yet";
-        if (TrialOf(view, pod) is not { } probe || AwaitsSettings(view, pod))
+        if (FindProbe(view, pod) is not { } probe || AwaitsSettings(view, pod))
         {
-            return HarmfulChange.Hold(view, OperationGate.Serving, pod, waitReason);
+            return HarmfulChange.WaitForRecovery(view, OperationGate.Serving, pod, waitReason);
         }
 
         if (FindTransientFailure(view, pod) is not { } failure)
@@ -117,13 +118,13 @@ internal static class WriteGate
             return null;
         }
 
-        return failure.Result == WriteResult.Failed && probe.Duration >= ServingFailure.LongestErrors
-            ? ServingFailure.Stop(view, pod, failure.Message, "writes")
-            : HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{waitReason} ({failure.Message})");
+        return failure.Result == WriteResult.Failed && probe.Duration >= ServingFailure.ErrorTimeout
+            ? ServingFailure.StopRollout(view, pod, failure.Message, "writes")
+            : HarmfulChange.WaitForRecovery(view, OperationGate.Serving, pod, $"{waitReason} ({failure.Message})");
     }
 
     private static bool AwaitsSettings(OperationView view, ObservedPod pod) =>
-        TrialOf(view, pod) is { LacksSettings: true } probe
+        FindProbe(view, pod) is { LacksSettings: true } probe
         && probe.Duration < SettingsTimeout
         && GetRequiredWrites(view, pod).Length < GetRequiredEndpoints(view, pod).Count;
 
@@ -142,16 +143,16 @@ internal static class WriteGate
         }
 
         // Applications may still write, but the rest of the rollout needs writes too.
-        return requiredWrites.Length > 0 && !view.IsOnlyServer ? TrialOf(view, pod)!.Lockout : null;
+        return requiredWrites.Length > 0 && !view.IsOnlyServer ? FindProbe(view, pod)!.Lockout : null;
     }
 
     private static ProbedWrite? FindTransientFailure(OperationView view, ObservedPod pod)
     {
         // A server forwards its writes, so they cannot work before those of the leader do.
-        if (view.Pets.FirstOrDefault(view.IsLeader) is { } leader && leader.Uid != pod.Uid)
+        if (view.Pods.FirstOrDefault(view.IsLeader) is { } leader && leader.Uid != pod.Uid)
         {
             bool awaitsRollback = view.Operation.Kind == OperationKind.Undo && view.IsPending(leader);
-            if (awaitsRollback || TrialOf(view, leader) is { HasZeroRate: true } or { CanRecover: true })
+            if (awaitsRollback || FindProbe(view, leader) is { HasZeroRate: true } or { CanRecover: true })
             {
                 return null;
             }
@@ -162,7 +163,7 @@ internal static class WriteGate
 
     private static ProbedWrite[] GetRequiredWrites(OperationView view, ObservedPod pod)
     {
-        if (TrialOf(view, pod) is not { } probe)
+        if (FindProbe(view, pod) is not { } probe)
         {
             return [];
         }
@@ -173,12 +174,12 @@ internal static class WriteGate
 
     private static IReadOnlyList<string> GetRequiredEndpoints(OperationView view, ObservedPod pod)
     {
-        if (Record(view, view.Pets.Where(view.IsPending)) is not { } baseline)
+        if (GetBaseline(view, view.Pods.Where(view.IsPending)) is not { } baseline)
         {
             return [];
         }
 
-        string name = view.NameOf(pod);
+        string name = view.GetServerName(pod);
         if (baseline.TryGetValue(name, out IReadOnlyList<string>? recordedEndpoints))
         {
             return recordedEndpoints;

@@ -3,7 +3,7 @@ namespace ConsulPets.Operations;
 /// <summary>What the user must know or do to protect a set.</summary>
 internal static class ProtectionAdvice
 {
-    public const string IsFinal =
+    public const string IrreversibleWarning =
         "This cannot be undone: Undo-ConsulPetSet does not turn a feature off. "
         + "If the command is interrupted, run it again.";
 
@@ -37,7 +37,10 @@ internal static class ProtectionAdvice
     ];
 
     /// <summary>Refuses a set whose configuration comes from a chart or a manifest.</summary>
-    public static PlanRefusal ForOtherSource(ObservedWorkload workload, IReadOnlyList<SecurityFeature> features)
+    public static PlanRefusal CreateExternalConfigRefusal(
+        ObservedWorkload workload,
+        IReadOnlyList<SecurityFeature> features
+    )
     {
         IEnumerable<string> upgrades = ChartValues
             .Where(value => features.Contains(value.Feature))
@@ -52,7 +55,7 @@ internal static class ProtectionAdvice
         string? tlsNote = features.Contains(SecurityFeature.Tls)
             ? " Step 1 closes the plain gRPC port. Sidecars cannot reach the servers until you replace their Pods."
             : null;
-        return ProtectionPlanner.Unsupported(
+        return ProtectionPlanner.CreateRefusal(
             workload,
             $"its configuration comes from {workload.Tool ?? "a manifest"}",
             workload.IsFromChart
@@ -66,7 +69,7 @@ internal static class ProtectionAdvice
     }
 
     /// <summary>Returns what the remaining rollouts mean for clients.</summary>
-    public static IEnumerable<string> Warnings(ProtectionRequest request, ProtectionStages stages)
+    public static IEnumerable<string> GetWarnings(ProtectionRequest request, ProtectionStages stages)
     {
         if (request.Features.Contains(SecurityFeature.Acl) && stages.Acl == ProtectionStage.Off)
         {

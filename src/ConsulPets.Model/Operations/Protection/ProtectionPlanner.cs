@@ -24,13 +24,16 @@ internal sealed record ProtectionObservation(PetSetObservation Set, ProtectionSt
 /// </summary>
 internal static class ProtectionPlanner
 {
-    public const int FewestServers = 3;
+    public const int MinServers = 3;
 
     /// <summary>
     /// Returns the stages of each remaining rollout. An interrupted one comes first, because no server may skip a
     /// stage.
     /// </summary>
-    public static IReadOnlyList<ProtectionStages> Rollouts(ProtectionRequest request, ProtectionObservation observation)
+    public static IReadOnlyList<ProtectionStages> PlanRollouts(
+        ProtectionRequest request,
+        ProtectionObservation observation
+    )
     {
         var rollouts = new List<ProtectionStages>();
         ProtectionStages stages = observation.Stages;
@@ -53,19 +56,19 @@ internal static class ProtectionPlanner
     }
 
     /// <summary>Returns why the next rollout must not start.</summary>
-    public static PlanRefusal? Refusal(ProtectionRequest request, ProtectionObservation observation)
+    public static PlanRefusal? Check(ProtectionRequest request, ProtectionObservation observation)
     {
         ObservedWorkload workload = observation.Set.Workload;
         if (observation.Conflicts.Count > 0)
         {
-            return Unsupported(
+            return CreateRefusal(
                 workload,
                 $"it has its own settings for these features: {string.Join(", ", observation.Conflicts)}",
                 "Revert these settings, or select only the other features with -Gossip, -Tls, or -Acl."
             );
         }
 
-        IReadOnlyList<ProtectionStages> rollouts = Rollouts(request, observation);
+        IReadOnlyList<ProtectionStages> rollouts = PlanRollouts(request, observation);
         if (rollouts.Count == 0 && observation.Stages.PendingFeatures.Count == 0)
         {
             return null;
@@ -84,7 +87,7 @@ internal static class ProtectionPlanner
     /// <summary>Refuses a rollback to other stages, except from an unfinished rollout that enforces features.</summary>
     /// <param name="revisions">The stages of the requested revision, followed by those of all later ones.</param>
     /// <param name="isInUse">Whether a server still has the requested revision.</param>
-    public static PlanRefusal? UndoRefusal(
+    public static PlanRefusal? CheckUndo(
         ObservedWorkload workload,
         IReadOnlyList<ProtectionStages?> revisions,
         bool isInUse
@@ -112,11 +115,11 @@ internal static class ProtectionPlanner
     }
 
     /// <summary>Returns the steps that -WhatIf shows.</summary>
-    public static IEnumerable<ConsulPetStep> Outline(ProtectionRequest request, ProtectionObservation observation)
+    public static IEnumerable<ConsulPetStep> PreviewSteps(ProtectionRequest request, ProtectionObservation observation)
     {
         string set = observation.Set.Workload.Name;
         ProtectionStages stages = observation.Stages;
-        foreach (ProtectionStages nextStages in Rollouts(request, observation))
+        foreach (ProtectionStages nextStages in PlanRollouts(request, observation))
         {
             if (stages.GetAddedFeatures(nextStages).HasAnyFeature)
             {
@@ -149,7 +152,7 @@ internal static class ProtectionPlanner
             };
     }
 
-    public static PlanRefusal Unsupported(ObservedWorkload workload, string reason, string action) =>
+    public static PlanRefusal CreateRefusal(ObservedWorkload workload, string reason, string action) =>
         new(ErrorId.ProtectionNotSupported, $"Cannot protect '{workload.Name}', because {reason}.", action);
 
     private static bool KeepsFeatures(ProtectionStages? currentStages, ProtectionStages targetStages) =>
@@ -187,7 +190,7 @@ internal static class ProtectionPlanner
         SecurityFeature[] addedFeatures = [.. request.Features.Where(feature => stages[feature] == Off)];
         if (request.Enforce && addedFeatures.Length > 0 && stages.PendingFeatures.Count > 0)
         {
-            return Unsupported(
+            return CreateRefusal(
                 workload,
                 $"-Enforce would also require {ProtectionStages.Describe(addedFeatures)}, which clients cannot use yet",
                 $"To add features, omit -Enforce. To preview enforcing only the features that are already on, run: "
@@ -197,7 +200,7 @@ internal static class ProtectionPlanner
 
         if (request.HasToken && addedFeatures.Contains(SecurityFeature.Acl))
         {
-            return Unsupported(
+            return CreateRefusal(
                 workload,
                 "servers with new ACLs would reject your token",
                 "Omit -Token, and close sessions with Disconnect-ConsulPetSet."
@@ -205,7 +208,7 @@ internal static class ProtectionPlanner
         }
 
         return observation.HasGossipKey && stages.Gossip == Off && !addedFeatures.Contains(SecurityFeature.Gossip)
-            ? Unsupported(
+            ? CreateRefusal(
                 workload,
                 "its Secret already contains a gossip key, which restarted servers would require",
                 "Run the command again with -Gossip."
@@ -228,7 +231,9 @@ internal static class ProtectionPlanner
 
         if (workload.Operation is { } state)
         {
-            return state.Purpose == RunPurpose.Protection ? null : OperationContinuation.RefuseOther(workload, state);
+            return state.Purpose == RunPurpose.Protection
+                ? null
+                : OperationContinuation.CreateInProgressRefusal(workload, state);
         }
 
         if (!HasOutdatedPod(set))
@@ -260,24 +265,24 @@ internal static class ProtectionPlanner
         ];
         if (otherServers.Length > 0)
         {
-            return Unsupported(
+            return CreateRefusal(
                 set.Workload,
                 $"it would lose contact with servers of other sets or datacenters: {Phrases.List(otherServers)}",
                 "Configure all servers together, stage by stage. For the settings, run: Get-Help Protect-ConsulPetSet"
             );
         }
 
-        if (set.Workload.Replicas >= FewestServers)
+        if (set.Workload.Replicas >= MinServers)
         {
             return null;
         }
 
-        return Unsupported(
+        return CreateRefusal(
             set.Workload,
             "a restart can cause an outage with fewer than three servers",
             set.Workload.Kind == PetSetKind.DaemonSet
                 ? "Run the DaemonSet on more nodes first."
-                : $"To add servers, run: {new Suggestion.Resize(FewestServers).ToCommandText(set.Workload)}"
+                : $"To add servers, run: {new Suggestion.Resize(MinServers).ToCommandText(set.Workload)}"
         );
     }
 

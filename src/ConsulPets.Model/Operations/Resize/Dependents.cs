@@ -7,7 +7,7 @@ internal sealed record JoiningSet(ObservedWorkload Workload, IReadOnlyList<strin
 internal static class Dependents
 {
     /// <param name="wan">Null if it is unknown.</param>
-    public static RolloutFinding Of(ObservedWorkload set, IReadOnlyList<JoiningSet> otherSets, ObservedWan? wan)
+    public static RolloutFinding GetFinding(ObservedWorkload set, IReadOnlyList<JoiningSet> otherSets, ObservedWan? wan)
     {
         IEnumerable<string> joinNotes =
             from otherSet in otherSets

@@ -1,15 +1,15 @@
 namespace ConsulPets.Operations;
 
 /// <summary>The goal of a resize, a suspend, or a resume, including what an unfinished operation knew.</summary>
-/// <param name="From">
+/// <param name="PreviousSize">
 /// The previous size. A suspend returns to it later. A resize removes servers up to it, and includes an unfinished
 /// resize before it.
 /// </param>
 /// <param name="LeavesOnTerminate">Whether the servers leave Raft when they stop. Null if unknown.</param>
-internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
+internal sealed record ResizeGoal(int TargetSize, int PreviousSize, bool? LeavesOnTerminate)
 {
     /// <summary>Returns null if a suspended set's previous size is unknown.</summary>
-    public static ResizeGoal? Of(OperationView view)
+    public static ResizeGoal? Find(OperationView view)
     {
         int currentSize = view.Workload.Replicas;
         OperationRequest operation = view.Operation;
@@ -51,7 +51,7 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
     }
 
     /// <summary>Returns a warning if an update replaces a command that was adding servers. Null if not.</summary>
-    public static string? Forgotten(OperationRequest operation, OperationObservation observation)
+    public static string? DescribeAbandonedResize(OperationRequest operation, OperationObservation observation)
     {
         ObservedWorkload set = observation.Set.Workload;
         if (operation.TemplateHash is null || observation.State is not { } replacedState)
@@ -73,21 +73,21 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
     /// <summary>
     /// Returns the claims whose data an operation deletes: those of removed servers, and only if the user asked for it.
     /// </summary>
-    public static IReadOnlyList<string> ClaimsToDelete(OperationRequest operation, OperationObservation observation)
+    public static IReadOnlyList<string> GetClaimsToDelete(OperationRequest operation, OperationObservation observation)
     {
         var view = new OperationView(operation, observation);
-        return Of(view)?.ClaimsToDelete(view) ?? [];
+        return Find(view)?.GetClaimsToDelete(view) ?? [];
     }
 
-    public IReadOnlyList<string> ClaimsToDelete(OperationView view)
+    public IReadOnlyList<string> GetClaimsToDelete(OperationView view)
     {
         if (view.Operation is not { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete })
         {
             return [];
         }
 
-        int firstOrdinal = view.Workload.FirstOrdinal + Target;
-        int endOrdinal = view.Workload.FirstOrdinal + From;
+        int firstOrdinal = view.Workload.FirstOrdinal + TargetSize;
+        int endOrdinal = view.Workload.FirstOrdinal + PreviousSize;
         return
         [
             .. from claim in view.Set.Claims
@@ -101,7 +101,7 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
     /// If a set has no leader because somebody has scaled it down, returns the size at which the missing voters run
     /// again. Null if the requested size does not help.
     /// </summary>
-    public static int? SizeWithVoters(OperationView view, int target)
+    public static int? FindSizeThatRestoresQuorum(OperationView view, int target)
     {
         if (view.Operation.Kind != OperationKind.Resize || target <= view.Workload.Replicas)
         {

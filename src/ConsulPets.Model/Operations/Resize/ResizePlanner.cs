@@ -17,7 +17,7 @@ internal static class ResizePlanner
     public static OperationDecision Decide(OperationView view)
     {
         int currentSize = view.Workload.Replicas;
-        OperationDecision? prerequisite = HealthGates.ControllerIsCurrent(view)?.ToDecision(view)
+        OperationDecision? prerequisite = HealthGates.CheckControllerIsCurrent(view)?.ToDecision(view)
             ?? WaitForStoppingPod(view)
             ?? RestartSecondVoter(view, currentSize)
             ?? StartVoters(view);
@@ -34,8 +34,8 @@ internal static class ResizePlanner
         if (view.Set.Claims.FirstOrDefault(claim => ShouldDeleteClaim(view, claim)) is { } volume)
         {
             // Only Consul can confirm that the server has left Raft.
-            return HealthGates.ConsulIsKnown(view)?.ToDecision(view)
-                ?? OperationDecision.Do(
+            return HealthGates.CheckConsulIsKnown(view)?.ToDecision(view)
+                ?? OperationDecision.Execute(
                     new OperationStep(OperationStepKind.DeleteClaim, volume.Name, "delete the data volume")
                     {
                         Uid = volume.Uid,
@@ -54,17 +54,17 @@ internal static class ResizePlanner
 
     private static OperationDecision? WaitForStoppingPod(OperationView view)
     {
-        ObservedPod? pod = view.Set.Pods.FirstOrDefault(candidate => !view.Pets.Contains(candidate));
-        if (!view.Guards(OperationGate.DeadServer) || pod is null)
+        ObservedPod? pod = view.Set.Pods.FirstOrDefault(candidate => !view.Pods.Contains(candidate));
+        if (!view.IsGateEnabled(OperationGate.DeadServer) || pod is null)
         {
             return null;
         }
 
         // With OrderedReady, Kubernetes removes no Pod while one before it is not ready.
-        string reason = view.Pets.LastOrDefault(static other => !other.Ready) is { } unreadyPod
+        string reason = view.Pods.LastOrDefault(static other => !other.Ready) is { } unreadyPod
             ? $": {unreadyPod.Name} is not ready"
             : string.Empty;
-        return OperationDecision.Hold(
+        return OperationDecision.Wait(
             OperationGate.Pods,
             pod.Deleting ? $"{pod.Name} is stopping" : $"Kubernetes has not stopped {pod.Name} yet{reason}"
         );
@@ -98,7 +98,7 @@ internal static class ResizePlanner
 
         int nextSize = currentSize + 1;
         OperationState state = view.State.WithReplicas(nextSize) with { StartedAgain = true };
-        return view.Write(
+        return view.PlanWrite(
             OperationStepKind.SetReplicas,
             "start",
             state,
@@ -111,7 +111,7 @@ internal static class ResizePlanner
     // Starts all voters that somebody has stopped by scaling down. As in a resume, they have quorum only together.
     private static OperationDecision? StartVoters(OperationView view)
     {
-        if (ResizeGoal.SizeWithVoters(view, view.State.TargetReplicas) is not { } size)
+        if (ResizeGoal.FindSizeThatRestoresQuorum(view, view.State.TargetReplicas) is not { } size)
         {
             return null;
         }
@@ -142,7 +142,7 @@ internal static class ResizePlanner
             return false;
         }
 
-        if (!view.Guards(OperationGate.NamedVolume))
+        if (!view.IsGateEnabled(OperationGate.NamedVolume))
         {
             return true;
         }
@@ -167,14 +167,14 @@ internal static class ResizePlanner
     {
         if (
             view.State.Kind == OperationKind.Suspend
-            && AdmissionGates.PodIsAccepted(view)?.ToDecision(view) is { } rejection
+            && AdmissionGates.CheckNewPod(view)?.ToDecision(view) is { } rejection
         )
         {
             return rejection;
         }
 
         string effect =
-            view.ServersWith(0) > 0
+            view.CountServersAtSize(0) > 0
                 ? "the other servers of the Consul cluster keep running"
                 : "Consul is unavailable until you resume the set";
         if (view.State is { Kind: OperationKind.Suspend, LeavesOnTerminate: false })
@@ -190,14 +190,14 @@ internal static class ResizePlanner
                 ?? SetReplicas(view, 0, "stop", lastServer, effect);
         }
 
-        return OperationGates.Check(view, ServerChange.Remove, view.LastPet)?.ToDecision(view)
+        return OperationGates.Check(view, ServerChange.Remove, view.LastPod)?.ToDecision(view)
             ?? SetReplicas(view, currentSize - 1, "stop", lastServer, null);
     }
 
     private static OperationDecision Grow(OperationView view, int currentSize)
     {
         int target = view.State.TargetReplicas;
-        if (AdmissionGates.NewServerIsAccepted(view)?.ToDecision(view) is { } rejection)
+        if (AdmissionGates.CheckNewServer(view)?.ToDecision(view) is { } rejection)
         {
             return rejection;
         }
@@ -218,7 +218,7 @@ internal static class ResizePlanner
         if (
             view.State.Kind == OperationKind.Resume
             && view.Consul is not { HasLeader: true }
-            && !LastCopy.HasData(view.Set, view.Workload.FirstOrdinal)
+            && !DataLossRules.HasData(view.Set, view.Workload.FirstOrdinal)
         )
         {
             return SetReplicas(
@@ -272,13 +272,16 @@ internal static class ResizePlanner
 
         if (view.Observation.Autopilot is not { } autopilot)
         {
-            return OperationDecision.Hold(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
+            return OperationDecision.Wait(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
         }
 
-        int majority = RaftQuorum.Majority(view.VotersWith(currentSize));
+        int majority = RaftQuorum.Majority(view.CountVotersAtSize(currentSize));
         return autopilot.HasMinQuorum && autopilot.MinQuorum < majority
-            ? view.SetMinQuorum(majority, $"the majority of {Phrases.Count(view.VotersWith(currentSize), "server")}")
-            : view.Release($"'{setName}' has {Phrases.Count(currentSize, "server")}. All are healthy.");
+            ? view.PlanMinQuorum(
+                majority,
+                $"the majority of {Phrases.Count(view.CountVotersAtSize(currentSize), "server")}"
+            )
+            : view.PlanCompletion($"'{setName}' has {Phrases.Count(currentSize, "server")}. All are healthy.");
     }
 
     private static OperationDecision SetReplicas(
@@ -287,20 +290,28 @@ internal static class ResizePlanner
         string action,
         string target,
         string? reason
-    ) => view.Write(OperationStepKind.SetReplicas, action, view.State.WithReplicas(replicas), replicas, target, reason);
+    ) =>
+        view.PlanWrite(
+            OperationStepKind.SetReplicas,
+            action,
+            view.State.WithReplicas(replicas),
+            replicas,
+            target,
+            reason
+        );
 
     // As many empty servers as bootstrap_expect elect a leader among themselves. If the set has more, they start a
     // second cluster while the others are down, and those then lose their data to it (seen on 1.8.7 and 1.22.0). So it
     // is raised before the set grows, and lowered after it has shrunk. Consul reads it only while a server has no data.
     private static OperationDecision? SetBootstrapExpect(OperationView view, int size)
     {
-        int servers = view.ServersWith(size);
+        int servers = view.CountServersAtSize(size);
         if (view.Observation.Bootstrap.Configured.All(value => value == servers))
         {
             return null;
         }
 
-        return OperationDecision.Do(
+        return OperationDecision.Execute(
             new OperationStep(
                 OperationStepKind.SetBootstrapExpect,
                 view.Workload.Name,

@@ -6,29 +6,33 @@ namespace ConsulPets.Operations;
 /// <summary>The reasons why a resize, a suspend, or a resume cannot work, so that waiting does not help.</summary>
 internal static class ResizeRefusals
 {
-    public static PlanRefusal? Of(OperationView view, ResizeGoal goal) =>
+    public static PlanRefusal? Check(OperationView view, ResizeGoal goal) =>
         view.Operation.Kind switch
         {
-            OperationKind.Suspend => OfVolumes(view, goal.Target),
+            OperationKind.Suspend => CheckVolumeRetention(view, goal.TargetSize),
             OperationKind.Resume => CheckResumeSize(view),
-            _ => OfZero(view)
+            _ => CheckNotSuspended(view)
                 ?? CheckReplicas(view, goal)
-                ?? OfVolumes(view, goal.Target)
+                ?? CheckVolumeRetention(view, goal.TargetSize)
                 ?? CheckConfirmedClaims(view, goal)
                 ?? CheckBootstrapExpect(view, goal),
         };
 
     /// <summary>Refuses if the servers do not stop in the required way.</summary>
-    public static PlanRefusal? OfLeaving(OperationView view, ResizeGoal goal)
+    public static PlanRefusal? CheckLeaveOnTerminate(OperationView view, ResizeGoal goal)
     {
         string set = view.Workload.Name;
         int currentSize = view.Workload.Replicas;
-        if (!view.Guards(OperationGate.Quorum) || goal.LeavesOnTerminate == true || goal.Target >= currentSize)
+        if (
+            !view.IsGateEnabled(OperationGate.Quorum)
+            || goal.LeavesOnTerminate == true
+            || goal.TargetSize >= currentSize
+        )
         {
             return null;
         }
 
-        if (view.Operation.Kind == OperationKind.Resize && goal is { Target: 1, LeavesOnTerminate: false })
+        if (view.Operation.Kind == OperationKind.Resize && goal is { TargetSize: 1, LeavesOnTerminate: false })
         {
             return new PlanRefusal(
                 ErrorId.QuorumWouldBeLost,
@@ -43,7 +47,7 @@ internal static class ResizeRefusals
 
         // If servers that leave stop together, each disk holds another Raft configuration. If servers that stay stop
         // one by one, they lose quorum.
-        bool mustBeKnown = view.Operation.Kind == OperationKind.Suspend || goal.Target == 1;
+        bool mustBeKnown = view.Operation.Kind == OperationKind.Suspend || goal.TargetSize == 1;
         if (!mustBeKnown || goal.LeavesOnTerminate is not null || currentSize <= 1)
         {
             return null;
@@ -67,7 +71,7 @@ internal static class ResizeRefusals
             );
     }
 
-    public static PlanRefusal? OfZero(OperationView view) =>
+    public static PlanRefusal? CheckNotSuspended(OperationView view) =>
         view is { IsStatefulSet: true, Workload.Replicas: 0 }
             ? ConsulPreconditions.RefuseSuspendedSet(view.Workload)
             : null;
@@ -76,7 +80,7 @@ internal static class ResizeRefusals
     {
         bool allowsEvenSize = view.Operation.Waivers.Limits || view.Set.HasNonVoters;
         int otherServers = view.Set.ExpectedVotersWithNeighbors - view.Workload.Replicas;
-        return SizeRules.ReplicasRefusal(goal.Target, allowsEvenSize, otherServers);
+        return SizeRules.CheckReplicas(goal.TargetSize, allowsEvenSize, otherServers);
     }
 
     private static PlanRefusal? CheckResumeSize(OperationView view)
@@ -99,7 +103,7 @@ internal static class ResizeRefusals
     }
 
     /// <summary>Refuses a smaller size if the set does not keep the data of the servers that stop.</summary>
-    public static PlanRefusal? OfVolumes(OperationView view, int target)
+    public static PlanRefusal? CheckVolumeRetention(OperationView view, int target)
     {
         string set = view.Workload.Name;
         if (target >= view.Workload.Replicas)
@@ -131,7 +135,7 @@ internal static class ResizeRefusals
     private static PlanRefusal? CheckConfirmedClaims(OperationView view, ResizeGoal goal)
     {
         string[] unconfirmedClaims = view.Operation.ConfirmedClaims is { } confirmedClaims
-            ? [.. goal.ClaimsToDelete(view).Except(confirmedClaims)]
+            ? [.. goal.GetClaimsToDelete(view).Except(confirmedClaims)]
             : [];
         return unconfirmedClaims.Length == 0
             ? null
@@ -146,13 +150,13 @@ internal static class ResizeRefusals
     // Servers with data never start another cluster.
     private static bool AllHaveData(OperationView view, ResizeGoal goal)
     {
-        if (ResizeGoal.SizeWithVoters(view, goal.Target) != goal.Target)
+        if (ResizeGoal.FindSizeThatRestoresQuorum(view, goal.TargetSize) != goal.TargetSize)
         {
             return false;
         }
 
         IEnumerable<int> addedOrdinals = Enumerable
-            .Range(view.Workload.FirstOrdinal, goal.Target)
+            .Range(view.Workload.FirstOrdinal, goal.TargetSize)
             .Where(ordinal => !view.Workload.IncludesOrdinal(ordinal));
         return addedOrdinals.All(ordinal =>
             view.Set.Claims.Any(claim => claim.Ordinal == ordinal && claim is { Phase: "Bound", Deleting: false })
@@ -170,12 +174,12 @@ internal static class ResizeRefusals
         int? bootstrapExpect = bootstrap.Fixed;
         if (bootstrapExpect is null && bootstrap.Configured.Count == 0)
         {
-            bootstrapExpect = view.Pets.Select(view.Matcher.FindMember).Min(FindBootstrapExpect);
+            bootstrapExpect = view.Pods.Select(view.Matcher.FindMember).Min(FindBootstrapExpect);
         }
 
-        int servers = view.ServersWith(goal.Target);
+        int servers = view.CountServersAtSize(goal.TargetSize);
         bool isTooLow = bootstrapExpect is not null && bootstrapExpect.Value < servers;
-        if (goal.Target <= view.Workload.Replicas || !isTooLow || AllHaveData(view, goal))
+        if (goal.TargetSize <= view.Workload.Replicas || !isTooLow || AllHaveData(view, goal))
         {
             return null;
         }
@@ -201,7 +205,7 @@ internal static class ResizeRefusals
         member is { Status: ConsulMemberStatus.Alive } ? member.BootstrapExpect : null;
 
     /// <summary>Refuses a size for which required anti-affinity leaves no nodes.</summary>
-    public static PlanRefusal? OfNodes(
+    public static PlanRefusal? CheckNodes(
         PetSetObservation set,
         int size,
         ObservedPlacement placement,

@@ -17,7 +17,7 @@ internal static class AdmissionRules
     /// Checks an operation that is meant to keep the Pod template. If an update can roll the webhook's change out
     /// first, the operation is refused. Otherwise, it may be the only remedy, so it stores the change and continues.
     /// </summary>
-    public static RolloutFinding ForMutation(OperationView view, TemplateMutation mutation)
+    public static RolloutFinding CheckMutation(OperationView view, TemplateMutation mutation)
     {
         if (MustUpdateFirst(view))
         {
@@ -29,7 +29,7 @@ internal static class AdmissionRules
     }
 
     /// <summary>Refuses an image with which a stopped server would not return.</summary>
-    public static PlanRefusal ImageRefusal(AdmittedImage image, string problem) =>
+    public static PlanRefusal CreateImageRefusal(AdmittedImage image, string problem) =>
         new(
             ErrorId.ImageNotUsable,
             $"{image.Description} That image is not usable: {problem.TrimEnd('.')}. "
@@ -39,7 +39,7 @@ internal static class AdmissionRules
         );
 
     /// <summary>Refuses a rollback that a webhook turns into the present template.</summary>
-    public static PlanRefusal RollbackRefusal(ObservedWorkload workload) =>
+    public static PlanRefusal CreateRollbackRefusal(ObservedWorkload workload) =>
         new(
             ErrorId.ChangeRejected,
             $"An admission webhook turns the earlier Pod template of '{workload.Name}' into the present "
@@ -50,12 +50,12 @@ internal static class AdmissionRules
     private static bool MustUpdateFirst(OperationView view)
     {
         // An update does everything that a restart of all servers does.
-        if (view.Operation is { Kind: OperationKind.Restart, Pets: null })
+        if (view.Operation is { Kind: OperationKind.Restart, NamedServers: null })
         {
             return true;
         }
 
-        bool isHealthy = view.Pets.Count(view.IsHealthy) == view.Workload.Replicas && !ServerRestart.IsRepair(view);
+        bool isHealthy = view.Pods.Count(view.IsHealthy) == view.Workload.Replicas && !ServerRestart.IsRepair(view);
         bool hasLastCopy = view.IsOnlyServer && PodBoundData.FromObservation(view.Set).Pods.Count > 0;
         bool canRestart = view.Workload.Replicas is not (0 or 2) && !hasLastCopy;
         bool isIdle = view.Observation.State is null;

@@ -10,7 +10,7 @@ internal static class AllowedWriters
     private static readonly SetupKey Setting = new(SetupKey.Configuration, "http_config.allow_write_http_from");
 
     /// <summary>Says in the plan which clients can no longer write after a change.</summary>
-    public static RolloutFinding Finding(RolloutChange change)
+    public static RolloutFinding GetFinding(RolloutChange change)
     {
         string newValue = change.Differences.FirstOrDefault(static difference => difference.Key == Setting)?.After
             ?? string.Empty;
@@ -33,16 +33,16 @@ internal static class AllowedWriters
     /// Returns whether the change makes servers refuse the writes of this command. After the last server, the command
     /// could not restore a setting of Autopilot, so it must not override one.
     /// </summary>
-    public static bool ChangeLocksOut(OperationView view) =>
-        view.Pets.Any(pod => IsLockedOut(view, pod) && view.TurnOf(pod).HasChange);
+    public static bool IsLockedOutByChange(OperationView view) =>
+        view.Pods.Any(pod => IsLockedOut(view, pod) && view.GetTurn(pod).HasChange);
 
     /// <summary>Returns whether each server that has responded refuses the writes of this command.</summary>
     public static bool IsLockedOutOfAll(OperationView view)
     {
-        ObservedPod[] respondingPods = [.. view.Pets.Where(pod => WriteGate.TrialOf(view, pod) is not null)];
+        ObservedPod[] respondingPods = [.. view.Pods.Where(pod => WriteGate.FindProbe(view, pod) is not null)];
         return respondingPods.Length > 0 && respondingPods.All(pod => IsLockedOut(view, pod));
     }
 
     private static bool IsLockedOut(OperationView view, ObservedPod pod) =>
-        WriteGate.TrialOf(view, pod) is { Lockout: not null };
+        WriteGate.FindProbe(view, pod) is { Lockout: not null };
 }

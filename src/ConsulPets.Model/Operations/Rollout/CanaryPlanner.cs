@@ -13,15 +13,15 @@ internal static class CanaryPlanner
     {
         (OperationRequest operation, OperationState state) = (view.Operation, view.State);
         string? canary = operation.Canary ? FindCanary(view) : operation.StopAfter;
-        if (canary is null || !view.Guards(OperationGate.Canary))
+        if (canary is null || !view.IsGateEnabled(OperationGate.Canary))
         {
             return EndPause(view);
         }
 
         // A controller can change the settings again during a pause. Then the canary needs them too.
-        ObservedPod? pod = view.Pets.FirstOrDefault(candidate => candidate.Name == canary);
+        ObservedPod? pod = view.Pods.FirstOrDefault(candidate => candidate.Name == canary);
         bool isOutdated = pod is not null && view.IsPending(pod);
-        bool staysPaused = operation.Canary ? !isOutdated : state.StoppedBy == operation.Run;
+        bool staysPaused = operation.Canary ? !isOutdated : state.StoppedBy == operation.RunId;
         if (state.PausedAfter == canary && staysPaused)
         {
             string advice = operation.Canary
@@ -32,11 +32,11 @@ internal static class CanaryPlanner
 
         if (operation.Canary && view.IsStatefulSet && pod is null or { Deleting: true })
         {
-            return OperationDecision.Hold(OperationGate.Controller, $"the controller has not recreated {canary} yet");
+            return OperationDecision.Wait(OperationGate.Controller, $"the controller has not recreated {canary} yet");
         }
 
         bool isPauseRequested = operation.Canary || state.StoppedAfter != canary;
-        bool hasWorkLeft = view.Pets.Any(view.IsPending) || AlwaysPauses(operation);
+        bool hasWorkLeft = view.Pods.Any(view.IsPending) || AlwaysPauses(operation);
         bool isReplaced = !isOutdated && (pod is not null || !view.IsStatefulSet);
         if (!isPauseRequested || !hasWorkLeft || !isReplaced)
         {
@@ -69,13 +69,13 @@ internal static class CanaryPlanner
         bool skipsVerification =
             view.Operation.Canary
             && pod is { Running: true }
-            && view.Pets.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
+            && view.Pods.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
         if (!skipsVerification && TurnPlanner.VerifyLast(view) is { } verification)
         {
             return verification;
         }
 
-        if (Leadership.ReturnToOlder(view, null) is { } blocker)
+        if (Leadership.CheckOlderVersionLeads(view, null) is { } blocker)
         {
             return blocker.ToDecision(view);
         }
@@ -83,11 +83,11 @@ internal static class CanaryPlanner
         OperationState pausedState = view.State with
         {
             StoppedAfter = canary,
-            StoppedBy = view.Operation.Run,
+            StoppedBy = view.Operation.RunId,
             ContinuedBy = null,
             OriginalSettings = view.State.OriginalSettings with { CleanupDeadServers = false },
         };
-        return view.Write(OperationStepKind.AnnotateOperation, $"pause after {canary} in", pausedState);
+        return view.PlanWrite(OperationStepKind.AnnotateOperation, $"pause after {canary} in", pausedState);
     }
 
     // From here on, an unfinished operation is not a deliberate pause anymore.
@@ -98,8 +98,8 @@ internal static class CanaryPlanner
             return null;
         }
 
-        OperationState state = view.State with { ContinuedBy = view.Operation.Run };
-        return view.Write(OperationStepKind.AnnotateOperation, $"continue after {canary} in", state);
+        OperationState state = view.State with { ContinuedBy = view.Operation.RunId };
+        return view.PlanWrite(OperationStepKind.AnnotateOperation, $"continue after {canary} in", state);
     }
 
     // A second rollback would return to the revision that the first one left. So with -Canary, a rollback pauses even
@@ -115,7 +115,7 @@ internal static class CanaryPlanner
             return recordedCanary;
         }
 
-        bool pausesWithoutChange = AlwaysPauses(view.Operation) && !view.Pets.Any(view.IsPending);
-        return pausesWithoutChange && view.Pets.Count > 0 ? view.Pets[0].Name : null;
+        bool pausesWithoutChange = AlwaysPauses(view.Operation) && !view.Pods.Any(view.IsPending);
+        return pausesWithoutChange && view.Pods.Count > 0 ? view.Pods[0].Name : null;
     }
 }

@@ -10,12 +10,12 @@ internal static class ConfirmedPlan
 {
     /// <param name="confirmedPlan">The set at the prompt, and what the operation changed for its servers.</param>
     /// <param name="currentPlan">The same under the Lease.</param>
-    public static PlanRefusal? Refusal(
+    public static PlanRefusal? Check(
         (OperationView View, RolloutChange Effect) confirmedPlan,
         (OperationView View, RolloutChange Effect) currentPlan
     )
     {
-        if (TemplateRefusal(currentPlan.View) is { } refusal)
+        if (CheckTemplate(currentPlan.View) is { } refusal)
         {
             return refusal;
         }
@@ -56,7 +56,7 @@ internal static class ConfirmedPlan
     /// Refuses to write a template that was derived from another one than the set has now, because that would revert
     /// the other change.
     /// </summary>
-    public static PlanRefusal? TemplateRefusal(OperationView view)
+    public static PlanRefusal? CheckTemplate(OperationView view)
     {
         string currentHash = view.Observation.TemplateHash;
         string? baseHash = view.Operation.ReplacedTemplate;
@@ -69,7 +69,7 @@ internal static class ConfirmedPlan
     }
 
     /// <summary>Refuses an image from a webhook that has appeared since the prompt.</summary>
-    public static PlanRefusal? ImageRefusal(
+    public static PlanRefusal? CheckImages(
         OperationView view,
         IEnumerable<AdmittedImage> confirmedImages,
         IEnumerable<AdmittedImage> currentImages

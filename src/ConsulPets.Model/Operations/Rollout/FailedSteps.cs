@@ -3,7 +3,7 @@ namespace ConsulPets.Operations;
 /// <summary>The update method that replaces one that has failed.</summary>
 /// <param name="Reason">Completes "because".</param>
 /// <param name="Server">The server that takes it. Null for all that would reload or restart.</param>
-internal sealed record Fallback(UpdateMethod Way, string Reason, string? Server = null)
+internal sealed record Fallback(UpdateMethod Method, string Reason, string? Server = null)
 {
     /// <summary>
     /// Whether something is wrong. A missing permission must not stop a script that used to get new Pods.
@@ -17,7 +17,7 @@ internal sealed record Fallback(UpdateMethod Way, string Reason, string? Server 
             return $"{Server} gets a new Pod, because {Reason}.";
         }
 
-        string action = Way == UpdateMethod.NewPod ? "get new Pods" : "restart";
+        string action = Method == UpdateMethod.NewPod ? "get new Pods" : "restart";
         return $"The remaining servers {action}, because {Reason}.";
     }
 }
@@ -39,14 +39,14 @@ internal static class FailedSteps
                 or ErrorId.ConsulPermissionDenied;
 
     /// <summary>Returns the words after "because" for the message of an error.</summary>
-    public static string Reason(string message) => $"of this error: {message.TrimEnd('.')}";
+    public static string FormatReason(string message) => $"of this error: {message.TrimEnd('.')}";
 
     /// <summary>
     /// Returns whether the planner handles a failure. Otherwise, the step is repeated or its error ends the command.
     /// </summary>
-    public static bool HasAnswer(OperationView view, StepOutcome outcome)
+    public static bool CanHandle(OperationView view, StepOutcome outcome)
     {
-        if (IsRejection(view, outcome) || FallbackFor(view, outcome) is not null)
+        if (IsRejection(view, outcome) || FindFallback(view, outcome) is not null)
         {
             return true;
         }
@@ -60,7 +60,7 @@ internal static class FailedSteps
     }
 
     /// <summary>Returns the next update method. Null if the method is not the problem.</summary>
-    public static Fallback? FallbackFor(OperationView view, StepOutcome outcome)
+    public static Fallback? FindFallback(OperationView view, StepOutcome outcome)
     {
         if (outcome.Error is not { } error || IsRejection(view, outcome))
         {
@@ -73,7 +73,7 @@ internal static class FailedSteps
             return null;
         }
 
-        string reason = Reason(outcome.Message);
+        string reason = FormatReason(outcome.Message);
         OperationStep step = outcome.Step;
         if (step.Kind == OperationStepKind.RestartInPlace)
         {
@@ -101,7 +101,7 @@ internal static class FailedSteps
     }
 
     /// <summary>Ends a rollout whose change Consul or the kubelet has rejected.</summary>
-    public static Blocker? Rejection(OperationView view)
+    public static Blocker? CheckRejection(OperationView view)
     {
         if (view.Observation.Outcomes.FirstOrDefault(outcome => IsRejection(view, outcome)) is not { } rejection)
         {
@@ -114,10 +114,10 @@ internal static class FailedSteps
             string message = $"{server} cannot reload the new settings. {rejection.Message}";
             string? alternative =
                 view.Operation.Kind == OperationKind.Undo ? "To use new Pods instead, add -ReplacePods." : null;
-            return HarmfulChange.Stop(view, server, ErrorId.ChangeRejected, message, alternative);
+            return HarmfulChange.StopRollout(view, server, ErrorId.ChangeRejected, message, alternative);
         }
 
-        return HarmfulChange.Stop(
+        return HarmfulChange.StopRollout(
             view,
             server,
             ErrorId.ChangeRejected,
@@ -130,7 +130,7 @@ internal static class FailedSteps
     // limit, a new Pod is safe.
     private static bool IsRejection(OperationView view, StepOutcome outcome)
     {
-        if (!view.Guards(OperationGate.Rejection) || !LeavesServerRunning(outcome.Step))
+        if (!view.IsGateEnabled(OperationGate.Rejection) || !LeavesServerRunning(outcome.Step))
         {
             return false;
         }

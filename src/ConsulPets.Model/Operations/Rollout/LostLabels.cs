@@ -10,15 +10,15 @@ namespace ConsulPets.Operations;
 /// <param name="Names">
 /// Only labels from a template, because a webhook or a controller adds its own labels to a new Pod again.
 /// </param>
-/// <param name="Next">The labels of the template after the operation.</param>
+/// <param name="NextLabels">The labels of the template after the operation.</param>
 internal sealed record LostLabels(
     IReadOnlyList<string> Servers,
     IReadOnlyList<string> Names,
-    IReadOnlyDictionary<string, string> Next
+    IReadOnlyDictionary<string, string> NextLabels
 )
 {
     /// <summary>Returns null if no server loses a label.</summary>
-    public static LostLabels? Of(
+    public static LostLabels? Find(
         OperationView view,
         RolloutChange change,
         ConsulPetPlan plan,
@@ -57,17 +57,17 @@ internal sealed record LostLabels(
     }
 
     /// <summary>Returns the names of the lost labels that a selector requires.</summary>
-    public string[] In(IReadOnlyDictionary<string, string> selector) =>
+    public string[] FindInSelector(IReadOnlyDictionary<string, string> selector) =>
         [
             .. from label in selector
-            where Names.Contains(label.Key) && Next.GetValueOrDefault(label.Key) != label.Value
+            where Names.Contains(label.Key) && NextLabels.GetValueOrDefault(label.Key) != label.Value
             select label.Key,
         ];
 
     /// <summary>Refuses the operation if a Service loses servers, and keeps no ready Pod.</summary>
-    /// <param name="lostLabels">The result of <see cref="In"/> for its selector.</param>
+    /// <param name="lostLabels">The result of <see cref="FindInSelector"/> for its selector.</param>
     /// <param name="selectedPods">The Pods that the Service selects now, also those of other workloads.</param>
-    public PlanRefusal? Refusal(
+    public PlanRefusal? CheckService(
         ObservedWorkload workload,
         string service,
         string[] lostLabels,

@@ -24,7 +24,7 @@ internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> 
         && set.Pods.All(static pod => pod.MemoryLimit?.Soft is null);
 
     /// <summary>Refuses a limit with which a server is sure to be killed.</summary>
-    public PlanRefusal? Refusal(ObservedWorkload workload)
+    public PlanRefusal? Check(ObservedWorkload workload)
     {
         ObservedLoad? highestLoad = Loads.MaxBy(static load => load.Heap);
         if (Bytes >= Math.Max(highestLoad?.Heap ?? 0, OverheadBytes) + OverheadBytes)

@@ -3,11 +3,11 @@ namespace ConsulPets.Operations;
 /// <summary>An exceeded value of a ResourceQuota.</summary>
 /// <param name="Requested">What one new Pod needs.</param>
 /// <param name="Used">What all Pods of the namespace use now.</param>
-/// <param name="Own">What the Pods of the set use now.</param>
-internal sealed record QuotaUse(decimal Requested, decimal Used, decimal Limit, decimal Own)
+/// <param name="UsedBySet">What the Pods of the set use now.</param>
+internal sealed record QuotaUse(decimal Requested, decimal Used, decimal Limit, decimal UsedBySet)
 {
     /// <summary>Returns whether the quota allows a number of new Pods in place of the present ones.</summary>
-    public bool Allows(int servers) => Used - Own + (servers * Requested) <= Limit;
+    public bool Allows(int servers) => Used - UsedBySet + (servers * Requested) <= Limit;
 }
 
 /// <summary>Explains why Kubernetes has rejected the dry run of a server's Pod.</summary>
@@ -17,7 +17,7 @@ internal static class PodRejection
     /// <param name="quota">The values that the additional Pod would exceed. Empty if no quota is exceeded.</param>
     /// <param name="servers">The number of servers that the operation leads to.</param>
     /// <returns>Null if only the additional Pod was too much: a server that restarts frees what it uses.</returns>
-    public static PlanRefusal? Refusal(
+    public static PlanRefusal? Check(
         ObservedWorkload workload,
         string reason,
         IReadOnlyList<QuotaUse> quota,
@@ -33,7 +33,12 @@ internal static class PodRejection
 
     /// <summary>Returns the refusal if a new Pod would wait for an object that does not exist.</summary>
     /// <param name="entry">The missing entry. Null if the whole object is missing.</param>
-    public static PlanRefusal OfMissing(ObservedWorkload workload, string kind, string name, string? entry)
+    public static PlanRefusal CreateMissingObjectRefusal(
+        ObservedWorkload workload,
+        string kind,
+        string name,
+        string? entry
+    )
     {
         string problem = entry is null ? "does not exist" : $"has no entry '{entry}'";
         return new PlanRefusal(

@@ -20,7 +20,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     /// <summary>
     /// Returns the names of the incomplete revisions after a command has replaced the present template.
     /// </summary>
-    public static IReadOnlyList<string> IncompleteAfterChange(PetSetObservation set)
+    public static IReadOnlyList<string> GetIncompleteAfterChange(PetSetObservation set)
     {
         // The controller was current when the command paused the rollout. The pause changes no revision, so the
         // controller need not have seen it.
@@ -47,11 +47,15 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     }
 
     /// <summary>Returns the latest earlier revision that all servers have run. Null if there is none.</summary>
-    public static ConsulRevision? LastHealthy(IEnumerable<ConsulRevision> revisions) =>
+    public static ConsulRevision? FindLastCompleted(IEnumerable<ConsulRevision> revisions) =>
         revisions.LastOrDefault(static revision => revision is { IsCurrent: false, NeverCompleted: false });
 
     /// <summary>Returns whether a replaced revision is known not to have run on all servers.</summary>
-    public bool NeverCompleted(StoredRevision storedRevision, ObservedWorkload workload, IEnumerable<ObservedPod> pods)
+    public bool WasNeverCompleted(
+        StoredRevision storedRevision,
+        ObservedWorkload workload,
+        IEnumerable<ObservedPod> pods
+    )
     {
         StoredRevision? completedRevision = workload.IsOnDelete
             ? null
@@ -59,7 +63,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         bool isAfterCompleted =
             completedRevision is not null
             && completedRevision.Number < storedRevision.Number
-            && !HasReturned(storedRevision);
+            && !WasReused(storedRevision);
         bool isSkipped = pods.Any(pod =>
             pod.LastInPlaceChange is null
             && pod.RunningSince is { } startTime
@@ -70,7 +74,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     }
 
     /// <summary>Returns whether the set had a template before under another number.</summary>
-    public bool HasReturned(StoredRevision storedRevision)
+    public bool WasReused(StoredRevision storedRevision)
     {
         StoredRevision[] earlierRevisions = [.. revisions.Where(other => other.Number < storedRevision.Number)];
 
@@ -85,13 +89,13 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     }
 
     /// <summary>Returns when the set last got a template.</summary>
-    public DateTimeOffset TimeOf(StoredRevision storedRevision) =>
-        HasReturned(storedRevision) ? storedRevision.Written : storedRevision.Created;
+    public DateTimeOffset GetRolloutTime(StoredRevision storedRevision) =>
+        WasReused(storedRevision) ? storedRevision.Written : storedRevision.Created;
 
     /// <summary>Returns the number that a template got at first. Null if the gaps do not show it.</summary>
-    public long? FirstNumberOf(StoredRevision storedRevision)
+    public long? FindFirstNumber(StoredRevision storedRevision)
     {
-        if (!HasReturned(storedRevision))
+        if (!WasReused(storedRevision))
         {
             return storedRevision.Number;
         }
@@ -100,14 +104,14 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         StoredRevision[] reusedRevisions =
         [
             .. revisions
-                .Where(other => HasReturned(other) && GetUnusedNumbersAt(other.Created).SequenceEqual(gaps))
+                .Where(other => WasReused(other) && GetUnusedNumbersAt(other.Created).SequenceEqual(gaps))
                 .OrderBy(static revision => revision.Created),
         ];
         return reusedRevisions.Length == gaps.Length ? gaps[Array.IndexOf(reusedRevisions, storedRevision)] : null;
     }
 
     /// <summary>Returns the template that had a number. Null if that is not certain.</summary>
-    public StoredRevision? At(long? number)
+    public StoredRevision? FindByNumber(long? number)
     {
         if (number is null || number.Value <= 0)
         {
@@ -120,23 +124,23 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         }
 
         StoredRevision[] candidates = [.. revisions.Where(revision => CanHaveHadNumber(revision, number.Value))];
-        if (candidates.FirstOrDefault(revision => FirstNumberOf(revision) == number) is { } firstNumberMatch)
+        if (candidates.FirstOrDefault(revision => FindFirstNumber(revision) == number) is { } firstNumberMatch)
         {
             return firstNumberMatch;
         }
 
-        bool isCertain = candidates.Length == 1 && FirstNumberOf(candidates[0]) is not null;
+        bool isCertain = candidates.Length == 1 && FindFirstNumber(candidates[0]) is not null;
         return isCertain ? candidates[0] : null;
     }
 
     private bool CanHaveHadNumber(StoredRevision revision, long number)
     {
-        if (revision.Number <= number || !HasReturned(revision))
+        if (revision.Number <= number || !WasReused(revision))
         {
             return false;
         }
 
-        long? firstNumber = FirstNumberOf(revision);
+        long? firstNumber = FindFirstNumber(revision);
         return firstNumber is null || firstNumber.Value <= number;
     }
 
@@ -144,7 +148,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     private IEnumerable<long> GetUnusedNumbersAt(DateTimeOffset time)
     {
         long nextNumber = revisions
-            .Where(revision => TimeOf(revision) > time)
+            .Where(revision => GetRolloutTime(revision) > time)
             .Min(static revision => (long?)revision.Number)
             ?? 0;
         long previousNumber = revisions

@@ -14,7 +14,7 @@ internal static class RollbackRevision
     /// <param name="templateHash">The hash of the current template.</param>
     /// <param name="number">The revision that the user specified.</param>
     /// <returns>The revision, or null for the current template.</returns>
-    public static (ObservedRevision? Revision, PlanRefusal? Refusal) Of(
+    public static (ObservedRevision? Revision, PlanRefusal? Refusal) Choose(
         PetSetObservation observation,
         OperationState? state,
         string templateHash,

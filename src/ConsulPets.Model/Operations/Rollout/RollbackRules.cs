@@ -25,7 +25,7 @@ internal static class RollbackRules
     /// Returns whether the data can contain records that the version does not know. A leader with this version proves
     /// that it does not.
     /// </summary>
-    public static bool NeedsRecords(VersionChange change, string? leader)
+    public static bool MustCheckRecords(VersionChange change, string? leader)
     {
         if (change.To is not { } target)
         {
@@ -42,7 +42,7 @@ internal static class RollbackRules
     /// Returns the servers that can have a log store which the version ignores. A server without a volume loses it with
     /// its Pod.
     /// </summary>
-    public static IEnumerable<ObservedPod> NeedLogStore(VersionChange change, bool inPlace)
+    public static IEnumerable<ObservedPod> GetPodsForLogStoreCheck(VersionChange change, bool inPlace)
     {
         if (change.To is not { } target)
         {
@@ -57,7 +57,7 @@ internal static class RollbackRules
     }
 
     /// <param name="force">Whether to accept data that could not be read.</param>
-    public static PlanRefusal? Refusal(VersionChange change, StoredData data, bool force)
+    public static PlanRefusal? Check(VersionChange change, StoredData data, bool force)
     {
         string setName = change.Workload.Name;
         string snapshotHint = DescribeUsableSnapshot(change);

@@ -6,11 +6,11 @@ namespace ConsulPets.Operations;
 /// </summary>
 /// <param name="Servers">What the servers run now, by name.</param>
 /// <param name="Template">The present template. It has a waiting change if a server runs something else.</param>
-/// <param name="Next">The template after the command.</param>
+/// <param name="NextTemplate">The template after the command.</param>
 internal sealed record RolloutChange(
     IReadOnlyDictionary<string, ServerSetup> Servers,
     ServerSetup Template,
-    ServerSetup Next
+    ServerSetup NextTemplate
 )
 {
     private static readonly ServerSetup EmptySetup = new(new Dictionary<SetupKey, string>());
@@ -18,7 +18,7 @@ internal sealed record RolloutChange(
     public static RolloutChange None { get; } = new(new Dictionary<string, ServerSetup>(), EmptySetup, EmptySetup);
 
     /// <summary>What the user specified for an update. Empty for a command that completes a rollout.</summary>
-    public IReadOnlyList<SetupKey> Named { get; init; } = [];
+    public IReadOnlyList<SetupKey> SpecifiedKeys { get; init; } = [];
 
     /// <summary>Null if the image stays, or if no server works.</summary>
     public VersionChange? Version { get; init; }
@@ -26,7 +26,7 @@ internal sealed record RolloutChange(
     public IReadOnlyList<SetupDifference> Differences =>
         [
             .. from server in Servers
-            from difference in SetupDifference.FindBetween(server.Value, Next)
+            from difference in SetupDifference.FindBetween(server.Value, NextTemplate)
             group server.Key by difference into affectedServers
             let displayRank = affectedServers.Key.Key == SetupKey.Image ? 0 : 1
             orderby displayRank
@@ -42,7 +42,9 @@ internal sealed record RolloutChange(
     public string Summary =>
         Phrases.List([
             .. Differences
-                .Select(difference => difference.Key == SetupKey.Image ? $"image {Next.Image}" : $"{difference.Key}")
+                .Select(difference =>
+                    difference.Key == SetupKey.Image ? $"image {NextTemplate.Image}" : $"{difference.Key}"
+                )
                 .Distinct(),
         ]);
 
@@ -58,7 +60,7 @@ internal sealed record RolloutChange(
                     server.Value.With(key, outdatedPods.Any(pod => pod.Name == server.Key) ? "previous" : "present")
             ),
             Template = Template.With(key, "present"),
-            Next = Next.With(key, "present"),
+            NextTemplate = NextTemplate.With(key, "present"),
         };
     }
 
@@ -73,7 +75,7 @@ internal sealed record RolloutChange(
                 server => ReplaceChecksum(server.Value, loadedSettings.GetValueOrDefault(server.Key, currentSettings))
             ),
             Template = ReplaceChecksum(Template, currentSettings),
-            Next = ReplaceChecksum(Next, currentSettings),
+            NextTemplate = ReplaceChecksum(NextTemplate, currentSettings),
         };
 
         static ServerSetup ReplaceChecksum(ServerSetup setup, ServerSetup settings) =>
@@ -90,7 +92,7 @@ internal sealed record RolloutChange(
     /// Returns the part that an operation causes. One that keeps the template gives it only to the Pods that Kubernetes
     /// creates.
     /// </summary>
-    public RolloutChange For(OperationView view)
+    public RolloutChange LimitToOperation(OperationView view)
     {
         bool GetsTemplate(int index) =>
             !view.IsStatefulSet || view.Observation.OnDelete || index >= view.Workload.Partition;
@@ -98,8 +100,8 @@ internal sealed record RolloutChange(
         {
             // The present servers keep what they run. A new one is compared with the server that is furthest behind.
             ServerSetup oldestSetup = Servers
-                .Values.DefaultIfEmpty(Next)
-                .MaxBy(setup => SetupDifference.FindBetween(setup, Next).Count())!;
+                .Values.DefaultIfEmpty(NextTemplate)
+                .MaxBy(setup => SetupDifference.FindBetween(setup, NextTemplate).Count())!;
             int firstOrdinal = view.Workload.FirstOrdinal;
             return this with
             {
@@ -107,14 +109,14 @@ internal sealed record RolloutChange(
                     .Range(0, size)
                     .ToDictionary(
                         index => FormattableString.Invariant($"{view.Workload.Name}-{firstOrdinal + index}"),
-                        index => index >= view.Workload.Replicas && GetsTemplate(index) ? oldestSetup : Next
+                        index => index >= view.Workload.Replicas && GetsTemplate(index) ? oldestSetup : NextTemplate
                     ),
             };
         }
 
-        IEnumerable<ObservedPod> pods = view.Operation.Pets is { } namedServers
-            ? view.Pets.Where(pod =>
-                namedServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) && GetsTemplate(view.Place(pod))
+        IEnumerable<ObservedPod> pods = view.Operation.NamedServers is { } namedServers
+            ? view.Pods.Where(pod =>
+                namedServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) && GetsTemplate(view.GetIndex(pod))
             )
             : view.Set.Pods;
         return this with
@@ -129,16 +131,16 @@ internal sealed record RolloutChange(
     /// Refuses a command that would also roll out an incomplete update, or take over from Protect-ConsulPetSet. A
     /// command that repairs the set is allowed to do both.
     /// </summary>
-    public PlanRefusal? Refusal(OperationView view)
+    public PlanRefusal? CheckIncompleteUpdate(OperationView view)
     {
         ObservedWorkload workload = view.Workload;
         OperationRequest operation = view.Operation;
         bool isRepair = IsRepair(view);
         bool isUpdate = operation.Kind == OperationKind.Update;
-        bool canTakeOver = isRepair && Named.Count > 0;
+        bool canTakeOver = isRepair && SpecifiedKeys.Count > 0;
         if (isUpdate && !canTakeOver && view.Observation.State is { Purpose: RunPurpose.Protection } stage)
         {
-            return OperationContinuation.RefuseOther(workload, stage);
+            return OperationContinuation.CreateInProgressRefusal(workload, stage);
         }
 
         SetupDifference[] unrequestedChanges = FindUnrequestedChanges(view);
@@ -158,7 +160,7 @@ internal sealed record RolloutChange(
 
         if (view.Observation.State is { Kind: OperationKind.Undo } rollback)
         {
-            return OperationContinuation.RefuseOther(workload, rollback);
+            return OperationContinuation.CreateInProgressRefusal(workload, rollback);
         }
 
         PlanRefusal refusal = PlanRefusal.Suggest(
@@ -199,11 +201,11 @@ internal sealed record RolloutChange(
     /// <summary>
     /// Returns what a script must see too: lost protections, and an incomplete update that a repair also rolls out.
     /// </summary>
-    public IEnumerable<string> Warnings(OperationView view)
+    public IEnumerable<string> GetWarnings(OperationView view)
     {
         bool hasGossipKey = view.Workload.Credentials.GossipKey is not null;
         IEnumerable<string> protectionWarnings = Servers
-            .Values.SelectMany(setup => LostProtection.FindBetween(setup, Next, hasGossipKey))
+            .Values.SelectMany(setup => LostProtection.FindBetween(setup, NextTemplate, hasGossipKey))
             .Select(static loss => $"After this change, {loss.Effect}.");
         IEnumerable<string> changeWarnings = FindUnrequestedChanges(view)
             .Select(difference => $"This command also rolls out a waiting change: {FormatDifference(difference)}.");
@@ -223,13 +225,14 @@ internal sealed record RolloutChange(
         ];
         SetupDifference[] unrequestedChanges =
         [
-            .. pendingChanges.Where(difference => !Named.Any(key => key.Covers(difference.Key))),
+            .. pendingChanges.Where(difference => !SpecifiedKeys.Any(key => key.Covers(difference.Key))),
         ];
         bool continues =
-            Named.Count == 0
+            SpecifiedKeys.Count == 0
             || OperationContinuation.Continues(operation, view.Observation)
             || (
-                unrequestedChanges.Length < pendingChanges.Length && !SetupDifference.FindBetween(Template, Next).Any()
+                unrequestedChanges.Length < pendingChanges.Length
+                && !SetupDifference.FindBetween(Template, NextTemplate).Any()
             );
         return operation.Kind == OperationKind.Undo || (operation.Kind == OperationKind.Update && continues)
             ? []
@@ -242,23 +245,23 @@ internal sealed record RolloutChange(
         OperationRequest operation = view.Operation;
         if (operation.Kind == OperationKind.Update)
         {
-            int readyCount = view.Pets.Count(static pod => pod.Ready);
-            bool replacesUnreadyPods = operation.UnhealthyFirst && readyCount < view.Pets.Count;
-            return readyCount == 0 || replacesUnreadyPods || view.Pets.Any(OperationView.IsStuck);
+            int readyCount = view.Pods.Count(static pod => pod.Ready);
+            bool replacesUnreadyPods = operation.UnhealthyFirst && readyCount < view.Pods.Count;
+            return readyCount == 0 || replacesUnreadyPods || view.Pods.Any(OperationView.IsStuck);
         }
 
-        bool forcesNamedServers = operation.Pets is not null && operation.Waivers.Limits;
+        bool forcesNamedServers = operation.NamedServers is not null && operation.Waivers.Limits;
         if (view.Observation.State is not null || forcesNamedServers || view.Workload.Replicas == 2)
         {
             return true;
         }
 
-        int healthyCount = view.Pets.Count(pod => pod.Ready && view.IsHealthyInRole(pod));
+        int healthyCount = view.Pods.Count(pod => pod.Ready && view.IsHealthyInRole(pod));
         return healthyCount < view.Workload.Replicas;
     }
 
     private static bool ChangesImageOfReadyServer(OperationView view, SetupDifference difference) =>
-        difference.Key == SetupKey.Image && view.Pets.Any(pod => pod.Ready && difference.Servers.Contains(pod.Name));
+        difference.Key == SetupKey.Image && view.Pods.Any(pod => pod.Ready && difference.Servers.Contains(pod.Name));
 
     private string FormatDifference(SetupDifference difference) =>
         difference.Servers.Count == Servers.Count

@@ -6,16 +6,16 @@ internal static class RolloutPlanner
     public static OperationDecision Decide(OperationView view)
     {
         OperationState state = view.State;
-        if (Borrowing.PauseMigration(view) is { } migration)
+        if (TemporarySettings.PauseMigration(view) is { } migration)
         {
-            return OperationDecision.Do(migration);
+            return OperationDecision.Execute(migration);
         }
 
         if (state.TemplateHash is { } template && state.WrittenShape.TemplateHash != template)
         {
             // With OnDelete, the controller never records a completed rollout. Until it has done so, a Pod below the
             // partition gets a much older template.
-            if (state.OriginalSettings.OnDelete && HealthGates.ControllerIsCurrent(view) is { } blocker)
+            if (state.OriginalSettings.OnDelete && HealthGates.CheckControllerIsCurrent(view) is { } blocker)
             {
                 return blocker.ToDecision(view);
             }
@@ -24,25 +24,25 @@ internal static class RolloutPlanner
             {
                 WrittenShape = state.WrittenShape with { TemplateHash = template },
             };
-            return view.Write(OperationStepKind.WriteTemplate, "write the Pod template of", nextState);
+            return view.PlanWrite(OperationStepKind.WriteTemplate, "write the Pod template of", nextState);
         }
 
         // This precedes the wait for the controller, because an unsafe replacement must also be canceled if the
         // controller has not seen the lower partition yet.
-        if (PodReplacement.Ordered(view) is { } replacedPod)
+        if (PodReplacement.FindPodBeingReplaced(view) is { } replacedPod)
         {
-            return PodReplacement.WaitForOrder(view, replacedPod);
+            return PodReplacement.WaitForController(view, replacedPod);
         }
 
-        if (HealthGates.ControllerIsCurrent(view)?.ToDecision(view) is { } wait)
+        if (HealthGates.CheckControllerIsCurrent(view)?.ToDecision(view) is { } wait)
         {
             return wait;
         }
 
-        bool lacksRevisions = view.Workload.UpdateRevision is null || view.Pets.Any(static pod => pod.Revision is null);
+        bool lacksRevisions = view.Workload.UpdateRevision is null || view.Pods.Any(static pod => pod.Revision is null);
         if (state.TemplateHash is not null && view.IsStatefulSet && lacksRevisions)
         {
-            return OperationDecision.Hold(
+            return OperationDecision.Wait(
                 OperationGate.Controller,
                 "the controller has not reported the revisions of the Pods yet"
             );
@@ -58,7 +58,7 @@ internal static class RolloutPlanner
             return ServerRestart.Decide(view, servers);
         }
 
-        if (FailedSteps.Rejection(view)?.ToDecision(view) is { } rejection)
+        if (FailedSteps.CheckRejection(view)?.ToDecision(view) is { } rejection)
         {
             return rejection;
         }
@@ -74,13 +74,13 @@ internal static class RolloutPlanner
             return canaryDecision;
         }
 
-        ObservedPod[] pendingPods = [.. view.Pets.Where(pod => view.IsPending(pod) && !pod.Deleting)];
+        ObservedPod[] pendingPods = [.. view.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting)];
         if (pendingPods.Length == 0)
         {
             return TurnPlanner.VerifyLast(view) ?? Finish(view);
         }
 
-        return ServingBaseline.Record(view, pendingPods) ?? ServerOrder.Next(view, pendingPods);
+        return ServingBaseline.Record(view, pendingPods) ?? ServerOrder.Decide(view, pendingPods);
     }
 
     /// <summary>
@@ -94,7 +94,7 @@ internal static class RolloutPlanner
             !view.IsStatefulSet
             || view.State.TemplateHash is null
             || view.Workload.IsRolledOut
-            || view.Pets.Count < writtenShape.Replicas
+            || view.Pods.Count < writtenShape.Replicas
         )
         {
             return null;
@@ -103,33 +103,33 @@ internal static class RolloutPlanner
         ObservedPod[] updatedPods =
         [
             .. view
-                .Pets.Where(pod => view.Place(pod) < writtenShape.Partition)
+                .Pods.Where(pod => view.GetIndex(pod) < writtenShape.Partition)
                 .TakeWhile(pod => !pod.Deleting && !view.IsPending(pod)),
         ];
-        if (updatedPods.LastOrDefault(pod => view.TurnOf(pod).Method != UpdateMethod.NewPod) is not { } lowestPod)
+        if (updatedPods.LastOrDefault(pod => view.GetTurn(pod).Method != UpdateMethod.NewPod) is not { } lowestPod)
         {
             return null;
         }
 
         // A server that was only reloaded or resized can return with the previous template, until it has proven the new
         // one.
-        if (view.TurnOf(lowestPod).Method != UpdateMethod.Restart && ServingGate.Check(view) is not null)
+        if (view.GetTurn(lowestPod).Method != UpdateMethod.Restart && ServingGate.Check(view) is not null)
         {
             return null;
         }
 
         // A controller that has not seen the new label would replace the Pod.
-        int updatedCount = view.Pets.Count(pod => !pod.Deleting && !view.IsPending(pod));
+        int updatedCount = view.Pods.Count(pod => !pod.Deleting && !view.IsPending(pod));
         if (view.Observation.CountedAsUpdated is { } reportedCount && reportedCount < updatedCount)
         {
-            return OperationDecision.Hold(
+            return OperationDecision.Wait(
                 OperationGate.Controller,
                 $"the controller has not noticed the new revision of {lowestPod.Name} yet"
             );
         }
 
-        int index = view.Place(lowestPod);
-        return view.Write(
+        int index = view.GetIndex(lowestPod);
+        return view.PlanWrite(
             OperationStepKind.LowerPartition,
             "record the progress in",
             view.State.WithPartition(index),
@@ -142,7 +142,7 @@ internal static class RolloutPlanner
     private static OperationDecision? RemoveReplacedServers(OperationView view)
     {
         bool hasLeader = view.Consul?.Leader is not null;
-        if (!hasLeader && view.Pets.Any(pod => view.IsPending(pod) && view.CostsNothing(pod)))
+        if (!hasLeader && view.Pods.Any(pod => view.IsPending(pod) && view.CanReplaceStuckPod(pod)))
         {
             return null;
         }
@@ -156,7 +156,7 @@ internal static class RolloutPlanner
         string setName = view.Workload.Name;
         if (state.TemplateHash is null)
         {
-            return view.Release($"All servers of '{setName}' are restarted and healthy.");
+            return view.PlanCompletion($"All servers of '{setName}' are restarted and healthy.");
         }
 
         if (
@@ -167,7 +167,7 @@ internal static class RolloutPlanner
         {
             // A Pod that was lost between the first two writes got the old template, under a UID that the state does
             // not contain.
-            return view.Write(
+            return view.PlanWrite(
                 OperationStepKind.AnnotateOperation,
                 "update the remaining servers of",
                 state with
@@ -178,6 +178,7 @@ internal static class RolloutPlanner
         }
 
         string result = state.StopsNoServer ? "updated" : "updated and healthy";
-        return Borrowing.ReturnStrategy(view) ?? view.Release($"All servers of '{setName}' are {result}.");
+        return TemporarySettings.RestoreStrategy(view)
+            ?? view.PlanCompletion($"All servers of '{setName}' are {result}.");
     }
 }

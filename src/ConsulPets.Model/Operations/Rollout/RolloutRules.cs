@@ -9,12 +9,12 @@ internal static class RolloutRules
     /// Says in the prompt if a rollback leads to a template that never ran on all servers, or leaves the cause of the
     /// trouble in place.
     /// </summary>
-    public static RolloutFinding Rollback(long number, IReadOnlyList<ConsulRevision> revisions, Cause? cause)
+    public static RolloutFinding CheckRollback(long number, IReadOnlyList<ConsulRevision> revisions, Cause? cause)
     {
         var notes = new List<string>();
         if (revisions.Any(revision => revision.Revision == number && revision.NeverCompleted))
         {
-            long? lastCompleted = RevisionHistory.LastHealthy(revisions)?.Revision;
+            long? lastCompleted = RevisionHistory.FindLastCompleted(revisions)?.Revision;
             notes.Add($"The rollout of revision {number} was never completed.");
             if (lastCompleted is not null)
             {
@@ -37,7 +37,7 @@ internal static class RolloutRules
     /// through.
     /// </summary>
     /// <remarks>Consul 1.8 ignores that rate.</remarks>
-    public static PlanRefusal? SlowHarm(ObservedWorkload workload, RolloutChange change)
+    public static PlanRefusal? CheckZeroRpcRate(ObservedWorkload workload, RolloutChange change)
     {
         bool setsZeroRate = change.Differences.Any(static difference =>
             difference is { Key: { Group: SetupKey.Configuration, Name: "limits.rpc_rate" }, After: "0" }
@@ -61,9 +61,9 @@ internal static class RolloutRules
     public static bool StopsRunningServer(OperationView view) =>
         view.Operation.Kind is not (OperationKind.Resize or OperationKind.Resume)
         && !RunningUpdate.IsEnough(view)
-        && view.Pets.Any(pod => pod.Running && view.Operation.Includes(pod.Name));
+        && view.Pods.Any(pod => pod.Running && view.Operation.Includes(pod.Name));
 
-    public static RolloutFinding UnfinishedProtection(OperationView view)
+    public static RolloutFinding CheckUnfinishedProtection(OperationView view)
     {
         if (
             view.Operation.Purpose == RunPurpose.Protection
@@ -79,7 +79,7 @@ internal static class RolloutRules
         );
     }
 
-    public static RolloutFinding Certificate(
+    public static RolloutFinding CheckCertificate(
         OperationView view,
         RolloutChange change,
         IReadOnlyList<ObservedCertificate> certificates,
@@ -155,7 +155,7 @@ internal static class RolloutRules
     /// <summary>Returns whether Pods that keep running get settings that an update has just put together.</summary>
     public static bool SendsNewSettings(OperationView view) =>
         view.Operation.Kind == OperationKind.Update
-        && view.Pets.Any(pod => view.UpdateOf(pod) is { NeedsFiles: true, Way: < UpdateMethod.NewPod });
+        && view.Pods.Any(pod => view.FindUpdate(pod) is { NeedsFiles: true, Method: < UpdateMethod.NewPod });
 
     // An init container can issue the certificate, so that a restart is the only way to renew it.
     private static RolloutFinding CreateExpiredFinding(OperationView view, PlanRefusal refusal, Waivers waivers)
@@ -165,7 +165,7 @@ internal static class RolloutRules
             return RolloutFinding.Refuse(refusal);
         }
 
-        if (waivers.Reload)
+        if (waivers.CertificateReload)
         {
             const string Risk =
                 "The certificate has expired. A server that restarts cannot return, "

@@ -6,7 +6,7 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class ServerRestart
 {
-    public const string OfUnhealthyServer = "restart the unhealthy server";
+    public const string RestartUnhealthyAction = "restart the unhealthy server";
 
     // A returning server becomes a voter after Autopilot's ServerStabilizationTime, 10 s by default.
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
@@ -55,7 +55,10 @@ internal static class ServerRestart
     /// </summary>
     public static OperationDecision? Repair(OperationView view)
     {
-        if (!view.IsStatefulSet || view.Operation is not { Kind: OperationKind.Restart, Pets: { Count: > 0 } servers })
+        if (
+            !view.IsStatefulSet
+            || view.Operation is not { Kind: OperationKind.Restart, NamedServers: { Count: > 0 } servers }
+        )
         {
             return null;
         }
@@ -78,17 +81,17 @@ internal static class ServerRestart
                 return OperationDecision.Refuse(refusal);
             }
 
-            return PodReplacement.Withdraw(view, nextPod.Name)
+            return PodReplacement.CancelIfUnsafe(view, nextPod.Name)
                 ?? OperationGates.Check(view, ServerChange.RestartNamedStuck, nextPod)?.ToDecision(view)
-                ?? view.Delete(nextPod, OfUnhealthyServer);
+                ?? view.PlanPodDeletion(nextPod, RestartUnhealthyAction);
         }
 
-        Blocker? blocker = view.Operation.NoWait ? null : HealthGates.ServersAreBack(view, servers, confirmedPods);
+        Blocker? blocker = view.Operation.NoWait ? null : HealthGates.CheckServersAreBack(view, servers, confirmedPods);
         return blocker?.ToDecision(view) ?? OperationDecision.Done(DescribeResult(view, servers));
     }
 
     /// <summary>Returns a warning if a restart or a reset includes a server that it cannot bring back.</summary>
-    public static string? Warning(OperationRequest operation, ObservedWorkload workload, Cause? cause)
+    public static string? FindWarning(OperationRequest operation, ObservedWorkload workload, Cause? cause)
     {
         if (cause is null || !cause.Servers.Any(operation.Includes))
         {
@@ -108,7 +111,7 @@ internal static class ServerRestart
     /// <summary>Returns whether a reset repairs servers that another operation can be waiting for.</summary>
     public static bool IsRepair(OperationView view)
     {
-        ObservedPod[] namedPods = FindPods(view, view.Operation.Pets ?? []);
+        ObservedPod[] namedPods = FindPods(view, view.Operation.NamedServers ?? []);
         return namedPods.Length > 0 && namedPods.All(pod => !IsHealthy(view, pod) || HasDifferentData(pod));
 
         bool HasDifferentData(ObservedPod pod) => view.Observation.Data is { } data && data.Differs(pod.Name);
@@ -127,13 +130,13 @@ internal static class ServerRestart
                     && view.Set.ObservedAt - pod.Created >= StartTimeout
                 ),
         ];
-        if (view.State.Run != view.Operation.Run && stuckPods.Except(pendingPods).Any())
+        if (view.State.Run != view.Operation.RunId && stuckPods.Except(pendingPods).Any())
         {
             return RecordOperation(
                 view,
                 view.State with
                 {
-                    Run = view.Operation.Run,
+                    Run = view.Operation.RunId,
                 },
                 [.. pendingPods.Union(stuckPods)]
             );
@@ -151,17 +154,17 @@ internal static class ServerRestart
                 : ServerChange.RestartNamedStuck;
             return OperationGates.Check(view, change, nextPod)?.ToDecision(view)
                 ?? DeleteClaim(view, nextPod)
-                ?? view.Delete(nextPod, "restart");
+                ?? view.PlanPodDeletion(nextPod, "restart");
         }
 
         Blocker? blocker = view.Operation.NoWait ? null : VerifyServers(view, servers, pendingPods);
-        return blocker?.ToDecision(view) ?? view.Release(DescribeResult(view, servers));
+        return blocker?.ToDecision(view) ?? view.PlanCompletion(DescribeResult(view, servers));
     }
 
     /// <summary>
     /// Returns the end of a restart that has not stopped any server, so that nothing has to be completed later.
     /// </summary>
-    public static OperationStep? Cancellation(OperationView view)
+    public static OperationStep? FindCancellationStep(OperationView view)
     {
         OperationState state = view.State;
         bool hasAllPods = state.InitialPods.All(uid => view.Set.Pods.Any(pod => pod.Uid == uid && !pod.Deleting));
@@ -173,7 +176,9 @@ internal static class ServerRestart
             return null;
         }
 
-        return view.Release($"The {Describe(state.Kind)} of {string.Join(", ", state.NamedServers)} is canceled.").Step;
+        return view.PlanCompletion(
+            $"The {Describe(state.Kind)} of {string.Join(", ", state.NamedServers)} is canceled."
+        ).Step;
     }
 
     // Returns the unfinished operation that can continue after this one.
@@ -203,15 +208,15 @@ internal static class ServerRestart
             return deadServer;
         }
 
-        return EmptyReturn.Check(view)
-            ?? HealthGates.ServersAreBack(view, servers, previousPods)
+        return WipedVolumeGate.Check(view)
+            ?? HealthGates.CheckServersAreBack(view, servers, previousPods)
             ?? ServingGate.Check(view)
-            ?? SameData.Check(view, ServerChange.Continue);
+            ?? DataGate.Check(view, ServerChange.Continue);
     }
 
     private static OperationDecision RecordOperation(OperationView view, OperationState state, ObservedPod[] pods)
     {
-        if (HealthGates.ControllerIsCurrent(view) is { } blocker)
+        if (HealthGates.CheckControllerIsCurrent(view) is { } blocker)
         {
             return blocker.ToDecision(view);
         }
@@ -219,15 +224,15 @@ internal static class ServerRestart
         // A claim that an earlier run recorded can be without a Pod at the moment.
         IEnumerable<string> claimUids =
             from claim in view.Set.Claims
-            where state.InitialClaims.Contains(claim.Uid) || pods.Select(view.DataClaim).Contains(claim)
+            where state.InitialClaims.Contains(claim.Uid) || pods.Select(view.FindDataClaim).Contains(claim)
             select claim.Uid;
         OperationState nextState = state with
         {
             InitialPods = [.. pods.Select(static pod => pod.Uid)],
             InitialClaims = view.Operation.Kind == OperationKind.Reset ? [.. claimUids] : [],
-            InitialServers = [.. state.InitialServers.Union(pods.Select(view.IdOf).OfType<string>())],
+            InitialServers = [.. state.InitialServers.Union(pods.Select(view.FindNodeId).OfType<string>())],
         };
-        return view.Write(
+        return view.PlanWrite(
             OperationStepKind.AnnotateOperation,
             $"record the {Describe(view.Operation.Kind)} in",
             nextState
@@ -241,7 +246,7 @@ internal static class ServerRestart
             return ConsulPreconditions.RefuseUnknownServer(server, view.Set);
         }
 
-        if (view.Operation.Kind == OperationKind.Reset && view.DataClaim(pod) is null)
+        if (view.Operation.Kind == OperationKind.Reset && view.FindDataClaim(pod) is null)
         {
             return view.Set.ClaimsRefusal is { } readError
                 ? new PlanRefusal(
@@ -260,7 +265,7 @@ internal static class ServerRestart
         }
 
         PlanRefusal? admissionRefusal = AdmissionGates.FindPodRejection(view)
-            ?? AdmissionGates.EmptyServerRefusal(view, pod);
+            ?? AdmissionGates.CheckGossipKey(view, pod);
         if (admissionRefusal is not null)
         {
             return admissionRefusal;
@@ -283,14 +288,16 @@ internal static class ServerRestart
 
     private static bool WouldStayIsolated(OperationView view, ObservedPod pod) =>
         GossipRejoin
-            .Alone(view.Set)
+            .FindIsolatedServers(view.Set)
             .Where(server => server.Pod == pod.Name)
             .Any(server => server.HasData || view.Operation.Kind == OperationKind.Restart);
 
     private static PlanRefusal? CheckRaft(OperationView view, ObservedPod pod, string server)
     {
-        PlanRefusal? refusal = view.Guards(OperationGate.KnownState) ? ConsulPreconditions.Check(view.Set) : null;
-        refusal ??= QuorumGates.QuorumRefusal(view, pod);
+        PlanRefusal? refusal = view.IsGateEnabled(OperationGate.KnownState)
+            ? ConsulPreconditions.Check(view.Set)
+            : null;
+        refusal ??= QuorumGates.FindQuorumLoss(view, pod);
         if (refusal is not null)
         {
             return refusal;
@@ -314,8 +321,8 @@ internal static class ServerRestart
 
     // Kubernetes keeps the volume until its Pod is deleted.
     private static OperationDecision? DeleteClaim(OperationView view, ObservedPod pod) =>
-        view.ClaimToReplace(pod) is { } claim
-            ? OperationDecision.Do(
+        view.FindClaimToReplace(pod) is { } claim
+            ? OperationDecision.Execute(
                 new OperationStep(OperationStepKind.DeleteClaim, claim.Name, "delete the data volume")
                 {
                     Uid = claim.Uid,
@@ -335,16 +342,16 @@ internal static class ServerRestart
             return true;
         }
 
-        bool isRunning = pod.Running && !StoppedVolumes.AreRefused(pod);
+        bool isRunning = pod.Running && !StoppedVolumes.IsRefusingOldData(pod);
         return !view.IsOnlyServer && (isRunning || view.IsHealthyVoter(pod));
     }
 
     private static bool HasNotJoined(OperationView view, ObservedPod pod) =>
         view.Operation.Kind == OperationKind.Reset
-        && GossipRejoin.Alone(view.Set).Any(server => server.Pod == pod.Name && !server.HasData);
+        && GossipRejoin.FindIsolatedServers(view.Set).Any(server => server.Pod == pod.Name && !server.HasData);
 
     private static bool IsHealthy(OperationView view, ObservedPod pod) =>
-        view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id);
+        view.FindNodeId(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id);
 
     private static int GetRank(OperationView view, ObservedPod pod)
     {

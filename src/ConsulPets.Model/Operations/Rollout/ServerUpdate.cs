@@ -2,22 +2,23 @@ namespace ConsulPets.Operations;
 
 /// <summary>What one difference requires of a server.</summary>
 /// <param name="Reason">Completes "because".</param>
-internal sealed record ServerNeed(UpdateMethod Way, string Reason, bool IsImage = false)
+internal sealed record UpdateRequirement(UpdateMethod Method, string Reason, bool IsImage = false)
 {
     /// <inheritdoc cref="OperationStep.Delay"/>
     public TimeSpan Delay { get; init; }
 }
 
 /// <summary>What one server needs to run a template.</summary>
-internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
+internal sealed record ServerUpdate(IReadOnlyList<UpdateRequirement> Requirements)
 {
     /// <summary>The cheapest update method that meets all requirements.</summary>
-    public UpdateMethod Way => Needs.Select(static requirement => requirement.Way).DefaultIfEmpty().Max();
+    public UpdateMethod Method => Requirements.Select(static requirement => requirement.Method).DefaultIfEmpty().Max();
 
     public string Reason =>
-        Needs.FirstOrDefault(requirement => requirement.Way == Way)?.Reason ?? "it already runs this revision";
+        Requirements.FirstOrDefault(requirement => requirement.Method == Method)?.Reason
+        ?? "it already runs this revision";
 
-    public bool ChangesImage => Needs.Any(static requirement => requirement.IsImage);
+    public bool ChangesImage => Requirements.Any(static requirement => requirement.IsImage);
 
     /// <summary>Whether new files must arrive in the Pod first.</summary>
     public bool NeedsFiles { get; init; }
@@ -31,34 +32,34 @@ internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
     /// <summary>Why the Pod cannot change at all while it runs. Null if a dry run has succeeded.</summary>
     public string? PodObstacle { get; init; }
 
-    public static ServerUpdate Of(UpdateMethod method, string reason) => new([new(method, reason)]);
+    public static ServerUpdate Create(UpdateMethod method, string reason) => new([new(method, reason)]);
 
-    public bool Has(UpdateMethod method) => Needs.Any(requirement => requirement.Way == method);
+    public bool Requires(UpdateMethod method) => Requirements.Any(requirement => requirement.Method == method);
 
-    public ServerUpdate With(UpdateMethod method, string reason) =>
+    public ServerUpdate WithRequirement(UpdateMethod method, string reason) =>
         this with
         {
-            Needs = [.. Needs, new(method, reason)],
+            Requirements = [.. Requirements, new(method, reason)],
         };
 
     /// <summary>Adds what an interrupted change of the Pod needed, because nobody knows how far it got.</summary>
-    public ServerUpdate After(InPlaceChange? previousChange)
+    public ServerUpdate WithInterruptedChange(InPlaceChange? previousChange)
     {
         if (previousChange is null || previousChange.IsComplete)
         {
             return this;
         }
 
-        List<ServerNeed> requirements = [.. Needs];
+        List<UpdateRequirement> requirements = [.. Requirements];
         foreach (UpdateMethod method in previousChange.Methods)
         {
-            TimeSpan delay = method == UpdateMethod.Reload ? CheapestWay.Later : TimeSpan.Zero;
-            requirements.Add(new ServerNeed(method, "an earlier change was interrupted") { Delay = delay });
+            TimeSpan delay = method == UpdateMethod.Reload ? UpdateMethods.ReloadDelay : TimeSpan.Zero;
+            requirements.Add(new UpdateRequirement(method, "an earlier change was interrupted") { Delay = delay });
         }
 
         return this with
         {
-            Needs = requirements,
+            Requirements = requirements,
         };
     }
 }

@@ -12,7 +12,7 @@ internal static class ServingBaseline
     /// Returns the servers that must serve after their change, for an operation that starts. It inherits those of the
     /// one that it replaces.
     /// </summary>
-    public static IReadOnlyList<string>? Expected(OperationView view)
+    public static IReadOnlyList<string>? GetInitialServers(OperationView view)
     {
         if (view.Observation.Reads is null)
         {
@@ -20,7 +20,7 @@ internal static class ServingBaseline
         }
 
         IReadOnlyList<string> inheritedServers = view.Observation.State?.MustServe ?? [];
-        return [.. FindServersThatMustServe(view, view.Pets).Union(inheritedServers)];
+        return [.. FindServersThatMustServe(view, view.Pods).Union(inheritedServers)];
     }
 
     /// <summary>
@@ -33,39 +33,42 @@ internal static class ServingBaseline
         string[] newServers = [.. FindServersThatMustServe(view, outdatedPods).Except(recordedServers)];
         ObservedPod? slowPod = outdatedPods.FirstOrDefault(pod =>
             pod.Ready
-            && !recordedServers.Contains(view.NameOf(pod))
+            && !recordedServers.Contains(view.GetServerName(pod))
             && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent } reads
             && reads.Duration < RetryDelay
         );
-        IReadOnlyDictionary<string, IReadOnlyList<string>>? writableEndpoints = WriteGate.Record(view, outdatedPods);
+        IReadOnlyDictionary<string, IReadOnlyList<string>>? writableEndpoints = WriteGate.GetBaseline(
+            view,
+            outdatedPods
+        );
         bool addsWritable = (writableEndpoints?.Count ?? 0) > (view.State.WritableEndpoints?.Count ?? 0);
         if (newServers.Length == 0 && !addsWritable)
         {
             return slowPod is null
                 ? null
-                : OperationDecision.Hold(OperationGate.Serving, $"{slowPod.Name} has not answered a read yet");
+                : OperationDecision.Wait(OperationGate.Serving, $"{slowPod.Name} has not answered a read yet");
         }
 
         OperationState state = view.State with
         {
             MustServe = [.. recordedServers, .. newServers],
-            BlockedEndpoints = BlockedEndpoints.Record(view, outdatedPods),
+            BlockedEndpoints = BlockedEndpoints.GetBaseline(view, outdatedPods),
             WritableEndpoints = writableEndpoints,
         };
-        return view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", state);
+        return view.PlanWrite(OperationStepKind.AnnotateOperation, "record the servers that serve in", state);
     }
 
     // A server that is down must serve as the others do when it is back.
     private static IEnumerable<string> FindServersThatMustServe(OperationView view, IEnumerable<ObservedPod> pods)
     {
-        bool anyServes = view.Pets.Any(pod => ServingGate.ResultOf(view, pod) == ReadResult.Answered);
+        bool anyServes = view.Pods.Any(pod => ServingGate.GetReadResult(view, pod) == ReadResult.Answered);
         foreach (ObservedPod pod in pods)
         {
-            ReadResult result = ServingGate.ResultOf(view, pod);
+            ReadResult result = ServingGate.GetReadResult(view, pod);
             bool isDown = !pod.Ready && result != ReadResult.Throttled;
             if (result == ReadResult.Answered || (anyServes && isDown))
             {
-                yield return view.NameOf(pod);
+                yield return view.GetServerName(pod);
             }
         }
     }

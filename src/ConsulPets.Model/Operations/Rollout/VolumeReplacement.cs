@@ -3,31 +3,31 @@ using ConsulPets.Storage;
 namespace ConsulPets.Operations;
 
 /// <summary>Decides which servers get an empty volume when the size or the StorageClass changes.</summary>
-/// <param name="First">
+/// <param name="FirstReset">
 /// The reset that runs first. It completes an interrupted one. It has no servers if no volume is replaced.
 /// </param>
-/// <param name="Later">The servers whose volumes can be replaced after an interrupted reset.</param>
-internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<string> Later)
+/// <param name="LaterServers">The servers whose volumes can be replaced after an interrupted reset.</param>
+internal sealed record VolumeReplacement(OperationRequest FirstReset, IReadOnlyList<string> LaterServers)
 {
     public PlanRefusal? Refusal { get; private init; }
 
     /// <summary>The other operation that needs the present StatefulSet. Volumes can be expanded meanwhile.</summary>
-    public PlanRefusal? Busy { get; private init; }
+    public PlanRefusal? BusyRefusal { get; private init; }
 
     /// <summary>Whether the volumes already have the settings.</summary>
     public bool IsDone { get; private init; }
 
-    /// <summary>The steps of <see cref="First"/>. Null if no volume is replaced.</summary>
+    /// <summary>The steps of <see cref="FirstReset"/>. Null if no volume is replaced.</summary>
     public ConsulPetPlan? Preview { get; private init; }
 
     /// <summary>
-    /// Whether the volumes must be checked again after <see cref="First"/>. The interrupted run can have had other
+    /// Whether the volumes must be checked again after <see cref="FirstReset"/>. The interrupted run can have had other
     /// settings.
     /// </summary>
     public bool ChecksAgain { get; private init; }
 
     /// <summary>The servers that the prompt names. No other server loses its volume.</summary>
-    public IReadOnlyList<string> Servers => [.. First.Pets!.Union(Later)];
+    public IReadOnlyList<string> Servers => [.. FirstReset.NamedServers!.Union(LaterServers)];
 
     /// <param name="reset">A reset, whose servers do not count.</param>
     /// <param name="canary">The only server to reset in this run, if it needs a new volume.</param>
@@ -43,30 +43,30 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
         IReadOnlyList<string>? unfinishedServers = observation.State is { Kind: OperationKind.Reset } state
             ? state.NamedServers
             : null;
-        OperationRequest firstReset = For(reset, canary, unfinishedServers ?? servers);
+        OperationRequest firstReset = CreateReset(reset, canary, unfinishedServers ?? servers);
         bool checksAgain = unfinishedServers is not null && canary is null;
 
         // New volumes need a new StatefulSet, and an unfinished operation needs the present one.
         PlanRefusal? obstacle = null;
         if (observation.State is { Kind: not OperationKind.Reset } otherOperation)
         {
-            obstacle = OperationContinuation.RefuseOther(observation.Set.Workload, otherOperation);
+            obstacle = OperationContinuation.CreateInProgressRefusal(observation.Set.Workload, otherOperation);
         }
         else if (unfinishedServers is null)
         {
             obstacle = OperationPlanner.Decide(firstReset, observation).Refusal;
         }
         var plan = new VolumeReplacement(firstReset, checksAgain ? servers : []) { ChecksAgain = checksAgain };
-        if (firstReset.Pets!.Count > 0)
+        if (firstReset.NamedServers!.Count > 0)
         {
-            ConsulPetPlan? preview = obstacle is null ? OperationPreview.Of(firstReset, observation) : null;
+            ConsulPetPlan? preview = obstacle is null ? OperationPreview.CreatePlan(firstReset, observation) : null;
             return plan with { Preview = preview, Refusal = obstacle ?? preview!.Refusal };
         }
 
         // Without a leader or during an operation, volumes can still be expanded. A full one can be the reason.
         PlanRefusal? busyRefusal = obstacle?.ErrorId == ErrorId.OperationInProgress ? obstacle : null;
         bool isDone = StoragePlanner.Decide(desiredSettings, storage).IsDone;
-        plan = plan with { Busy = busyRefusal, IsDone = isDone };
+        plan = plan with { BusyRefusal = busyRefusal, IsDone = isDone };
         if (obstacle is { ErrorId: ErrorId.PetSetIsSuspended })
         {
             return plan with { Refusal = obstacle };
@@ -76,19 +76,19 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
     }
 
     /// <summary>Returns the reset of these servers, or only of the canary if it is one of them.</summary>
-    public static OperationRequest For(OperationRequest reset, string? canary, IReadOnlyList<string> servers)
+    public static OperationRequest CreateReset(OperationRequest reset, string? canary, IReadOnlyList<string> servers)
     {
         string? canaryServer = servers.FirstOrDefault(server =>
             server.Equals(canary, StringComparison.OrdinalIgnoreCase)
         );
-        return reset with { Pets = canaryServer is null ? servers : [canaryServer] };
+        return reset with { NamedServers = canaryServer is null ? servers : [canaryServer] };
     }
 
     /// <summary>
     /// Returns the reset that follows an interrupted one, and the error to report afterwards for volumes that the
     /// prompt did not name.
     /// </summary>
-    public (OperationRequest Reset, PlanRefusal? Unconfirmed) Remaining(
+    public (OperationRequest Reset, PlanRefusal? Unconfirmed) PlanRemainingReset(
         StorageSettings desiredSettings,
         StorageObservation storage
     )
@@ -98,7 +98,7 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
         string message =
             "The volumes changed after you confirmed. These servers also need an empty volume: "
             + $"{string.Join(", ", unconfirmedServers)}.";
-        OperationRequest reset = First with { Pets = [.. remainingServers.Except(unconfirmedServers)] };
+        OperationRequest reset = FirstReset with { NamedServers = [.. remainingServers.Except(unconfirmedServers)] };
         return (
             reset,
             unconfirmedServers.Length == 0

@@ -13,7 +13,7 @@ internal static class InPlaceRules
 
     /// <summary>Returns why a server needs a new Pod. Null if it can restart in place.</summary>
     /// <param name="willTransfer">Whether the server is about to transfer leadership.</param>
-    public static string? Obstacle(OperationView view, ObservedPod pod, bool willTransfer = false)
+    public static string? FindObstacle(OperationView view, ObservedPod pod, bool willTransfer = false)
     {
         if (view.State.ReplacesPods)
         {
@@ -40,13 +40,13 @@ internal static class InPlaceRules
             return "Consul did not stop on SIGINT";
         }
 
-        ServerUpdate? update = view.UpdateOf(pod);
+        ServerUpdate? update = view.FindUpdate(pod);
         if (update is null)
         {
             return "it has not responded";
         }
 
-        if (update.Way == UpdateMethod.NewPod)
+        if (update.Method == UpdateMethod.NewPod)
         {
             return update.Reason;
         }
@@ -63,7 +63,7 @@ internal static class InPlaceRules
 
     private static string? FindClusterObstacle(OperationView view, ObservedPod pod, bool willTransfer)
     {
-        if (AllowedWriters.ChangeLocksOut(view))
+        if (AllowedWriters.IsLockedOutByChange(view))
         {
             return "the changed servers refuse this command's writes to Autopilot";
         }
@@ -73,7 +73,7 @@ internal static class InPlaceRules
             return obstacle;
         }
 
-        if (view.ToleranceWithout(pod) is { } tolerance && tolerance < 0)
+        if (view.GetToleranceWithout(pod) is { } tolerance && tolerance < 0)
         {
             return "the other servers keep quorum only if this server leaves Raft";
         }

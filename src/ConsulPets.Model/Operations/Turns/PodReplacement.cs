@@ -17,17 +17,17 @@ namespace ConsulPets.Operations;
 internal static class PodReplacement
 {
     /// <summary>Returns the first step for a server that has passed all gates.</summary>
-    public static OperationStep Step(OperationView view, ObservedPod pod)
+    public static OperationStep CreateFirstStep(OperationView view, ObservedPod pod)
     {
         OperationState state = view.State;
         if (view.DeletesPods)
         {
             string action = state.TemplateHash is null ? "restart" : "replace";
-            return view.Delete(pod, action).Step!;
+            return view.PlanPodDeletion(pod, action).Step!;
         }
 
-        int index = view.Place(pod);
-        bool isOutOfOrder = view.Pets.Any(other => view.IsPending(other) && view.Place(other) > index);
+        int index = view.GetIndex(pod);
+        bool isOutOfOrder = view.Pods.Any(other => view.IsPending(other) && view.GetIndex(other) > index);
         if (isOutOfOrder)
         {
             return new OperationStep(OperationStepKind.SetOnDelete, pod.Name, "prepare to replace")
@@ -47,14 +47,14 @@ internal static class PodReplacement
     /// Raises the partition again if the controller is about to replace a server that must not stop now.
     /// </summary>
     /// <param name="except">The server that restarts anyway.</param>
-    public static OperationDecision? Withdraw(OperationView view, string? except = null)
+    public static OperationDecision? CancelIfUnsafe(OperationView view, string? except = null)
     {
-        if (!view.Guards(OperationGate.Withdraw))
+        if (!view.IsGateEnabled(OperationGate.Withdraw))
         {
             return null;
         }
 
-        ObservedPod? pod = Ordered(view);
+        ObservedPod? pod = FindPodBeingReplaced(view);
         if (pod is null || pod.Deleting || pod.Name == except)
         {
             return null;
@@ -64,7 +64,7 @@ internal static class PodReplacement
     }
 
     /// <summary>Returns the outdated Pod at or above the partition, which the controller replaces next.</summary>
-    public static ObservedPod? Ordered(OperationView view)
+    public static ObservedPod? FindPodBeingReplaced(OperationView view)
     {
         bool usesPartition =
             view.IsStatefulSet && view.State is { TemplateHash: not null, WrittenShape.OnDelete: false };
@@ -73,19 +73,19 @@ internal static class PodReplacement
             return null;
         }
 
-        return view.Pets.FirstOrDefault(pod =>
-            view.IsPending(pod) && view.Place(pod) >= view.State.WrittenShape.Partition
+        return view.Pods.FirstOrDefault(pod =>
+            view.IsPending(pod) && view.GetIndex(pod) >= view.State.WrittenShape.Partition
         );
     }
 
-    public static OperationDecision WaitForOrder(OperationView view, ObservedPod pod)
+    public static OperationDecision WaitForController(OperationView view, ObservedPod pod)
     {
         if (pod.Deleting)
         {
-            return OperationDecision.Hold(OperationGate.Controller, $"{pod.Name} is stopping");
+            return OperationDecision.Wait(OperationGate.Controller, $"{pod.Name} is stopping");
         }
 
-        if (Withdraw(view) is { } cancellation)
+        if (CancelIfUnsafe(view) is { } cancellation)
         {
             return cancellation;
         }
@@ -99,14 +99,14 @@ internal static class PodReplacement
             || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true };
         return isControllerWaiting
             ? Delete(view, pod)
-            : OperationDecision.Hold(OperationGate.Controller, $"the controller has not replaced {pod.Name} yet");
+            : OperationDecision.Wait(OperationGate.Controller, $"the controller has not replaced {pod.Name} yet");
     }
 
     public static OperationDecision ReplaceWithOnDelete(OperationView view, string server)
     {
-        if (view.Pets.FirstOrDefault(pod => pod.Name == server) is not { } pod)
+        if (view.Pods.FirstOrDefault(pod => pod.Name == server) is not { } pod)
         {
-            return OperationDecision.Hold(OperationGate.Controller, $"the controller has not recreated {server} yet");
+            return OperationDecision.Wait(OperationGate.Controller, $"the controller has not recreated {server} yet");
         }
 
         if (!view.IsPending(pod))
@@ -116,7 +116,7 @@ internal static class PodReplacement
 
         if (pod.Deleting)
         {
-            return OperationDecision.Hold(OperationGate.Controller, $"{server} is stopping");
+            return OperationDecision.Wait(OperationGate.Controller, $"{server} is stopping");
         }
 
         return PauseIfBlocked(view, pod) ?? Delete(view, pod);
@@ -137,11 +137,17 @@ internal static class PodReplacement
     // change.
     private static OperationDecision Pause(OperationView view, OperationStepKind kind, string reason)
     {
-        int partition = view.Pets.Where(view.IsPending).Select(pod => view.Place(pod) + 1).DefaultIfEmpty(0).Max();
+        int partition = view.Pods.Where(view.IsPending).Select(pod => view.GetIndex(pod) + 1).DefaultIfEmpty(0).Max();
         OperationState state = view.State.WithPartition(partition) with { OnDeleteServer = null };
-        return view.Write(kind, $"pause the rollout ({reason}) of", state, partition);
+        return view.PlanWrite(kind, $"pause the rollout ({reason}) of", state, partition);
     }
 
     private static OperationDecision Delete(OperationView view, ObservedPod pod) =>
-        TurnSteps.Enter(view, pod, UpdateMethod.NewPod, TurnPhase.Applying, view.Delete(pod, "replace").Step!);
+        TurnSteps.EnterPhase(
+            view,
+            pod,
+            UpdateMethod.NewPod,
+            TurnPhase.Applying,
+            view.PlanPodDeletion(pod, "replace").Step!
+        );
 }

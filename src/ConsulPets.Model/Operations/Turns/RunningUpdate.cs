@@ -9,15 +9,15 @@ internal static class RunningUpdate
     /// <summary>Returns whether an operation can start without stopping any of the servers that respond.</summary>
     public static bool IsEnough(OperationView view)
     {
-        ServerUpdate[] updates = [.. view.Pets.Select(view.UpdateOf).OfType<ServerUpdate>()];
+        ServerUpdate[] updates = [.. view.Pods.Select(view.FindUpdate).OfType<ServerUpdate>()];
         if (!view.Operation.InPlace || view.Operation.TemplateHash is null)
         {
             return false;
         }
 
-        bool changesAnyServer = updates.Any(static update => update.Needs.Count > 0);
+        bool changesAnyServer = updates.Any(static update => update.Requirements.Count > 0);
         bool isInProgress = view.Observation.State is { StopsNoServer: true };
-        bool needsRestart = updates.Any(static update => update.Way >= UpdateMethod.Restart);
+        bool needsRestart = updates.Any(static update => update.Method >= UpdateMethod.Restart);
         return (changesAnyServer || isInProgress) && !needsRestart;
     }
 
@@ -29,8 +29,8 @@ internal static class RunningUpdate
             return false;
         }
 
-        ServerUpdate? update = view.UpdateOf(pod);
-        if (update is null || update.Way >= UpdateMethod.Restart || pod.HangsInShutdown(view.Set.ObservedAt))
+        ServerUpdate? update = view.FindUpdate(pod);
+        if (update is null || update.Method >= UpdateMethod.Restart || pod.HangsInShutdown(view.Set.ObservedAt))
         {
             return false;
         }

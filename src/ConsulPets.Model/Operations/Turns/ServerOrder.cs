@@ -8,22 +8,22 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class ServerOrder
 {
-    public static OperationDecision Next(OperationView view, ObservedPod[] pendingPods)
+    public static OperationDecision Decide(OperationView view, ObservedPod[] pendingPods)
     {
         // Until a server has all of the change, nobody knows whether the change works.
         ObservedPod? startedPod = pendingPods.FirstOrDefault(pod => MustFinishFirst(view, pod));
-        if (startedPod is not null && RunningUpdateGates.WaitIfSilent(view, startedPod) is { } blocker)
+        if (startedPod is not null && RunningUpdateGates.CheckServerResponds(view, startedPod) is { } blocker)
         {
             return blocker.ToDecision(view);
         }
 
-        bool canFinishStartedPod = startedPod is not null && view.UpdateOf(startedPod) is not null;
+        bool canFinishStartedPod = startedPod is not null && view.FindUpdate(startedPod) is not null;
         IEnumerable<ObservedPod> candidates = canFinishStartedPod
             ? [startedPod!]
             : GetPodsBeforePause(view, pendingPods);
         if (candidates.FirstOrDefault(pod => RunningUpdate.IsEnoughFor(view, pod)) is { } runningPod)
         {
-            return TurnPlanner.Next(view, runningPod);
+            return TurnPlanner.Decide(view, runningPod);
         }
 
         return DecideNextStop(view, pendingPods);
@@ -32,7 +32,7 @@ internal static class ServerOrder
     private static OperationDecision DecideNextStop(OperationView view, ObservedPod[] pendingPods)
     {
         ObservedPod firstPod = pendingPods[0];
-        ObservedPod? nextPod = HarmfulChange.CanStop(view, pendingPods).MinBy(pod => GetRank(view, pod));
+        ObservedPod? nextPod = HarmfulChange.GetStoppablePods(view, pendingPods).MinBy(pod => GetRank(view, pod));
         if (nextPod is null)
         {
             string message = $"{firstPod.Name} has to restart to get the previous revision.";
@@ -47,7 +47,7 @@ internal static class ServerOrder
         }
 
         bool skipsCanary = view.Operation.StopAfter == firstPod.Name && nextPod != firstPod;
-        if (skipsCanary && !view.CanTransfer && view.IsLeader(firstPod))
+        if (skipsCanary && !view.CanTransferLeadership && view.IsLeader(firstPod))
         {
             return OperationDecision.Refuse(
                 ErrorId.CanaryIsLeader,
@@ -57,7 +57,7 @@ internal static class ServerOrder
             );
         }
 
-        return TurnPlanner.Next(view, nextPod);
+        return TurnPlanner.Decide(view, nextPod);
     }
 
     // The servers that can change before the rollout pauses, in their order.
@@ -76,9 +76,9 @@ internal static class ServerOrder
     private static int GetRank(OperationView view, ObservedPod pod) =>
         pod switch
         {
-            _ when view.Guards(OperationGate.Leader) && view.IsLeader(pod) && ShouldLeaderGoLast(view, pod) => 4,
-            _ when view.CostsNothing(pod) => 0,
-            _ when TurnGates.GoesFirst(view, pod) => 1,
+            _ when view.IsGateEnabled(OperationGate.Leader) && view.IsLeader(pod) && ShouldLeaderGoLast(view, pod) => 4,
+            _ when view.CanReplaceStuckPod(pod) => 0,
+            _ when TurnGates.ShouldGoFirst(view, pod) => 1,
             _ when MustFinishFirst(view, pod) => 2,
             _ => 3,
         };
@@ -87,14 +87,14 @@ internal static class ServerOrder
     // permanently.
     private static bool ShouldLeaderGoLast(OperationView view, ObservedPod leader)
     {
-        if (!view.CanTransfer)
+        if (!view.CanTransferLeadership)
         {
             return true;
         }
 
         if (
             view.Operation.StopAfter == leader.Name
-            || TurnGates.GoesFirst(view, leader)
+            || TurnGates.ShouldGoFirst(view, leader)
             || MustFinishFirst(view, leader)
         )
         {
@@ -109,12 +109,12 @@ internal static class ServerOrder
         // Only the order of the partition keeps a lost Pod from returning with another version, and a pause follows
         // that order too.
         bool willPause = view.Operation.Canary || view.Operation.StopAfter is not null;
-        if (!willPause && view.Pets.All(view.IsPending) && Leadership.KeepsVersion(view))
+        if (!willPause && view.Pods.All(view.IsPending) && Leadership.KeepsVersion(view))
         {
             return true;
         }
 
-        IEnumerable<ObservedPod> otherPendingPods = view.Pets.Where(pod =>
+        IEnumerable<ObservedPod> otherPendingPods = view.Pods.Where(pod =>
             pod.Name != leader.Name && view.IsPending(pod)
         );
         return otherPendingPods.All(view.Set.NeedsNoVote);
@@ -125,12 +125,14 @@ internal static class ServerOrder
     private static bool MustFinishFirst(OperationView view, ObservedPod pod)
     {
         bool isChanging =
-            view.TurnOf(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Method: < UpdateMethod.NewPod };
+            view.GetTurn(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Method: < UpdateMethod.NewPod };
         bool willPause = view.Operation.Canary || view.Operation.StopAfter is not null;
         bool becameUnhealthy = !view.IsHealthy(pod) && HarmfulChange.HasHarmed(view, pod);
         bool isHarmed = becameUnhealthy || (!willPause && ServingGate.HasStoppedServing(view, pod));
         bool restartsLast =
-            !view.CanTransfer && view.IsLeader(pod) && view.UpdateOf(pod) is { Way: >= UpdateMethod.Restart };
-        return view.Guards(OperationGate.PartialChange) && (isChanging || isHarmed) && !restartsLast;
+            !view.CanTransferLeadership
+            && view.IsLeader(pod)
+            && view.FindUpdate(pod) is { Method: >= UpdateMethod.Restart };
+        return view.IsGateEnabled(OperationGate.PartialChange) && (isChanging || isHarmed) && !restartsLast;
     }
 }

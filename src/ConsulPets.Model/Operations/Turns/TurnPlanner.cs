@@ -30,7 +30,7 @@ internal sealed class TurnPlanner
     }
 
     /// <summary>Returns the next decision for a server that lacks the change.</summary>
-    public static OperationDecision Next(OperationView view, ObservedPod pod)
+    public static OperationDecision Decide(OperationView view, ObservedPod pod)
     {
         var planner = new TurnPlanner(view, pod);
         return planner.FindPhase() switch
@@ -74,39 +74,44 @@ internal sealed class TurnPlanner
     // The gates require that the previous servers vote, serve, and have their data. One that lacks data rejoins.
     private OperationDecision VerifyPrevious() => gateDecision!;
 
-    private OperationDecision Begin() => OperationDecision.Do(FindOpeningStep()!);
+    private OperationDecision Begin() => OperationDecision.Execute(FindOpeningStep()!);
 
     private OperationDecision Leave()
     {
         OperationStep step = FindLeavingStep()!;
         return ChooseMethod() == UpdateMethod.Restart
             ? RecordPhase(TurnPhase.Leaving, step)
-            : OperationDecision.Do(step);
+            : OperationDecision.Execute(step);
     }
 
     private OperationDecision Prepare()
     {
-        OperationStep step = TurnSteps.Inside(view, pod, OperationStepKind.PrepareRestart, "prepare the restart of");
+        OperationStep step = TurnSteps.CreateInPlaceStep(
+            view,
+            pod,
+            OperationStepKind.PrepareRestart,
+            "prepare the restart of"
+        );
         return RecordPhase(TurnPhase.Preparing, step);
     }
 
     private OperationDecision Apply() =>
         ChooseMethod() switch
         {
-            UpdateMethod.NewPod => RecordPhase(TurnPhase.Applying, PodReplacement.Step(view, pod)),
+            UpdateMethod.NewPod => RecordPhase(TurnPhase.Applying, PodReplacement.CreateFirstStep(view, pod)),
             UpdateMethod.Restart => RestartInPlace(),
-            _ => RecordPhase(TurnPhase.Applying, TurnSteps.UpdateRunning(view, pod)),
+            _ => RecordPhase(TurnPhase.Applying, TurnSteps.CreateRunningUpdateStep(view, pod)),
         };
 
     private OperationDecision RestartInPlace()
     {
-        if (ServiceExit.Wait(view, pod) is { } wait)
+        if (ServiceMembership.WaitForPropagation(view, pod) is { } wait)
         {
             return wait;
         }
 
-        string action = view.UpdateOf(pod)!.ChangesImage ? "change the image inside" : "restart Consul inside";
-        OperationStep step = TurnSteps.Inside(view, pod, OperationStepKind.RestartInPlace, action);
+        string action = view.FindUpdate(pod)!.ChangesImage ? "change the image inside" : "restart Consul inside";
+        OperationStep step = TurnSteps.CreateInPlaceStep(view, pod, OperationStepKind.RestartInPlace, action);
         return RecordPhase(TurnPhase.Applying, step);
     }
 
@@ -114,11 +119,11 @@ internal sealed class TurnPlanner
     {
         if (RunningUpdate.IsEnoughFor(view, pod))
         {
-            return view.UpdateOf(pod)!.Way;
+            return view.FindUpdate(pod)!.Method;
         }
 
         bool canRestartInPlace =
-            view.Operation.InPlace && InPlaceRules.Obstacle(view, pod, willTransfer: transfer is not null) is null;
+            view.Operation.InPlace && InPlaceRules.FindObstacle(view, pod, willTransfer: transfer is not null) is null;
         return canRestartInPlace ? UpdateMethod.Restart : UpdateMethod.NewPod;
     }
 
@@ -137,7 +142,7 @@ internal sealed class TurnPlanner
             return Annotate($"choose {pod.Name} as the canary of", view.State with { Canary = pod.Name });
         }
 
-        return stopsServer ? Borrowing.ResumeCleanupBeforeLockout(view) : null;
+        return stopsServer ? TemporarySettings.ResumeCleanupBeforeLockout(view) : null;
     }
 
     private OperationStep? FindLeavingStep()
@@ -148,24 +153,24 @@ internal sealed class TurnPlanner
         }
 
         // A leader leaves its Service before the transfer, so that the nodes notice it meanwhile.
-        return ServiceExit.Leave(view, pod) ?? transfer ?? Borrowing.PauseCleanup(view);
+        return ServiceMembership.RemoveServer(view, pod) ?? transfer ?? TemporarySettings.PauseCleanup(view);
     }
 
     private bool NeedsPreparation()
     {
         // Only the run that has waited for the files knows that they have arrived.
-        bool isPrepared = view.Written(OperationStepKind.PrepareRestart, pod) is not null;
+        bool isPrepared = view.FindStepTime(OperationStepKind.PrepareRestart, pod) is not null;
         if (isPrepared || ChooseMethod() != UpdateMethod.Restart)
         {
             return false;
         }
 
-        ServerUpdate update = view.UpdateOf(pod)!;
-        return update.NeedsFiles || update.Has(UpdateMethod.Resources);
+        ServerUpdate update = view.FindUpdate(pod)!;
+        return update.NeedsFiles || update.Requires(UpdateMethod.Resources);
     }
 
     private OperationDecision RecordPhase(TurnPhase phase, OperationStep step) =>
-        TurnSteps.Enter(view, pod, ChooseMethod(), phase, step);
+        TurnSteps.EnterPhase(view, pod, ChooseMethod(), phase, step);
 
     private OperationStep Annotate(string action, OperationState state) =>
         new(OperationStepKind.AnnotateOperation, view.Workload.Name, action) { State = state };

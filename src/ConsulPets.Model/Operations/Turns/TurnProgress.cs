@@ -9,8 +9,8 @@ internal static class TurnProgress
     public static ServerTurn Confirm(OperationView view, OperationState state, ObservedPod pod)
     {
         ServerTurn turn = state.Turns.FirstOrDefault(storedTurn => storedTurn.Pod == pod.Uid)
-            ?? LegacyState.FindTurn(state, pod, view.NameOf(pod))
-            ?? new ServerTurn(view.NameOf(pod), pod.Uid, UpdateMethod.NewPod, TurnPhase.Waiting);
+            ?? LegacyState.FindTurn(state, pod, view.GetServerName(pod))
+            ?? new ServerTurn(view.GetServerName(pod), pod.Uid, UpdateMethod.NewPod, TurnPhase.Waiting);
         UpdateMethod? appliedMethod = FindMethodAppliedInPlace(view, state, pod);
         if (LacksChange(view, state, pod, appliedMethod))
         {
@@ -30,12 +30,12 @@ internal static class TurnProgress
 
         bool isDone =
             turn.Phase == TurnPhase.Done
-            || (turn.Method == UpdateMethod.Restart && InPlaceReturn.IsVerified(view, pod));
+            || (turn.Method == UpdateMethod.Restart && InPlaceRestartGate.IsVerified(view, pod));
         return turn with { Phase = isDone ? TurnPhase.Done : TurnPhase.Verifying };
     }
 
     /// <summary>Returns <see cref="OperationState.ExistingPods"/> for an operation that starts.</summary>
-    public static IReadOnlyList<string>? ExistingPods(OperationView view)
+    public static IReadOnlyList<string>? GetExistingPods(OperationView view)
     {
         if (view.Operation.TemplateHash is null)
         {
@@ -48,7 +48,7 @@ internal static class TurnProgress
         }
 
         // The new operation must verify the servers that the replaced operation has restarted.
-        return [.. view.Pets.Where(pod => !HasRestarted(view, pod)).Select(pod => pod.Uid)];
+        return [.. view.Pods.Where(pod => !HasRestarted(view, pod)).Select(pod => pod.Uid)];
     }
 
     /// <summary>
@@ -57,7 +57,7 @@ internal static class TurnProgress
     /// </summary>
     public static bool HasRestarted(OperationView view, ObservedPod pod)
     {
-        ServerTurn turn = view.TurnOf(pod);
+        ServerTurn turn = view.GetTurn(pod);
         IReadOnlyList<string> existingPods = view.State.ExistingPods ?? [];
         bool hasNewPod = turn.Method == UpdateMethod.NewPod && !existingPods.Contains(pod.Uid);
         return turn.HasChange && (hasNewPod || turn.Method == UpdateMethod.Restart);
@@ -107,7 +107,7 @@ internal static class TurnProgress
         if (view.IsStatefulSet && state.TemplateHash is not null)
         {
             bool wasChangedByThisRun =
-                pod.LastInPlaceChange is { IsComplete: true } change && change.ChangedBy == view.Operation.Run;
+                pod.LastInPlaceChange is { IsComplete: true } change && change.ChangedBy == view.Operation.RunId;
             bool lacksSettings = view.Operation.OutdatedSettings.Contains(pod.Uid) && !wasChangedByThisRun;
             return pod.Revision != view.Workload.UpdateRevision
                 || lacksSettings
@@ -117,7 +117,7 @@ internal static class TurnProgress
         // Kubernetes can replace a Pod before a reset deletes its claim. The claim then stays as long as this Pod has a
         // node.
         bool hasPreviousVolume =
-            view.DataClaim(pod) is { } claim
+            view.FindDataClaim(pod) is { } claim
             && state.InitialClaims.Contains(claim.Uid)
             && (!claim.Deleting || pod.Node is not null);
         return hasPreviousVolume || (state.InitialPods.Contains(pod.Uid) && appliedMethod is null);
@@ -127,7 +127,7 @@ internal static class TurnProgress
         state.Kind switch
         {
             OperationKind.Suspend => false,
-            OperationKind.Resize or OperationKind.Resume => view.Place(pod) >= state.FromReplicas,
+            OperationKind.Resize or OperationKind.Resume => view.GetIndex(pod) >= state.FromReplicas,
             _ => state.NamedServers is null || state.NamedServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase),
         };
 }

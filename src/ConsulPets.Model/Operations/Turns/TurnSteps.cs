@@ -7,7 +7,7 @@ internal static class TurnSteps
     private static readonly TimeSpan MemoryWatchDuration = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns a step that first records the phase to which it belongs. That ends the previous turn.</summary>
-    public static OperationDecision Enter(
+    public static OperationDecision EnterPhase(
         OperationView view,
         ObservedPod pod,
         UpdateMethod method,
@@ -15,7 +15,7 @@ internal static class TurnSteps
         OperationStep step
     )
     {
-        var turn = new ServerTurn(view.NameOf(pod), pod.Uid, method, phase)
+        var turn = new ServerTurn(view.GetServerName(pod), pod.Uid, method, phase)
         {
             PreviousRevision = pod.CompleteRevision,
             WasHealthy = WasHealthy(view, pod),
@@ -23,7 +23,7 @@ internal static class TurnSteps
         bool isRecorded = step.State is null && view.Observation.State!.Turns is [.., var lastTurn] && lastTurn == turn;
         if (isRecorded)
         {
-            return OperationDecision.Do(step);
+            return OperationDecision.Execute(step);
         }
 
         OperationState state = step.State ?? view.State;
@@ -33,17 +33,22 @@ internal static class TurnSteps
             select otherTurn.HasChange ? otherTurn with { Phase = TurnPhase.Done } : otherTurn;
 
         // A server of a DaemonSet can have joined since the start.
-        string[] serverIds = [.. state.InitialServers.Append(view.IdOf(pod)).OfType<string>().Distinct()];
+        string[] serverIds = [.. state.InitialServers.Append(view.FindNodeId(pod)).OfType<string>().Distinct()];
         OperationState nextState = state with { Turns = [.. otherTurns, turn], InitialServers = serverIds };
-        return OperationDecision.Do(step with { State = nextState });
+        return OperationDecision.Execute(step with { State = nextState });
     }
 
     /// <summary>Returns a step that changes a server inside its Pod.</summary>
-    public static OperationStep Inside(OperationView view, ObservedPod pod, OperationStepKind kind, string action)
+    public static OperationStep CreateInPlaceStep(
+        OperationView view,
+        ObservedPod pod,
+        OperationStepKind kind,
+        string action
+    )
     {
-        ServerUpdate update = view.UpdateOf(pod)!;
-        UpdateMethod[] methods = [.. update.Needs.Select(static need => need.Way).Distinct()];
-        var change = new InPlaceChange(view.State.Run, view.Operation.Run, methods)
+        ServerUpdate update = view.FindUpdate(pod)!;
+        UpdateMethod[] methods = [.. update.Requirements.Select(static need => need.Method).Distinct()];
+        var change = new InPlaceChange(view.State.Run, view.Operation.RunId, methods)
         {
             PreviousRevision = pod.CompleteRevision,
             WasHealthy = WasHealthy(view, pod),
@@ -53,10 +58,10 @@ internal static class TurnSteps
         return new OperationStep(kind, pod.Name, action) { Uid = pod.Uid, Change = change };
     }
 
-    public static OperationStep UpdateRunning(OperationView view, ObservedPod pod)
+    public static OperationStep CreateRunningUpdateStep(OperationView view, ObservedPod pod)
     {
-        ServerUpdate update = view.UpdateOf(pod)!;
-        string action = (update.Has(UpdateMethod.Resources), update.Has(UpdateMethod.Reload)) switch
+        ServerUpdate update = view.FindUpdate(pod)!;
+        string action = (update.Requires(UpdateMethod.Resources), update.Requires(UpdateMethod.Reload)) switch
         {
             (true, true) => "resize and reload",
             (true, false) => "resize",
@@ -64,8 +69,8 @@ internal static class TurnSteps
             _ => "record the new revision in",
         };
         bool canExceedLimit = update.LimitsMemory && !view.Operation.HasAmpleMemory;
-        TimeSpan longestDelay = update.Needs.Select(static need => need.Delay).DefaultIfEmpty().Max();
-        return Inside(view, pod, OperationStepKind.UpdateRunning, action) with
+        TimeSpan longestDelay = update.Requirements.Select(static need => need.Delay).DefaultIfEmpty().Max();
+        return CreateInPlaceStep(view, pod, OperationStepKind.UpdateRunning, action) with
         {
             Reason = $"without a restart, because {update.Reason}",
             Delay = canExceedLimit ? MemoryWatchDuration : longestDelay,
@@ -73,5 +78,5 @@ internal static class TurnSteps
     }
 
     private static bool WasHealthy(OperationView view, ObservedPod pod) =>
-        view.IsHealthy(pod) || view.TurnOf(pod).WasHealthy || HarmfulChange.HasHarmed(view, pod);
+        view.IsHealthy(pod) || view.GetTurn(pod).WasHealthy || HarmfulChange.HasHarmed(view, pod);
 }

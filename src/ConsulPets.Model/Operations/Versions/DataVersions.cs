@@ -1,27 +1,27 @@
 namespace ConsulPets.Operations;
 
 /// <summary>The versions with which servers have registered in the data on some volumes.</summary>
-/// <param name="Seen">
+/// <param name="All">
 /// All of them. The Raft log keeps the entries of earlier versions, also of one that was rolled back.
 /// </param>
 /// <param name="Last">The version that ran last. Null if the data does not show the order.</param>
-internal sealed record DataVersions(IReadOnlyList<Version> Seen, Version? Last)
+internal sealed record DataVersions(IReadOnlyList<Version> All, Version? Last)
 {
     /// <summary>
     /// Marks the versions of a volume that are not in the order of time, because they come from the pages of raft.db.
     /// </summary>
     public const string Unordered = "unordered";
 
-    public Version Newest => Seen.Max()!;
+    public Version Newest => All.Max()!;
 
     /// <summary>Reads one list of words for each volume. Returns null if none has a version.</summary>
     public static DataVersions? Parse(IEnumerable<string> volumes)
     {
         DataVersions[] versionsByVolume =
         [
-            .. volumes.Select(ParseVolume).Where(static versions => versions.Seen.Count > 0),
+            .. volumes.Select(ParseVolume).Where(static versions => versions.All.Count > 0),
         ];
-        Version[] allVersions = [.. versionsByVolume.SelectMany(static versions => versions.Seen).Distinct().Order()];
+        Version[] allVersions = [.. versionsByVolume.SelectMany(static versions => versions.All).Distinct().Order()];
 
         // A volume from before a resize can have older data.
         Version? lastVersion = versionsByVolume.Max(static versions => versions.Last);

@@ -8,35 +8,35 @@ internal static class DowngradeRule
     /// <summary>
     /// Returns the refusal for the version that a tag names, or that the program in the image reports.
     /// </summary>
-    /// <param name="isNamed">
+    /// <param name="isImageSpecified">
     /// Whether the user specified the image. Then a server that has crashed with a newer one counts too.
     /// </param>
-    public static PlanRefusal? Refusal(
+    public static PlanRefusal? Check(
         ObservedWorkload workload,
         IReadOnlyList<ObservedPod> pods,
         string image,
         string? reportedVersion,
-        bool isNamed
+        bool isImageSpecified
     )
     {
         // Without Pods, the set is suspended.
         IEnumerable<string> currentImages =
-            pods.Count == 0 ? [workload.Image] : GetStartedPods(pods, isNamed).Select(static pod => pod.Image);
+            pods.Count == 0 ? [workload.Image] : GetStartedPods(pods, isImageSpecified).Select(static pod => pod.Image);
 
         // The tag of another image need not be a version of Consul.
         if (reportedVersion is not null)
         {
             IEnumerable<string> consulImages = currentImages.Where(static name => ImageReference.Parse(name).IsConsul);
-            return Refusal(workload.Name, consulImages, $"consul:{reportedVersion}");
+            return Check(workload.Name, consulImages, $"consul:{reportedVersion}");
         }
 
-        bool canCompareTags = ImageReference.Parse(image).IsConsul || ImageRules.CanSkip([workload.Image], image);
-        return canCompareTags ? Refusal(workload.Name, currentImages, image) : null;
+        bool canCompareTags = ImageReference.Parse(image).IsConsul || ImageRules.CanSkipCheck([workload.Image], image);
+        return canCompareTags ? Check(workload.Name, currentImages, image) : null;
     }
 
     /// <summary>Returns the refusal; null if the new image is not older, or if its tag contains no version.</summary>
     /// <param name="currentImages">The images that the servers run.</param>
-    public static PlanRefusal? Refusal(string setName, IEnumerable<string> currentImages, string newImage)
+    public static PlanRefusal? Check(string setName, IEnumerable<string> currentImages, string newImage)
     {
         Version? currentVersion = currentImages.Select(ParseVersion).Max();
         Version? requestedVersion = ParseVersion(newImage);
@@ -62,7 +62,7 @@ internal static class DowngradeRule
     )
     {
         IEnumerable<ConsulRevision> revisionsWithImage = revisions.Where(revision => revision.Image == image);
-        if (RevisionHistory.LastHealthy(revisionsWithImage) is not { } target)
+        if (RevisionHistory.FindLastCompleted(revisionsWithImage) is not { } target)
         {
             return refusal;
         }

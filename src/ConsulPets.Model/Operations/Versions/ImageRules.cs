@@ -15,10 +15,10 @@ internal sealed record ImageCheck(string? Version, string Problem = "", bool IsC
     public bool IsForbidden { get; init; }
 
     /// <summary>Why this version refuses the configuration of the servers. Null if it accepts it.</summary>
-    public string? Complaint { get; init; }
+    public string? ValidationError { get; init; }
 
     /// <summary>When this version was built. Null if it does not say so.</summary>
-    public DateTimeOffset? Built { get; init; }
+    public DateTimeOffset? BuildDate { get; init; }
 }
 
 /// <summary>Decides whether servers can get a new image, and which one was probably meant.</summary>
@@ -33,7 +33,7 @@ internal static class ImageRules
     /// <param name="hasStuckServer">
     /// Whether a server cannot start, so that it needs the new image before the others.
     /// </param>
-    public static PlanRefusal? Refusal(
+    public static PlanRefusal? CheckImage(
         ObservedWorkload workload,
         IReadOnlyList<string> currentImages,
         string image,
@@ -41,7 +41,7 @@ internal static class ImageRules
         bool hasStuckServer = false
     )
     {
-        if (check.Complaint is { } configError)
+        if (check.ValidationError is { } configError)
         {
             return new PlanRefusal(
                 ErrorId.ImageNotUsable,
@@ -59,7 +59,7 @@ internal static class ImageRules
         string currentImageNote = currentImages.Count == 0 ? string.Empty : $" The servers run '{currentImages[0]}'.";
         if (!check.IsConclusive)
         {
-            return CanSkip(currentImages, image)
+            return CanSkipCheck(currentImages, image)
                 ? null
                 : new PlanRefusal(
                     ErrorId.ImageNotChecked,
@@ -84,7 +84,7 @@ internal static class ImageRules
             );
         }
 
-        return Meant(image, currentImages) is { } suggestedImage
+        return SuggestImage(image, currentImages) is { } suggestedImage
             ? PlanRefusal.Suggest(
                 workload,
                 ErrorId.ImageNotUsable,
@@ -105,14 +105,14 @@ internal static class ImageRules
     /// only an unreadable file counts.
     /// </param>
     /// <param name="areWritten">Whether the files are in the cluster already.</param>
-    public static PlanRefusal? FilesRefusal(
+    public static PlanRefusal? CheckFiles(
         ObservedWorkload workload,
         ImageCheck check,
         bool isStartKnown,
         bool areWritten = true
     )
     {
-        if (check.Complaint is not { } configError || !RefusesFiles(check, isStartKnown))
+        if (check.ValidationError is not { } configError || !RefusesFiles(check, isStartKnown))
         {
             return null;
         }
@@ -134,13 +134,13 @@ internal static class ImageRules
     /// does not correct their syntax.
     /// </summary>
     public static bool RefusesFiles(ImageCheck check, bool isStartKnown) =>
-        check.Complaint is { } configError
+        check.ValidationError is { } configError
         && (isStartKnown || ParserErrors.Any(error => configError.Contains(error, StringComparison.OrdinalIgnoreCase)));
 
     /// <summary>
     /// Refuses an image that running Pods would accept without getting it, and that the next new Pod would wait for.
     /// </summary>
-    public static PlanRefusal InitImageRefusal(ObservedWorkload workload, string image, string problem) =>
+    public static PlanRefusal CreateInitImageRefusal(ObservedWorkload workload, string image, string problem) =>
         new(
             ErrorId.ImageNotUsable,
             $"An init container of '{workload.FullName}' cannot use the image '{image}': "
@@ -152,13 +152,13 @@ internal static class ImageRules
     /// Returns the result that counts for several nodes. A node without room for the check does not outweigh one that
     /// ran the image.
     /// </summary>
-    public static ImageCheck Worst(IEnumerable<ImageCheck> checks) => checks.MinBy(GetRank)!;
+    public static ImageCheck GetWorstResult(IEnumerable<ImageCheck> checks) => checks.MinBy(GetRank)!;
 
     /// <summary>
     /// Returns whether an update without the check is acceptable: only the tag changes. A wrong one stops the update at
     /// the first server.
     /// </summary>
-    public static bool CanSkip(IEnumerable<string> currentImages, string image) =>
+    public static bool CanSkipCheck(IEnumerable<string> currentImages, string image) =>
         currentImages.Any(currentImage =>
             ImageReference.Parse(currentImage).Repository == ImageReference.Parse(image).Repository
         );
@@ -167,7 +167,7 @@ internal static class ImageRules
     /// Returns the image that was probably meant: the repository of the servers with the specified tag. Null if the
     /// names are not similar.
     /// </summary>
-    public static string? Meant(string image, IReadOnlyList<string> currentImages)
+    public static string? SuggestImage(string image, IReadOnlyList<string> currentImages)
     {
         ImageReference specifiedImage = ImageReference.Parse(image);
         foreach (ImageReference currentImage in currentImages.Select(ImageReference.Parse))
@@ -199,7 +199,7 @@ internal static class ImageRules
     {
         int conclusiveFirst = check.IsConclusive ? 0 : 1;
         int failedStartFirst = check.Version is null ? 0 : 1;
-        int configErrorFirst = check.Complaint is not null ? 0 : 1;
+        int configErrorFirst = check.ValidationError is not null ? 0 : 1;
         return (conclusiveFirst, failedStartFirst, configErrorFirst);
     }
 }

@@ -19,7 +19,7 @@ internal sealed record ObservedLicense(DateTimeOffset Expires, DateTimeOffset? T
     /// <param name="buildDate">
     /// The build date of a new image. Null if the image stays, or if its date is unknown.
     /// </param>
-    public RolloutFinding Finding(ObservedWorkload workload, DateTimeOffset now, DateTimeOffset? buildDate = null)
+    public RolloutFinding Check(ObservedWorkload workload, DateTimeOffset now, DateTimeOffset? buildDate = null)
     {
         string problem;
         if (Terminates is not null && Terminates.Value < now)

@@ -13,12 +13,12 @@ internal static class StoppedData
     /// Returns the newest image that runs in these Pods. Null if none runs. A Pod that crashes can have an image that
     /// is not Consul at all.
     /// </summary>
-    public static string? ImageOf(IEnumerable<ObservedPod> pods) =>
+    public static string? FindNewestImage(IEnumerable<ObservedPod> pods) =>
         pods.Where(static pod => pod.Running).MaxBy(static pod => ImageReference.Parse(pod.Image).Version)?.Image;
 
     /// <summary>Refuses to resume a set whose version of Consul has changed since its servers stopped.</summary>
     /// <param name="lastImage">The image that the servers ran. Null if it is unknown.</param>
-    public static PlanRefusal? ResumeRefusal(ObservedWorkload workload, string? lastImage) =>
+    public static PlanRefusal? CheckResume(ObservedWorkload workload, string? lastImage) =>
         lastImage is null || IsSameVersion(lastImage, workload.Image)
             ? null
             : new PlanRefusal(
@@ -36,7 +36,7 @@ internal static class StoppedData
     /// <param name="recordedImage">The image that the volumes record. Null if they record none.</param>
     /// <param name="data">Null if the data was not read, or shows no version.</param>
     /// <param name="specifiedImage">The image that the user specified. Null for none.</param>
-    public static (string? Image, RolloutFinding Finding) Adoption(
+    public static (string? Image, RolloutFinding Finding) ChooseImageForVolumes(
         string setName,
         string? recordedImage,
         DataVersions? data,
@@ -56,7 +56,7 @@ internal static class StoppedData
         Version lastVersion = hasNewest || data.Last is null ? data.Newest : data.Last;
         string lastImage = WithVersion(baseImage, lastVersion);
         string ambiguityNote =
-            $"The data of '{setName}' has entries of Consul {string.Join(" and ", data.Seen)}, "
+            $"The data of '{setName}' has entries of Consul {string.Join(" and ", data.All)}, "
             + "and does not show which version ran last.";
         if (data.Last is not null || HasVersion(specifiedImage ?? baseImage, data.Newest))
         {
@@ -75,7 +75,7 @@ internal static class StoppedData
             return (null, RolloutFinding.Refuse(new PlanRefusal(ErrorId.LeftoverVolumes, ambiguityNote, SpecifyImage)));
         }
 
-        if (data.Seen.Any(version => HasVersion(specifiedImage, version)))
+        if (data.All.Any(version => HasVersion(specifiedImage, version)))
         {
             string risk = $"{ambiguityNote} If a newer one did, {specifiedImage} can fail to start.";
             return (specifiedImage, new RolloutFinding { Risks = [risk] });
@@ -124,7 +124,7 @@ internal static class StoppedData
         const string Action =
             "Omit -Image. Then change the version with Update-ConsulPetSet. "
             + "To start the other image anyway, use -Force.";
-        if (DowngradeRule.Refusal(setName, [lastImage], nextImage) is not null)
+        if (DowngradeRule.Check(setName, [lastImage], nextImage) is not null)
         {
             return new PlanRefusal(
                 ErrorId.ConsulDowngrade,
@@ -155,5 +155,5 @@ internal static class StoppedData
     private static bool IsSameVersion(string lastImage, string nextImage) =>
         lastImage == nextImage || (ParseBuild(lastImage) is { } build && build == ParseBuild(nextImage));
 
-    private static ConsulBuild? ParseBuild(string image) => VersionChange.BuildOf(image, reported: null);
+    private static ConsulBuild? ParseBuild(string image) => VersionChange.FindBuild(image, reportedVersion: null);
 }

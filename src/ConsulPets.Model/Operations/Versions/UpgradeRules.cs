@@ -5,7 +5,7 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class UpgradeRules
 {
-    public static PlanRefusal? Refusal(VersionChange change)
+    public static PlanRefusal? Check(VersionChange change)
     {
         if (change.Servers.Any(server => server.Pod.Image == change.Image))
         {
@@ -58,7 +58,7 @@ internal static class UpgradeRules
     }
 
     /// <summary>Returns what the user must know about a step that is not refused.</summary>
-    public static IEnumerable<string> Warnings(VersionChange change)
+    public static IEnumerable<string> GetWarnings(VersionChange change)
     {
         if (change is not { IsPending: true, To: { } target })
         {
@@ -87,7 +87,7 @@ internal static class UpgradeRules
     }
 
     /// <summary>Returns what clients notice. These are not warnings, because they apply only to some users.</summary>
-    public static IEnumerable<string> Notes(VersionChange change) =>
+    public static IEnumerable<string> GetNotes(VersionChange change) =>
         from row in ConsulVersions.Effects
         where change.From.Series < row.Series && change.To is not null && change.To.Series >= row.Series
         select $"With Consul {row.Series}, {row.Effect}.";
@@ -95,7 +95,7 @@ internal static class UpgradeRules
     /// <summary>
     /// Returns a note if a secondary datacenter would get a newer version than its primary. Null otherwise.
     /// </summary>
-    public static string? OrderNote(VersionChange change, ObservedWan? wan)
+    public static string? CheckDatacenterOrder(VersionChange change, ObservedWan? wan)
     {
         if (wan?.Primary is not { } primary || primary == wan.Datacenter)
         {
@@ -114,7 +114,7 @@ internal static class UpgradeRules
     }
 
     /// <summary>Returns what the user must know about where the snapshot before the upgrade is saved.</summary>
-    public static string? SnapshotRemark(string? specifiedPath, bool isInPipeline) =>
+    public static string? CheckSnapshotLocation(string? specifiedPath, bool isInPipeline) =>
         specifiedPath is null && isInPipeline
             ? "The snapshot is saved on this CI runner. A hosted runner deletes it after the job, "
                 + "and on a shared runner others can read its secrets. To save the snapshot in a safe place, "
@@ -130,7 +130,7 @@ internal static class UpgradeRules
         + "To save a snapshot, specify a token with acl:write.";
 
     /// <summary>Returns the refusal for the same token if the user asked for a snapshot.</summary>
-    public static PlanRefusal NoSnapshotRefusal(VersionChange change) =>
+    public static PlanRefusal CreateNoSnapshotRefusal(VersionChange change) =>
         new(
             ErrorId.ConsulPermissionDenied,
             "The token is not allowed to save a snapshot before the update, "

@@ -33,7 +33,7 @@ internal sealed record VersionChange(
 
     /// <summary>Returns the change. Null if no server works, so that the present version is unknown.</summary>
     /// <param name="reportedVersion">What the Consul program in the image reports. Null to rely on the tag.</param>
-    public static VersionChange? Of(PetSetObservation set, string image, string? reportedVersion = null)
+    public static VersionChange? Find(PetSetObservation set, string image, string? reportedVersion = null)
     {
         var matcher = new ServerMatcher(set);
         (ObservedPod Pod, ConsulBuild Build)[] servers =
@@ -56,8 +56,8 @@ internal sealed record VersionChange(
             && !ImageReference.Parse(oldestServer.Pod.Image).IsEnterprise;
         string? recordedVersion =
             set.Workload.UpgradeSnapshot is { } snapshot && snapshot.Image == image ? snapshot.Version : null;
-        ConsulBuild? targetBuild = BuildOf(image, reportedVersion)
-            ?? BuildOf(image, recordedVersion)
+        ConsulBuild? targetBuild = FindBuild(image, reportedVersion)
+            ?? FindBuild(image, recordedVersion)
             ?? servers.FirstOrDefault(server => server.Pod.Image == image).Build;
         if (hidesEdition && targetBuild is not null)
         {
@@ -71,10 +71,10 @@ internal sealed record VersionChange(
     }
 
     /// <summary>Returns the version in an image. Null if neither its program nor its tag shows it.</summary>
-    public static ConsulBuild? BuildOf(string image, string? reported)
+    public static ConsulBuild? FindBuild(string image, string? reportedVersion)
     {
         ImageReference reference = ImageReference.Parse(image);
-        ConsulBuild? build = ConsulBuild.Parse(reported);
+        ConsulBuild? build = ConsulBuild.Parse(reportedVersion);
         if (build is null && reference is { IsConsul: true, Version: { } version })
         {
             build = new ConsulBuild(version);
@@ -86,9 +86,9 @@ internal sealed record VersionChange(
     {
         if (pod.Running && matcher.FindMember(pod) is { Status: ConsulMemberStatus.Alive } member)
         {
-            return BuildOf(pod.Image, member.Build);
+            return FindBuild(pod.Image, member.Build);
         }
 
-        return pod.Ready ? BuildOf(pod.Image, reported: null) : null;
+        return pod.Ready ? FindBuild(pod.Image, reportedVersion: null) : null;
     }
 }

@@ -372,7 +372,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     private void Validate(string name, int replicas)
     {
-        PlanRefusal? refusal = PetSetSpecificationRules.CheckName(name) ?? SizeRules.ReplicasRefusal(replicas, Force);
+        PlanRefusal? refusal = PetSetSpecificationRules.CheckName(name) ?? SizeRules.CheckReplicas(replicas, Force);
         if (refusal is not null)
         {
             throw refusal.ToException(refusal.ErrorId == ErrorId.NameInvalid ? name : replicas);

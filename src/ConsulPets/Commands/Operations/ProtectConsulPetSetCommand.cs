@@ -53,15 +53,15 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
             string[] gitOpsWarnings = await CheckControllerAsync(cluster, workload, [GitOpsRules.Template], Force);
             string[] notes =
             [
-                .. await new PlainClientReader(cluster, observation.Set).DescribeAsync(StopToken),
+                .. await new UnsecuredClientReader(cluster, observation.Set).DescribeAsync(StopToken),
                 .. findings.Notes,
                 .. findings.Risks,
-                ProtectionAdvice.IsFinal,
+                ProtectionAdvice.IrreversibleWarning,
             ];
             string verb = Enforce ? "Require" : "Turn on";
             string question = $"{verb} {features} for {Describe(cluster, workload)}?";
-            string plan = TableText.Plan(target, [.. findings.Steps.Select(static step => step.Shown), .. steps]);
-            string[] warnings = [.. ProtectionAdvice.Warnings(request, observation.Stages), .. gitOpsWarnings];
+            string plan = TableText.Plan(target, [.. findings.Steps.Select(static step => step.PlanStep), .. steps]);
+            string[] warnings = [.. ProtectionAdvice.GetWarnings(request, observation.Stages), .. gitOpsWarnings];
             if (!await ConfirmAsync(plan, question, notes, warnings))
             {
                 return;
@@ -76,7 +76,7 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
             string nextStep = Advice
                 .Run("When all clients are ready", $"{stages.ToCommand(workload.Name)} -Enforce")
                 .Format(workload.Scope);
-            IEnumerable<string> clientNotes = await new PlainClientReader(cluster, set).DescribeAsync(StopToken);
+            IEnumerable<string> clientNotes = await new UnsecuredClientReader(cluster, set).DescribeAsync(StopToken);
             string details = Indent([.. clientNotes, nextStep]);
             await WarnAsync(
                 $"{target} does not enforce {ProtectionStages.Describe(stages.PendingFeatures)} yet.{details}"

@@ -44,7 +44,7 @@ public sealed class ResizeConsulPetSetCommand : OperationCmdlet
             .PrepareAsync(workload, request, null, StopToken);
 
         // The command deletes no other volumes, even if the pet set changes after the question.
-        IReadOnlyList<string> claims = ResizeGoal.ClaimsToDelete(rollout.Operation, rollout.Observation);
+        IReadOnlyList<string> claims = ResizeGoal.GetClaimsToDelete(rollout.Operation, rollout.Observation);
         string currentSize = Phrases.Count(rollout.Workload.Replicas, "server");
         string question = $"Resize {Describe(cluster, workload)} from {currentSize} to {Replicas}?";
         if (claims.Count > 0)

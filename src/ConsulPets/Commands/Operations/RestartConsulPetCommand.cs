@@ -24,7 +24,7 @@ public sealed class RestartConsulPetCommand : PetOperationCmdlet
         new()
         {
             Kind = OperationKind.Restart,
-            Pets = servers,
+            NamedServers = servers,
             NoWait = !Wait,
         };
 

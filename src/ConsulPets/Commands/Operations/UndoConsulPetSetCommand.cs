@@ -93,7 +93,7 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
             InPlace = !ReplacePods,
         };
         RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
-        PreparedRollout rollout = await preparer.UndoAsync(workload, request, revision, StopToken);
+        PreparedRollout rollout = await preparer.PrepareUndoAsync(workload, request, revision, StopToken);
         string revisionText = rollout.Template!.Revision is { } number
             ? FormattableString.Invariant($" to revision {number}")
             : string.Empty;

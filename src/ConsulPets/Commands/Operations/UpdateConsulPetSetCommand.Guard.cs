@@ -34,7 +34,7 @@ public sealed partial class UpdateConsulPetSetCommand
             new ConsulReadOptions(EveryServer: true),
             StopToken
         );
-        if (GuardRules.Failure(set, ServerStart.FindUnguardedServers(set)) is { } failure)
+        if (StartGuardRules.DescribeFailure(set, ServerStart.FindUnguardedServers(set)) is { } failure)
         {
             await WarnAsync(failure);
         }

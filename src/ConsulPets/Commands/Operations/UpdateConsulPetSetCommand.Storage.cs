@@ -47,7 +47,7 @@ public sealed partial class UpdateConsulPetSetCommand
         (StorageSettings desiredStorage, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(
             StopToken
         );
-        OperationRequest resetRequest = VolumeReplacement.For(
+        OperationRequest resetRequest = VolumeReplacement.CreateReset(
             new OperationRequest { Kind = OperationKind.Reset },
             StopAfter,
             StoragePlanner.ToReplace(desiredStorage, storage.Volumes)
@@ -63,11 +63,11 @@ public sealed partial class UpdateConsulPetSetCommand
         }
 
         // A new StatefulSet does not know the previous revision, so any server can get a waiting change.
-        RolloutChange pendingChange = plan.Busy is null ? rollout.Change : RolloutChange.None;
-        pendingChange.Refusal(rollout.View)?.Throw(target);
+        RolloutChange pendingChange = plan.BusyRefusal is null ? rollout.Change : RolloutChange.None;
+        pendingChange.CheckIncompleteUpdate(rollout.View)?.Throw(target);
         bool changesTemplate = storage.Template is { } template && !template.Meets(desiredStorage);
         string[] writes = changesTemplate ? ["the volume claim template"] : [];
-        string[] gitOpsWarnings = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.Controller);
+        string[] gitOpsWarnings = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.GitOps);
         if (tool is not null && workload.Controller is null)
         {
             await WarnAsync(
@@ -90,9 +90,9 @@ public sealed partial class UpdateConsulPetSetCommand
         }
         string steps = TableText.Plan(
             target,
-            StorageOutline.Of(workload.Name, desiredStorage, storage, resetPlan, plan.Later)
+            StorageOutline.Of(workload.Name, desiredStorage, storage, resetPlan, plan.LaterServers)
         );
-        string[] risks = [.. pendingChange.Warnings(rollout.View), .. rollout.Findings.Risks, .. gitOpsWarnings];
+        string[] risks = [.. pendingChange.GetWarnings(rollout.View), .. rollout.Findings.Risks, .. gitOpsWarnings];
         if (!await ConfirmAsync(steps, question, [.. pendingChange.Describe(), .. rollout.Findings.Notes], risks))
         {
             return;
@@ -100,7 +100,7 @@ public sealed partial class UpdateConsulPetSetCommand
 
         await this.RecordAsync(cluster, namespaceName, workload.Name, ChangeAsync);
         await new StoredManifest(cluster, workload).RefreshAsync(StopToken);
-        if (plan.Busy is { } conflict)
+        if (plan.BusyRefusal is { } conflict)
         {
             await WarnAsync(
                 $"New volumes of {target} still get the previous size. "
@@ -118,18 +118,24 @@ public sealed partial class UpdateConsulPetSetCommand
 
         async Task ChangeAsync()
         {
-            PreparedRollout confirmedRollout = await rollout.ConfirmAsync(StopToken);
-            if (plan.Busy is null && confirmedRollout.Change.Refusal(confirmedRollout.View) is { } newRefusal)
+            PreparedRollout confirmedRollout = await rollout.RefreshAsync(StopToken);
+            if (
+                plan.BusyRefusal is null
+                && confirmedRollout.Change.CheckIncompleteUpdate(confirmedRollout.View) is { } newRefusal
+            )
             {
                 throw newRefusal.ToException(target);
             }
 
             await updater.RunAsync(StepTimeout, StopToken);
-            await ReplaceVolumesAsync(plan.First);
+            await ReplaceVolumesAsync(plan.FirstReset);
             if (plan.ChecksAgain)
             {
                 (StorageSettings settings, StorageObservation currentStorage, _) = await updater.PlanAsync(StopToken);
-                (OperationRequest remainingResets, PlanRefusal? refusal) = plan.Remaining(settings, currentStorage);
+                (OperationRequest remainingResets, PlanRefusal? refusal) = plan.PlanRemainingReset(
+                    settings,
+                    currentStorage
+                );
                 await ReplaceVolumesAsync(remainingResets);
                 refusal?.Throw(target);
             }
@@ -137,7 +143,7 @@ public sealed partial class UpdateConsulPetSetCommand
 
         async Task ReplaceVolumesAsync(OperationRequest request)
         {
-            if (request.Pets!.Count > 0)
+            if (request.NamedServers!.Count > 0)
             {
                 // The StatefulSet can have been replaced.
                 ObservedWorkload currentWorkload = await cluster.Observer.GetWorkloadAsync(

@@ -147,7 +147,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             InPlace = !ReplacePods,
         };
         RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
-        PreparedRollout rollout = await preparer.UpdateAsync(workload, request, change, StopToken);
+        PreparedRollout rollout = await preparer.PrepareUpdateAsync(workload, request, change, StopToken);
         string verb = "Update";
         if (OperationContinuation.Continues(rollout.Operation, rollout.Observation))
         {
@@ -232,12 +232,12 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             new ConsulReadOptions(ToleratesRefusal: true),
             StopToken
         );
-        if (await probe.AccessAsync(set, StopToken) == ProbeAccess.Denied)
+        if (await probe.CheckAccessAsync(set, StopToken) == ProbeAccess.Denied)
         {
             await WarnAsync(BudgetChecks.MissingToken);
         }
 
-        string? patch = workload.Tool is null ? null : await probe.PatchAsync(StopToken);
+        string? patch = workload.Tool is null ? null : await probe.CreatePatchAsync(StopToken);
         if (patch is null)
         {
             return false;

@@ -73,7 +73,7 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
     private async Task<string[]> DescribePendingChangeAsync(ClusterConnection cluster, PetSetObservation set)
     {
         RolloutChange? pendingChange = await cluster.TryAsync("cannot read the revisions", () =>
-            new RevisionReader(cluster, set.Workload).ChangeAsync(set, null, StopToken)
+            new RevisionReader(cluster, set.Workload).ReadChangeAsync(set, null, StopToken)
         );
         return pendingChange is { Summary.Length: > 0 }
             ? [$"A server that restarts can get a change that is not rolled out yet: {pendingChange.Summary}."]

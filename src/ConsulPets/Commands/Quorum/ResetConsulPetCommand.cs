@@ -20,7 +20,7 @@ public sealed class ResetConsulPetCommand : PetOperationCmdlet
     private protected override (string Active, string Verb) Terms => ("Resetting", "Reset");
 
     private protected override OperationRequest Request(IReadOnlyList<string> servers) =>
-        new() { Kind = OperationKind.Reset, Pets = servers };
+        new() { Kind = OperationKind.Reset, NamedServers = servers };
 
     private protected override string Result(string servers, bool hasWaited) => $"Reset {servers}.";
 }

@@ -3,7 +3,7 @@ namespace ConsulPets.Operations;
 /// <summary>
 /// Decides what each difference between a server and its next template requires. An unknown setting needs a restart.
 /// </summary>
-internal static class CheapestWay
+internal static class UpdateMethods
 {
     // The settings that Consul reloads, with the first version for which that is known (hashicorp/consul,
     // agent/agent.go, reloadConfigInternal). Consul also reloads the TLS settings, but open connections would hide a
@@ -20,7 +20,7 @@ internal static class CheapestWay
 
     // Consul changes the rate limits that are in use once a second (hashicorp/consul, agent/consul/multilimiter).
     private const string DelayedSettings = "limits.request_limits";
-    public static readonly TimeSpan Later = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ReloadDelay = TimeSpan.FromSeconds(2);
 
     // After a reload, a server would report their new values although it keeps the old ones. The safety of a stop
     // depends on these values.
@@ -63,7 +63,7 @@ internal static class CheapestWay
     ];
 
     /// <param name="version">The version that the server runs. Null if it is unknown.</param>
-    public static ServerNeed For(SetupDifference difference, Version? version) =>
+    public static UpdateRequirement GetRequirement(SetupDifference difference, Version? version) =>
         difference.Key switch
         {
             var key when key == SetupKey.Image => new(UpdateMethod.Restart, "the image changes", IsImage: true),
@@ -78,7 +78,7 @@ internal static class CheapestWay
                 : new(UpdateMethod.Resources, "Kubernetes can resize a running Pod"),
             { Group: SetupKey.OtherField } key when key.Name.EndsWith(".configMap.name", StringComparison.Ordinal) =>
                 new(UpdateMethod.NewPod, "its Pod cannot switch to another ConfigMap"),
-            var key when IsOwn(key) => new(UpdateMethod.Nothing, "only an annotation changes"),
+            var key when IsInternalAnnotation(key) => new(UpdateMethod.Nothing, "only an annotation changes"),
             var key => new(UpdateMethod.NewPod, $"the {key} changes"),
         };
 
@@ -86,12 +86,12 @@ internal static class CheapestWay
     /// Returns what a server needs if it avoids the update methods that a dry run, or a step of this run, has shown to
     /// be unavailable.
     /// </summary>
-    public static ServerUpdate Available(OperationView view, ObservedPod pod, ServerUpdate update)
+    public static ServerUpdate ApplyFallbacks(OperationView view, ObservedPod pod, ServerUpdate update)
     {
-        bool reloadsOrRestarts = update.Has(UpdateMethod.Reload) || update.Has(UpdateMethod.Restart);
+        bool reloadsOrRestarts = update.Requires(UpdateMethod.Reload) || update.Requires(UpdateMethod.Restart);
         foreach (StepOutcome outcome in view.Observation.Outcomes)
         {
-            if (FailedSteps.FallbackFor(view, outcome) is not { } fallback)
+            if (FailedSteps.FindFallback(view, outcome) is not { } fallback)
             {
                 continue;
             }
@@ -99,7 +99,7 @@ internal static class CheapestWay
             bool appliesToPod = fallback.Server is null ? reloadsOrRestarts : outcome.Step.Uid == pod.Uid;
             if (appliesToPod)
             {
-                update = update.With(fallback.Way, fallback.Reason);
+                update = update.WithRequirement(fallback.Method, fallback.Reason);
             }
         }
 
@@ -110,16 +110,19 @@ internal static class CheapestWay
         }
         if (limitsMemory && view.Operation.NeedsLowerSoftLimit && !view.IsOnlyServer)
         {
-            update = update.With(UpdateMethod.Restart, "Go gets its lower soft memory limit only at a start");
+            update = update.WithRequirement(
+                UpdateMethod.Restart,
+                "Go gets its lower soft memory limit only at a start"
+            );
         }
 
-        string? restartObstacle = update.Way == UpdateMethod.Restart ? update.RestartObstacle : null;
+        string? restartObstacle = update.Method == UpdateMethod.Restart ? update.RestartObstacle : null;
         string? obstacle = update.PodObstacle ?? restartObstacle;
-        return obstacle is null ? update : update.With(UpdateMethod.NewPod, obstacle);
+        return obstacle is null ? update : update.WithRequirement(UpdateMethod.NewPod, obstacle);
     }
 
     /// <summary>Returns whether a value is an annotation that no other program reads.</summary>
-    public static bool IsOwn(SetupKey key) =>
+    public static bool IsInternalAnnotation(SetupKey key) =>
         key == SetupKey.Checksum
         || (
             key.Group == SetupKey.Checksum.Group
@@ -128,7 +131,10 @@ internal static class CheapestWay
         );
 
     /// <summary>Returns a note for each kind of setting that changes, but does not take effect.</summary>
-    public static IEnumerable<string> Limits(ObservedWorkload workload, IReadOnlyList<SetupDifference> differences) =>
+    public static IEnumerable<string> DescribeIneffectiveSettings(
+        ObservedWorkload workload,
+        IReadOnlyList<SetupDifference> differences
+    ) =>
         from row in BootstrapOnlySettings
         let key = differences
             .Select(static difference => difference.Key)
@@ -156,7 +162,7 @@ internal static class CheapestWay
         return update.LimitsMemory || (wasLowered && OperationContinuation.Continues(view.Operation, view.Observation));
     }
 
-    private static ServerNeed GetSettingRequirement(SetupKey key, Version? version)
+    private static UpdateRequirement GetSettingRequirement(SetupKey key, Version? version)
     {
         if (Contains(ShutdownSettings, key))
         {
@@ -171,11 +177,11 @@ internal static class CheapestWay
         bool canReload = ReloadableSettings.Any(row => Contains(row.Paths, key) && IsAtLeast(row.Since));
         if (!canReload)
         {
-            return new ServerNeed(UpdateMethod.Restart, $"'{key.Name}' needs a restart");
+            return new UpdateRequirement(UpdateMethod.Restart, $"'{key.Name}' needs a restart");
         }
 
-        TimeSpan delay = Contains(DelayedSettings, key) ? Later : TimeSpan.Zero;
-        return new ServerNeed(UpdateMethod.Reload, $"Consul can reload '{key.Name}'") { Delay = delay };
+        TimeSpan delay = Contains(DelayedSettings, key) ? ReloadDelay : TimeSpan.Zero;
+        return new UpdateRequirement(UpdateMethod.Reload, $"Consul can reload '{key.Name}'") { Delay = delay };
 
         bool IsAtLeast(Version? minimum) => minimum is null || (version is not null && version >= minimum);
     }

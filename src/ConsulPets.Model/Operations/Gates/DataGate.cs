@@ -6,7 +6,7 @@ namespace ConsulPets.Operations;
 /// comparison finds the rest. The dropped writes are still in the server's log. So a server that differs leaves the
 /// cluster and restarts, because the leader does not contact such a server before its start is complete.
 /// </summary>
-internal static class SameData
+internal static class DataGate
 {
     private const string Runbook = DataComparison.Runbook;
     private const string StillInLogAdvice =
@@ -33,7 +33,7 @@ internal static class SameData
     {
         if (
             view.Observation.Data is not { } data
-            || !view.Guards(OperationGate.Data)
+            || !view.IsGateEnabled(OperationGate.Data)
             || !OperationContinuation.Continues(view.Operation, view.Observation)
         )
         {
@@ -53,7 +53,7 @@ internal static class SameData
         ObservedPod[] suspects =
         [
             .. view
-                .Pets.Where(pod => IsSuspect(view, data, kind, pod, nextPod))
+                .Pods.Where(pod => IsSuspect(view, data, kind, pod, nextPod))
                 .OrderBy(pod => GetRejoinRank(view, data, pod)),
         ];
 
@@ -78,14 +78,14 @@ internal static class SameData
     /// Says if the servers were not compared, and refuses to save a snapshot of a leader that lacks data, because that
     /// makes the gap permanent.
     /// </summary>
-    public static RolloutFinding Finding(OperationView view, bool savesSnapshot)
+    public static RolloutFinding GetFinding(OperationView view, bool savesSnapshot)
     {
         if (view.Observation.Data is not { } data)
         {
             return RolloutFinding.None;
         }
 
-        if (savesSnapshot && view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod)) is { } leader)
+        if (savesSnapshot && view.Pods.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod)) is { } leader)
         {
             string setName = view.Workload.Name;
             Advice advice = data.CompleteServers.FirstOrDefault() is { } completeServer
@@ -111,7 +111,7 @@ internal static class SameData
     }
 
     /// <summary>Returns the warning for a run that ends although a server lacks data. Null if none does.</summary>
-    public static string? Warning(OperationObservation observation) =>
+    public static string? FindWarning(OperationObservation observation) =>
         observation.Data is { IncompleteServers: [var server, ..] } data
             ? $"{data.Describe(server)}. Its answers can be wrong. See {Runbook}."
             : null;
@@ -164,7 +164,7 @@ internal static class SameData
             );
         }
 
-        if (view.DataClaim(pod) is null)
+        if (view.FindDataClaim(pod) is null)
         {
             return new PlanRefusal(
                 ErrorId.ServerDataDiffers,
@@ -206,7 +206,7 @@ internal static class SameData
             return null;
         }
 
-        string message = $"{view.Pets[0].Name} lacks config entries that it had before this operation.";
+        string message = $"{view.Pods[0].Name} lacks config entries that it had before this operation.";
         return new PlanRefusal(ErrorId.ServerDataDiffers, message, StillInLogAdvice);
     }
 
@@ -220,7 +220,7 @@ internal static class SameData
         ObservedPod? nextPod
     )
     {
-        ServerTurn turn = view.TurnOf(pod);
+        ServerTurn turn = view.GetTurn(pod);
         bool isUnverifiable =
             data.SkipReason is not null && !data.ComparedServers.Contains(pod.Name) && !data.Differs(pod.Name);
         if (isUnverifiable)
@@ -263,7 +263,7 @@ internal static class SameData
     private static Blocker? CheckLastCopy(OperationView view, DataComparison data, ObservedPod nextPod)
     {
         bool losesData = view.Operation.Kind == OperationKind.Reset || !nextPod.KeepsData;
-        ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod));
+        ObservedPod? leader = view.Pods.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod));
         if (!losesData || view.Operation.Waivers.DifferentData || leader is null)
         {
             return null;

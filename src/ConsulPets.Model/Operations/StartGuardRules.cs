@@ -1,27 +1,27 @@
 namespace ConsulPets.Operations;
 
 /// <summary>Decides when a set gets the start guard, and what a plan says about the guard.</summary>
-internal static class GuardRules
+internal static class StartGuardRules
 {
     /// <summary>
     /// Returns whether an update writes a new template, and replaces all Pods with it anyway. An update that repairs an
     /// unready set gets no second change.
     /// </summary>
-    public static bool IsFreeToAdd(OperationView view)
+    public static bool CanAddWithoutExtraRestart(OperationView view)
     {
         OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
         return view.Workload is { HasGuard: false, Tool: null, Controller: null }
             && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
             && !OperationContinuation.Continues(fullRollout, view.Observation)
-            && view.Pets.All(static pod => pod.Ready)
-            && OperationPreview.Of(fullRollout, view.Observation).NewPods.Count == view.Workload.Replicas;
+            && view.Pods.All(static pod => pod.Ready)
+            && OperationPreview.CreatePlan(fullRollout, view.Observation).NewPods.Count == view.Workload.Replicas;
     }
 
     /// <summary>
     /// Returns whether an update without -StartGuard leaves the guard out. A set that has both the guard and scripts
     /// has them on request.
     /// </summary>
-    public static bool YieldsToScripts(ObservedWorkload workload, bool hasScripts, bool addsScripts) =>
+    public static bool ShouldOmitForScripts(ObservedWorkload workload, bool hasScripts, bool addsScripts) =>
         workload switch
         {
             { HasGuard: false } => hasScripts || addsScripts,
@@ -32,7 +32,7 @@ internal static class GuardRules
     /// <summary>
     /// Returns the warning for those of the unguarded servers that have the guard. Null if there are none.
     /// </summary>
-    public static string? Failure(PetSetObservation set, IEnumerable<string> unguardedServers)
+    public static string? DescribeFailure(PetSetObservation set, IEnumerable<string> unguardedServers)
     {
         string[] failedServers =
         [
@@ -47,12 +47,12 @@ internal static class GuardRules
     /// Returns whether an operation can delete a copy of the data. The other copies can have gaps from before their
     /// guard.
     /// </summary>
-    public static bool EndsCopy(OperationRequest operation, ObservedWorkload workload) =>
+    public static bool CanDeleteDataCopy(OperationRequest operation, ObservedWorkload workload) =>
         operation.Kind == OperationKind.Reset
         || operation.RequestsFewerThan(workload.Replicas)
         || workload.ClaimTemplates.Count == 0;
 
-    public static IEnumerable<string> Notes(OperationView view, RolloutChange change)
+    public static IEnumerable<string> GetNotes(OperationView view, RolloutChange change)
     {
         if (DescribeGuard(view) is { } guardNote)
         {
@@ -62,7 +62,9 @@ internal static class GuardRules
         bool keepsGuard = view.Workload.HasGuard && view.NewPodsHaveGuard;
         if (
             !keepsGuard
-            && change.Next.Values.Any(static setting => ServerStart.RunsScripts($"{setting.Key.Name}={setting.Value}"))
+            && change.NextTemplate.Values.Any(static setting =>
+                ServerStart.RunsScripts($"{setting.Key.Name}={setting.Value}")
+            )
         )
         {
             yield return ServerStart.ScriptsNotice;
@@ -72,7 +74,7 @@ internal static class GuardRules
         if (
             changesLimit
             && RunningUpdate.IsEnough(view)
-            && view.Pets.Any(static pod => pod is { HasGuard: true, MemoryLimit: null or { Soft: null } })
+            && view.Pods.Any(static pod => pod is { HasGuard: true, MemoryLimit: null or { Soft: null } })
         )
         {
             yield return "The new memory limit applies at once. Go's soft limit follows at the next start, "
@@ -95,7 +97,7 @@ internal static class GuardRules
 
         if (view.NewPodsHaveGuard)
         {
-            return Failure(view.Set, data.ComparedServers.Except(data.GuardedServers))
+            return DescribeFailure(view.Set, data.ComparedServers.Except(data.GuardedServers))
                 ?? "The start guard keeps Consul from dropping writes while it starts.";
         }
 

@@ -12,7 +12,11 @@ namespace ConsulPets.Engine.Operations;
 /// exist, and its gossip key fits. It asks again only if the template or the Pods have changed.
 /// </summary>
 /// <param name="template">The Pod template that the operation writes. Null if it does not change.</param>
-internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest operation, JsonElement? template)
+internal sealed class StartPrerequisiteReader(
+    ClusterConnection cluster,
+    OperationRequest operation,
+    JsonElement? template
+)
 {
     /// <summary>The name of the ConfigMap that the operation creates together with the template.</summary>
     public string? CreatedConfigMap { get; init; }
@@ -38,9 +42,9 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
         if (checkedFingerprint is null || (isSettled && checkedFingerprint != fingerprint))
         {
             refusal = OperationGates.CreatesPods(operation, set.Workload.Replicas)
-                ? await PodRefusalAsync(set, workloadJson, cancellationToken)
+                ? await CheckNewPodAsync(set, workloadJson, cancellationToken)
                 : null;
-            gossipKeys = OperationGates.EmptiesServers(operation, set)
+            gossipKeys = OperationGates.StartsEmptyServers(operation, set)
                 ? await new GossipKeyReader(cluster).ReadAsync(set, cancellationToken)
                 : null;
             checkedFingerprint = fingerprint;
@@ -56,7 +60,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     /// <summary>
     /// Returns why Kubernetes would reject a new Pod, or would not start it. Null if the Pod can start.
     /// </summary>
-    public async Task<PlanRefusal?> PodRefusalAsync(
+    public async Task<PlanRefusal?> CheckNewPodAsync(
         PetSetObservation set,
         JsonElement workloadJson,
         CancellationToken cancellationToken
@@ -64,7 +68,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     {
         PlanRefusal?[] refusals = await Task.WhenAll(
             CheckAdmissionAsync(set, workloadJson, cancellationToken),
-            new ReferenceChecker(cluster, CreatedConfigMap).RefusalAsync(
+            new ReferenceChecker(cluster, CreatedConfigMap).FindRefusalAsync(
                 set.Workload,
                 GetDesiredTemplate(workloadJson),
                 cancellationToken
@@ -86,7 +90,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
         {
             await cluster.Api.DryRunCreateAsync(
                 KubernetesResource.Pods,
-                Pod(workload, workloadJson, GetDesiredTemplate(workloadJson)),
+                CreateDryRunPod(workload, workloadJson, GetDesiredTemplate(workloadJson)),
                 cancellationToken
             );
         }
@@ -95,10 +99,10 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
             IReadOnlyList<QuotaUse> quota =
                 rejection.Quota.Count == 0
                     ? []
-                    : await QuotaAsync(cluster, workload, rejection.Quota, cancellationToken);
+                    : await ReadQuotaUseAsync(cluster, workload, rejection.Quota, cancellationToken);
             int replicas = operation.Kind == OperationKind.Resize ? workload.Replicas + 1 : workload.Replicas;
             int serverCount = Math.Max(set.Pods.Count, replicas);
-            return PodRejection.Refusal(workload, rejection.Reason, quota, serverCount);
+            return PodRejection.Check(workload, rejection.Reason, quota, serverCount);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid)
@@ -136,7 +140,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
             return null;
         }
 
-        return ResizeRefusals.OfNodes(
+        return ResizeRefusals.CheckNodes(
             set,
             operation.Replicas.Value,
             placement,
@@ -151,7 +155,11 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     /// Returns the Pod for a dry run, as the controller would create it (kubernetes, pkg/controller/statefulset,
     /// newStatefulSetPod). Admission checks neither its name nor its volumes.
     /// </summary>
-    public static JsonObject Pod(ObservedWorkload workload, JsonElement workloadJson, JsonElement podTemplate)
+    public static JsonObject CreateDryRunPod(
+        ObservedWorkload workload,
+        JsonElement workloadJson,
+        JsonElement podTemplate
+    )
     {
         JsonObject metadata = podTemplate.Find("metadata")?.Copy("labels", "annotations") ?? [];
         metadata["name"] = $"{workload.Name}-dry-run";
@@ -185,7 +193,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     }
 
     /// <summary>Returns the exceeded values of a quota, with what the Pods of the set use.</summary>
-    public static async Task<IReadOnlyList<QuotaUse>> QuotaAsync(
+    public static async Task<IReadOnlyList<QuotaUse>> ReadQuotaUseAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
         IReadOnlyList<QuotaExcess> excesses,

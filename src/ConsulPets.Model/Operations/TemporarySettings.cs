@@ -5,7 +5,7 @@ namespace ConsulPets.Operations;
 /// <see cref="OriginalSettings"/>. The client Service has its own record, the <see cref="TemporarySelector"/>, because
 /// its selector must also be restored if the operation's annotation is gone.
 /// </summary>
-internal static class Borrowing
+internal static class TemporarySettings
 {
     private const string RestoreReason = "as before";
 
@@ -13,9 +13,9 @@ internal static class Borrowing
     /// Restores a temporary setting that the operation no longer needs after the planned decision. Returns null if
     /// there is none.
     /// </summary>
-    public static OperationDecision? ReturnBefore(OperationDecision decision, OperationView view)
+    public static OperationDecision? RestoreBefore(OperationDecision decision, OperationView view)
     {
-        if (decision.Kind == OperationDecisionKind.Refused || !view.Guards(OperationGate.Borrowed))
+        if (decision.Kind == OperationDecisionKind.Refused || !view.IsGateEnabled(OperationGate.Borrowed))
         {
             return null;
         }
@@ -24,7 +24,7 @@ internal static class Borrowing
         ServerTurn? restart = FindRestartInPlace(decision, view);
         bool clientsNeedServer = IsWaitingForSet(decision) && IsAnotherServerDown(view);
         string? excludedPodUid = clientsNeedServer ? null : restart?.Pod;
-        return ServiceExit.ReturnBefore(decision, view, excludedPodUid)
+        return ServiceMembership.RestoreBefore(decision, view, excludedPodUid)
             ?? RestoreAutopilot(decision, view, isRestarting: restart is not null);
     }
 
@@ -32,13 +32,13 @@ internal static class Borrowing
     /// Restores the update strategy when all servers are updated. It protects them until then, also in an operation
     /// that replaces this one.
     /// </summary>
-    public static OperationDecision? ReturnStrategy(OperationView view)
+    public static OperationDecision? RestoreStrategy(OperationView view)
     {
         const string Reason = "all servers are updated";
         OperationState state = view.State;
         if (state.OriginalSettings.OnDelete && !state.WrittenShape.OnDelete)
         {
-            return view.Write(
+            return view.PlanWrite(
                 OperationStepKind.SetOnDelete,
                 "restore the update strategy of",
                 state.WithOnDelete(),
@@ -56,7 +56,7 @@ internal static class Borrowing
         )
         {
             string action = partition == 0 ? "complete the rollout of" : "restore the partition of";
-            return view.Write(
+            return view.PlanWrite(
                 OperationStepKind.SetPartition,
                 action,
                 state.WithPartition(partition),
@@ -72,16 +72,16 @@ internal static class Borrowing
 
         // Kubernetes completes a rollout only when all Pods are ready, and one that has stopped no server does not wait
         // for that.
-        string command = OperationContinuation.Continuation(view.Workload, state).ToCommandText(view.Workload);
-        if (state.StopsNoServer && view.Pets.Any(pod => IsUnreadyForLong(view, pod)))
+        string command = OperationContinuation.SuggestCommand(view.Workload, state).ToCommandText(view.Workload);
+        if (state.StopsNoServer && view.Pods.Any(pod => IsUnreadyForLong(view, pod)))
         {
-            return OperationDecision.Leave(
+            return OperationDecision.DoneWithWorkLeft(
                 $"All servers of '{view.Workload.Name}' are updated. "
                     + $"To restore its partition when they are ready, run: {command}"
             );
         }
 
-        return OperationDecision.Hold(OperationGate.Controller, "the controller has not completed the rollout yet");
+        return OperationDecision.Wait(OperationGate.Controller, "the controller has not completed the rollout yet");
     }
 
     public static OperationStep? PauseCleanup(OperationView view) =>
@@ -108,7 +108,7 @@ internal static class Borrowing
     /// Clears the record when Consul reports that CleanupDeadServers is on again. Otherwise, the operation would also
     /// turn the setting on after the user has turned it off.
     /// </summary>
-    public static OperationDecision? RecordReturnedCleanup(OperationView view)
+    public static OperationDecision? RecordRestoredCleanup(OperationView view)
     {
         if (
             view.Observation
@@ -122,7 +122,7 @@ internal static class Borrowing
         {
             OriginalSettings = view.State.OriginalSettings with { CleanupDeadServers = false },
         };
-        return view.Write(OperationStepKind.AnnotateOperation, "record that CleanupDeadServers is on in", state);
+        return view.PlanWrite(OperationStepKind.AnnotateOperation, "record that CleanupDeadServers is on in", state);
     }
 
     /// <summary>
@@ -138,14 +138,14 @@ internal static class Borrowing
         }
 
         bool hasWorkLeft =
-            view.Operation.TemplateHash != view.State.WrittenShape.TemplateHash || view.Pets.Any(view.IsPending);
-        if (!hasWorkLeft || view.Pets.All(pod => pod.Image == image))
+            view.Operation.TemplateHash != view.State.WrittenShape.TemplateHash || view.Pods.Any(view.IsPending);
+        if (!hasWorkLeft || view.Pods.All(pod => pod.Image == image))
         {
             return null;
         }
 
         bool isEnterprise =
-            VersionChange.Of(view.Set, image) is { From.IsEnterprise: true } or { To.IsEnterprise: true };
+            VersionChange.Find(view.Set, image) is { From.IsEnterprise: true } or { To.IsEnterprise: true };
         if (!isEnterprise)
         {
             return null;
@@ -160,7 +160,7 @@ internal static class Borrowing
 
     /// <summary>Returns the step that turns CleanupDeadServers on while a server still accepts that write.</summary>
     public static OperationStep? ResumeCleanupBeforeLockout(OperationView view) =>
-        AllowedWriters.ChangeLocksOut(view) && !AllowedWriters.IsLockedOutOfAll(view) ? ResumeCleanup(view) : null;
+        AllowedWriters.IsLockedOutByChange(view) && !AllowedWriters.IsLockedOutOfAll(view) ? ResumeCleanup(view) : null;
 
     private static OperationDecision? RestoreAutopilot(
         OperationDecision decision,
@@ -177,7 +177,7 @@ internal static class Borrowing
         bool mustRestore = mustRestoreCleanup || mustRestoreMigration;
         if (mustRestore && view.Observation.Autopilot is null)
         {
-            return OperationDecision.Hold(OperationGate.Borrowed, "Autopilot did not report its settings");
+            return OperationDecision.Wait(OperationGate.Borrowed, "Autopilot did not report its settings");
         }
 
         if (!mustRestore && AllowedWriters.IsLockedOutOfAll(view))
@@ -188,20 +188,20 @@ internal static class Borrowing
         // While a turn waits for the set, Autopilot can have to remove a dead server.
         bool isWaiting = IsWaitingForSet(decision);
         bool needsCleanupOff =
-            (isRestarting && !isWaiting) || view.Pets.Any(pod => pod.WasSignaledRecently(view.Set.ObservedAt));
+            (isRestarting && !isWaiting) || view.Pods.Any(pod => pod.WasSignaledRecently(view.Set.ObservedAt));
         bool shouldResumeCleanup = mustRestoreCleanup || !needsCleanupOff;
         if (shouldResumeCleanup && ResumeCleanup(view) is { } step)
         {
-            return OperationDecision.Do(step);
+            return OperationDecision.Execute(step);
         }
 
         if (mustRestoreMigration && view.Observation.Autopilot is { DisableUpgradeMigration: true })
         {
-            return OperationDecision.Do(CreateMigrationStep(view, isOn: true, RestoreReason));
+            return OperationDecision.Execute(CreateMigrationStep(view, isOn: true, RestoreReason));
         }
 
         bool canClearRecord = ContinuesAfter(decision, view) && isWaiting && !needsCleanupOff;
-        return canClearRecord ? RecordReturnedCleanup(view) : null;
+        return canClearRecord ? RecordRestoredCleanup(view) : null;
     }
 
     private static ServerTurn? FindRestartInPlace(OperationDecision decision, OperationView view)
@@ -230,10 +230,10 @@ internal static class Borrowing
         && OperationContinuation.Continues(view.Operation, view.Observation);
 
     private static bool IsWaitingForSet(OperationDecision decision) =>
-        decision is { Kind: OperationDecisionKind.Hold, Gate: not OperationGate.Service };
+        decision is { Kind: OperationDecisionKind.Wait, Gate: not OperationGate.Service };
 
     private static bool IsUnreadyForLong(OperationView view, ObservedPod pod) =>
-        !pod.Ready && view.Set.ObservedAt - (pod.ReadyChanged ?? pod.Created) >= TurnGates.UnhealthyForLong;
+        !pod.Ready && view.Set.ObservedAt - (pod.ReadyChanged ?? pod.Created) >= TurnGates.RecoveryTimeout;
 
     private static OperationStep CreateMigrationStep(OperationView view, bool isOn, string reason)
     {
@@ -246,6 +246,6 @@ internal static class Borrowing
     }
 
     private static bool IsAnotherServerDown(OperationView view) =>
-        view.Pets.Count != view.Workload.Replicas
-        || view.Pets.Any(pod => !pod.Ready && !pod.IsOutsideService && !pod.WasSignaledRecently(view.Set.ObservedAt));
+        view.Pods.Count != view.Workload.Replicas
+        || view.Pods.Any(pod => !pod.Ready && !pod.IsOutsideService && !pod.WasSignaledRecently(view.Set.ObservedAt));
 }

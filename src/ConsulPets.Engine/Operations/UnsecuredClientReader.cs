@@ -3,7 +3,7 @@ using System.Net;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Finds the clients that can lose access when a set requires its security features.</summary>
-internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObservation set)
+internal sealed class UnsecuredClientReader(ClusterConnection cluster, PetSetObservation set)
 {
     private const int MaxNames = 50;
 
@@ -51,7 +51,7 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
 
     /// <summary>Returns the addresses that are or just were connected to the plain HTTP port of a Pod.</summary>
     /// <param name="table">The content of /proc/net/tcp and /proc/net/tcp6.</param>
-    internal static IEnumerable<string> Callers(string table, string? podIP)
+    internal static IEnumerable<string> ParseClientAddresses(string table, string? podIP)
     {
         // The table has ports and states in hexadecimal. 0x2134 is 8500.
         const string HttpPort = "2134";
@@ -87,7 +87,7 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
         string output = await cluster
             .CreatePodCommand(set.Workload, pod)
             .ReadAsync(["/bin/sh", "-c", "cat /proc/net/tcp*"], cancellationToken);
-        return Callers(output, pod.PodIP);
+        return ParseClientAddresses(output, pod.PodIP);
     }
 
     private async Task<IEnumerable<string>> ReadAllClientAddressesAsync(CancellationToken cancellationToken)

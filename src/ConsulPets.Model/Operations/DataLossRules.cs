@@ -6,10 +6,10 @@ namespace ConsulPets.Operations;
 /// Keeps an operation from deleting the last copy of the data. It checks each step that deletes Pods, so it also
 /// notices a claim that is marked for deletion after the prompt. -Force does not skip it.
 /// </summary>
-internal static class LastCopy
+internal static class DataLossRules
 {
     /// <summary>Returns the refusal that replaces a planned decision. Null if the data is safe.</summary>
-    public static OperationDecision? Before(OperationDecision decision, OperationView view)
+    public static OperationDecision? Check(OperationDecision decision, OperationView view)
     {
         if (decision.Step is not { } step)
         {
@@ -20,7 +20,7 @@ internal static class LastCopy
         {
             OperationKind.Resume => CheckResume(view),
             OperationKind.Suspend => CheckSuspend(view, step),
-            _ => Deleted(view, step)
+            _ => GetDeletedPods(view, step)
                 .Select(pod => CheckPodReplacement(view, pod))
                 .OfType<PlanRefusal>()
                 .FirstOrDefault(),
@@ -29,7 +29,7 @@ internal static class LastCopy
     }
 
     /// <summary>Returns what the user must know about a loss that is not refused.</summary>
-    public static RolloutFinding Finding(OperationView view)
+    public static RolloutFinding GetFinding(OperationView view)
     {
         if (view.Operation.Kind == OperationKind.Resume && WouldResumeWithoutData(view))
         {
@@ -43,7 +43,7 @@ internal static class LastCopy
             };
         }
 
-        bool isOnlyServerWithoutVolume = view.IsOnlyServer && view.Pets is [{ KeepsData: false }];
+        bool isOnlyServerWithoutVolume = view.IsOnlyServer && view.Pods is [{ KeepsData: false }];
         if (!isOnlyServerWithoutVolume || view.Operation.Kind == OperationKind.Resize)
         {
             return RolloutFinding.None;
@@ -69,11 +69,11 @@ internal static class LastCopy
         && !set.Claims.Any(claim => claim.Ordinal is { } ordinal && HasData(set, ordinal));
 
     /// <summary>Refuses a start that deletes the last copy of the data, if the Pod template shows that.</summary>
-    public static OperationDecision? RefuseWipingStart(OperationDecision decision, OperationView view)
+    public static OperationDecision? CheckWipingStart(OperationDecision decision, OperationView view)
     {
         if (
-            EmptyReturn.EmptiedBy(view) is not { } container
-            || view.Operation.Waivers.Harm
+            WipedVolumeGate.FindWipingContainer(view) is not { } container
+            || view.Operation.Waivers.HarmfulChanges
             || decision.Step is not { } step
         )
         {
@@ -82,10 +82,10 @@ internal static class LastCopy
 
         // An init container runs only in a new Pod.
         bool restarts =
-            Deleted(view, step).Any()
-            || (step.Kind == OperationStepKind.RestartInPlace && container == view.Pets[0].Container);
+            GetDeletedPods(view, step).Any()
+            || (step.Kind == OperationStepKind.RestartInPlace && container == view.Pods[0].Container);
         bool resumes = view.Operation.Kind == OperationKind.Resume && view.Workload.Replicas == 0;
-        bool restartsOnlyServer = restarts && view.IsOnlyServer && view.Pets.Any(static pod => pod.Running);
+        bool restartsOnlyServer = restarts && view.IsOnlyServer && view.Pods.Any(static pod => pod.Running);
         if (!resumes && !restartsOnlyServer)
         {
             return null;
@@ -94,13 +94,13 @@ internal static class LastCopy
         string snapshotAdvice = resumes ? string.Empty : "Save a snapshot with Save-ConsulSnapshot. ";
         return OperationDecision.Refuse(
             ErrorId.DataWouldBeLost,
-            $"The next start would delete all data of '{view.Workload.Name}'. {EmptyReturn.Describe(container)}",
+            $"The next start would delete all data of '{view.Workload.Name}'. {WipedVolumeGate.Describe(container)}",
             snapshotAdvice + "Remove that command from the Pod template. If you intend the loss, add -Force."
         );
     }
 
     private static bool WouldResumeWithoutData(OperationView view) =>
-        ResizeGoal.Of(view) is { } goal && view.Workload.Replicas < goal.Target && HasLostVolumes(view.Set);
+        ResizeGoal.Find(view) is { } goal && view.Workload.Replicas < goal.TargetSize && HasLostVolumes(view.Set);
 
     private static PlanRefusal? CheckResume(OperationView view) =>
         WouldResumeWithoutData(view) && !view.Operation.Waivers.Limits
@@ -131,9 +131,9 @@ internal static class LastCopy
         // Servers that leave stop one at a time, so only the first one has the last writes. Otherwise, a majority must
         // return with its data.
         bool canResume = step.State!.LeavesOnTerminate
-            ? ephemeralData.Pods.All(pod => view.Place(pod) > 0)
+            ? ephemeralData.Pods.All(pod => view.GetIndex(pod) > 0)
             : ephemeralData.Pods.Count == 0 || MajorityKeepsData(view, ephemeralData);
-        if (ResizeRefusals.OfVolumes(view, 0) is { } refusal)
+        if (ResizeRefusals.CheckVolumeRetention(view, 0) is { } refusal)
         {
             return refusal;
         }
@@ -161,12 +161,12 @@ internal static class LastCopy
     /// Returns the Pods that a step deletes. Named servers always get new Pods, so their restart is refused before it
     /// is recorded.
     /// </summary>
-    public static IEnumerable<ObservedPod> Deleted(OperationView view, OperationStep step) =>
+    public static IEnumerable<ObservedPod> GetDeletedPods(OperationView view, OperationStep step) =>
         step.Kind switch
         {
             OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.SetOnDelete =>
-                view.Pets.Where(pod => pod.Name == step.Target),
-            OperationStepKind.AnnotateOperation when step.State is { NamedServers: not null } state => view.Pets.Where(
+                view.Pods.Where(pod => pod.Name == step.Target),
+            OperationStepKind.AnnotateOperation when step.State is { NamedServers: not null } state => view.Pods.Where(
                 pod => state.InitialPods.Contains(pod.Uid)
             ),
             _ => [],
@@ -175,7 +175,7 @@ internal static class LastCopy
     // The quorum gate does not ask about the only server, or about one that cannot start.
     private static PlanRefusal? CheckPodReplacement(OperationView view, ObservedPod pod)
     {
-        if (view.Consul is { HasLeader: true } && view.HealthyVotersWithout(pod) > 0)
+        if (view.Consul is { HasLeader: true } && view.CountHealthyVotersWithout(pod) > 0)
         {
             return null;
         }
@@ -195,7 +195,7 @@ internal static class LastCopy
     private static bool MajorityKeepsData(OperationView view, PodBoundData ephemeralData)
     {
         int durableCopies = view
-            .Pets.Except(ephemeralData.Pods)
+            .Pods.Except(ephemeralData.Pods)
             .Count(pod => pod.FindOrdinal(view.Workload) is { } ordinal && HasData(view.Set, ordinal));
         return durableCopies >= RaftQuorum.Majority(view.Workload.Replicas);
     }

@@ -4,13 +4,13 @@ namespace ConsulPets.Operations;
 /// Decides whether a server is back after a restart in place. Kubernetes and Autopilot can miss such a short stop, so
 /// the server itself must report it.
 /// </summary>
-internal static class InPlaceReturn
+internal static class InPlaceRestartGate
 {
     /// <summary>The minimum time between two observations in which a server follows the leader.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(800);
 
     /// <summary>The time after which Autopilot has noticed a server that is not back.</summary>
-    public static readonly TimeSpan SurelyNoticed = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan FailureDetectionTime = TimeSpan.FromSeconds(10);
 
     // Autopilot checks the servers every 2 s. A new leader needs two checks.
     private static readonly TimeSpan FirstReportDelay = TimeSpan.FromSeconds(3);
@@ -19,7 +19,10 @@ internal static class InPlaceReturn
     /// Returns the servers that know the leader and all voters in both observations, and that have all log entries of
     /// the first one.
     /// </summary>
-    public static IReadOnlyCollection<string> Following(PetSetObservation? earlierSet, PetSetObservation currentSet)
+    public static IReadOnlyCollection<string> FindCaughtUpServers(
+        PetSetObservation? earlierSet,
+        PetSetObservation currentSet
+    )
     {
         if (earlierSet is null || currentSet.Consul is not { LeaderAddress: { } leader, Peers: { } peers })
         {
@@ -58,7 +61,7 @@ internal static class InPlaceReturn
     }
 
     /// <summary>Returns a server whose new container runs after a restart in place, but does not respond yet.</summary>
-    public static ObservedPod? Loading(OperationObservation observation) =>
+    public static ObservedPod? FindStartingPod(OperationObservation observation) =>
         observation.Set.Pods.FirstOrDefault(pod =>
             pod.WasSignaledRecently(observation.Set.ObservedAt)
             && pod.LastInPlaceRestart!.Container != pod.ContainerId
@@ -66,13 +69,13 @@ internal static class InPlaceReturn
         );
 
     /// <summary>Returns whether a server can be back from its restart in place at any moment.</summary>
-    public static bool IsExpected(OperationObservation observation)
+    public static bool IsServerAboutToReturn(OperationObservation observation)
     {
         DateTimeOffset currentTime = observation.Set.ObservedAt;
         foreach (ObservedPod pod in observation.Set.Pods)
         {
             bool hasJustRestarted =
-                pod.LastInPlaceRestart is { } restart && restart.IsWithin(SurelyNoticed, currentTime);
+                pod.LastInPlaceRestart is { } restart && restart.IsWithin(FailureDetectionTime, currentTime);
             bool isInService = pod.Ready && !pod.IsOutsideService;
             bool isStarting = pod.WasSignaledRecently(currentTime) && pod.Running && !isInService;
             if (hasJustRestarted || isStarting)
@@ -92,7 +95,7 @@ internal static class InPlaceReturn
     {
         bool hasNewContainer = pod.LastInPlaceRestart!.Container != pod.ContainerId;
         bool answersReads = view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Answered };
-        if (!hasNewContainer || !answersReads || !view.Observation.Following.Contains(pod.Name))
+        if (!hasNewContainer || !answersReads || !view.Observation.CaughtUpServers.Contains(pod.Name))
         {
             return false;
         }
@@ -118,20 +121,20 @@ internal static class InPlaceReturn
     /// Returns a server that is back, but whose readiness probe has not run yet. Null until another restarted Pod is
     /// ready, which serves the clients and proves that the probe works with the new image.
     /// </summary>
-    public static ObservedPod? AheadOfProbe(OperationView view)
+    public static ObservedPod? FindPodAwaitingProbe(OperationView view)
     {
-        bool probeWorks = view.Pets.Any(pod =>
-            pod.Ready && view.TurnOf(pod) is { HasChange: true, Method: UpdateMethod.Restart }
+        bool probeWorks = view.Pods.Any(pod =>
+            pod.Ready && view.GetTurn(pod) is { HasChange: true, Method: UpdateMethod.Restart }
         );
         if (!probeWorks)
         {
             return null;
         }
 
-        return view.Pets.FirstOrDefault(pod =>
+        return view.Pods.FirstOrDefault(pod =>
             pod is { Ready: false, Running: true }
             && pod.WasSignaledRecently(view.Set.ObservedAt)
-            && view.Observation.Following.Contains(pod.Name)
+            && view.Observation.CaughtUpServers.Contains(pod.Name)
         );
     }
 
@@ -141,13 +144,13 @@ internal static class InPlaceReturn
     /// </summary>
     public static bool IsStable(OperationView view, string id)
     {
-        if (!view.Pets.Any(pod => pod.WasSignaledRecently(view.Set.ObservedAt)))
+        if (!view.Pods.Any(pod => pod.WasSignaledRecently(view.Set.ObservedAt)))
         {
             return false;
         }
 
-        ObservedPod? server = view.Pets.FirstOrDefault(pod => view.IdOf(pod) == id);
-        if (server is null || !view.Observation.Following.Contains(server.Name))
+        ObservedPod? server = view.Pods.FirstOrDefault(pod => view.FindNodeId(pod) == id);
+        if (server is null || !view.Observation.CaughtUpServers.Contains(server.Name))
         {
             return false;
         }
@@ -188,6 +191,7 @@ internal static class InPlaceReturn
             return true;
         }
 
-        return restart.IsWithin(SurelyNoticed, view.Set.ObservedAt) && !view.Observation.Following.Contains(pod.Name);
+        return restart.IsWithin(FailureDetectionTime, view.Set.ObservedAt)
+            && !view.Observation.CaughtUpServers.Contains(pod.Name);
     }
 }

@@ -4,14 +4,14 @@ namespace ConsulPets.Operations;
 /// Stops a rollout at the first server that has kept its volume, but not its data. The leader fills such a server
 /// again, so it looks healthy, although the set would lose everything if all servers restarted.
 /// </summary>
-internal static class EmptyReturn
+internal static class WipedVolumeGate
 {
     private const string FindCauseAdvice =
         "Find out what empties the data folder at the start: the command, an init container, "
         + "the image, or the storage.";
 
     /// <summary>Returns what identifies the data of each server, for an operation that starts.</summary>
-    public static IReadOnlyList<DataBaseline>? Record(OperationView view)
+    public static IReadOnlyList<DataBaseline>? GetBaseline(OperationView view)
     {
         if (view.Operation.Kind is not (OperationKind.Restart or OperationKind.Update or OperationKind.Undo))
         {
@@ -20,18 +20,18 @@ internal static class EmptyReturn
 
         return
         [
-            .. from pod in view.Pets
+            .. from pod in view.Pods
             where pod is { Running: true, HasTemporaryFolder: false } && view.IsHealthyInRole(pod)
             join claim in view.Set.Claims on pod.DataClaim equals claim.Name
-            let nodeId = view.Workload.ChoosesNodeId ? null : view.IdOf(pod)
-            let lastIndex = view.IsOnlyServer ? view.Matcher.FindHealth(view.IdOf(pod))?.LastIndex : null
+            let nodeId = view.Workload.ChoosesNodeId ? null : view.FindNodeId(pod)
+            let lastIndex = view.IsOnlyServer ? view.Matcher.FindHealth(view.FindNodeId(pod))?.LastIndex : null
             select new DataBaseline(pod.Name, claim.Uid, nodeId, lastIndex),
         ];
     }
 
     public static Blocker? Check(OperationView view)
     {
-        string[] wipedServers = EmptiedServers(view);
+        string[] wipedServers = FindWipedServers(view);
         if (wipedServers.Length == 0 || IsLossAccepted(view))
         {
             return null;
@@ -57,10 +57,10 @@ internal static class EmptyReturn
     }
 
     /// <summary>Returns the servers that have lost their data in the set's current operation.</summary>
-    public static string[] EmptiedServers(OperationView view)
+    public static string[] FindWipedServers(OperationView view)
     {
         IReadOnlyList<DataBaseline> baselines = view.Observation.State?.DataBaselines ?? [];
-        return [.. view.Pets.Where(IsWiped).Select(pod => pod.Name)];
+        return [.. view.Pods.Where(IsWiped).Select(pod => pod.Name)];
 
         bool IsWiped(ObservedPod pod) =>
             baselines.Any(baseline => baseline.Server == pod.Name && HasLostData(view, pod, baseline));
@@ -71,17 +71,17 @@ internal static class EmptyReturn
     /// The run's first view. Earlier losses do not count, because -Force is also how a user continues after the fix.
     /// </param>
     /// <param name="lastView">The run's last view.</param>
-    public static string? Warning(OperationView firstView, OperationView lastView)
+    public static string? FindWarning(OperationView firstView, OperationView lastView)
     {
         bool isContinued = OperationContinuation.Continues(firstView.Operation, firstView.Observation);
 
         // The first view can still show the previous node ID of a server that an earlier run has emptied.
-        IEnumerable<ObservedPod> restartedPods = firstView.Pets.Where(pod =>
-            isContinued && firstView.TurnOf(pod).HasChange
+        IEnumerable<ObservedPod> restartedPods = firstView.Pods.Where(pod =>
+            isContinued && firstView.GetTurn(pod).HasChange
         );
         string[] earlierServers = [.. restartedPods.Select(pod => pod.Name)];
-        string[] wipedServers = [.. EmptiedServers(lastView).Except(earlierServers).Order(StringComparer.Ordinal)];
-        if (wipedServers.Length == 0 || !lastView.Operation.Waivers.Harm)
+        string[] wipedServers = [.. FindWipedServers(lastView).Except(earlierServers).Order(StringComparer.Ordinal)];
+        if (wipedServers.Length == 0 || !lastView.Operation.Waivers.HarmfulChanges)
         {
             return null;
         }
@@ -92,11 +92,11 @@ internal static class EmptyReturn
     }
 
     /// <summary>Names the loss in the prompt, because -Force can have another reason.</summary>
-    public static RolloutFinding Finding(OperationView view)
+    public static RolloutFinding GetFinding(OperationView view)
     {
         bool startsAllServers = view.IsOnlyServer || view.Operation.Kind == OperationKind.Resume;
-        string? container = EmptiedBy(view);
-        if (!view.Operation.Waivers.Harm || !startsAllServers || container is null)
+        string? container = FindWipingContainer(view);
+        if (!view.Operation.Waivers.HarmfulChanges || !startsAllServers || container is null)
         {
             return RolloutFinding.None;
         }
@@ -107,8 +107,8 @@ internal static class EmptyReturn
     public static string Describe(string container) =>
         $"The command of the container '{container}' empties the data folder each time it starts.";
 
-    public static string? EmptiedBy(OperationView view) =>
-        view.Operation.TemplateHash is null ? view.Workload.EmptiedBy : view.Operation.EmptiedBy;
+    public static string? FindWipingContainer(OperationView view) =>
+        view.Operation.TemplateHash is null ? view.Workload.EmptiedBy : view.Operation.WipingContainer;
 
     // With -Force, the run that has lost the only copy still fails.
     private static bool IsLossAccepted(OperationView view)
@@ -119,21 +119,21 @@ internal static class EmptyReturn
                     or OperationStepKind.SetPartition
                     or OperationStepKind.RestartInPlace
         );
-        bool wasCausedByThisRun = hasStoppedServer || view.State.Run == view.Operation.Run;
+        bool wasCausedByThisRun = hasStoppedServer || view.State.Run == view.Operation.RunId;
         bool hasLostOnlyCopy = view.IsOnlyServer && wasCausedByThisRun;
-        return view.Operation.Waivers.Harm && !hasLostOnlyCopy;
+        return view.Operation.Waivers.HarmfulChanges && !hasLostOnlyCopy;
     }
 
     private static bool HasLostData(OperationView view, ObservedPod pod, DataBaseline baseline)
     {
         bool hasSameVolume = view.Set.Claims.Any(claim => claim.Uid == baseline.Claim && claim.Name == pod.DataClaim);
-        if (!hasSameVolume || !pod.Running || !view.TurnOf(pod).HasChange)
+        if (!hasSameVolume || !pod.Running || !view.GetTurn(pod).HasChange)
         {
             return false;
         }
 
         // The ID is empty while the agent does not respond.
-        string? nodeId = pod.AgentNodeId ?? view.IdOf(pod);
+        string? nodeId = pod.AgentNodeId ?? view.FindNodeId(pod);
         if (string.IsNullOrEmpty(nodeId))
         {
             return false;
@@ -148,13 +148,13 @@ internal static class EmptyReturn
 
     private static bool HasRunWipingCommand(OperationView view, ObservedPod pod)
     {
-        if (EmptiedBy(view) is not { } container)
+        if (FindWipingContainer(view) is not { } container)
         {
             return false;
         }
 
         // A restart in place starts only Consul's container again.
         UpdateMethod requiredMethod = container == pod.Container ? UpdateMethod.Restart : UpdateMethod.NewPod;
-        return view.TurnOf(pod).Method >= requiredMethod && TurnProgress.HasRestarted(view, pod);
+        return view.GetTurn(pod).Method >= requiredMethod && TurnProgress.HasRestarted(view, pod);
     }
 }

@@ -10,7 +10,7 @@ internal sealed record ObservedServices(IReadOnlyList<string> Leavable, IReadOnl
 /// Meanwhile, the Service selects only by what a Pod gets from its template or from Kubernetes. So a Pod that is lost
 /// after an interruption returns into the Service.
 /// </summary>
-internal static class ServiceExit
+internal static class ServiceMembership
 {
     // By default, kube-proxy applies changes at most once a second.
     private static readonly TimeSpan PropagationDelay = TimeSpan.FromSeconds(1.2);
@@ -18,16 +18,16 @@ internal static class ServiceExit
     /// <summary>
     /// Returns the step that takes a server out of its Services. Null if it is outside, or has to stay.
     /// </summary>
-    public static OperationStep? Leave(OperationView view, ObservedPod pod)
+    public static OperationStep? RemoveServer(OperationView view, ObservedPod pod)
     {
-        if (!view.Guards(OperationGate.Service) || view.Observation.Services is not { Leavable.Count: > 0 })
+        if (!view.IsGateEnabled(OperationGate.Service) || view.Observation.Services is not { Leavable.Count: > 0 })
         {
             return null;
         }
 
         // The Pod alone proves nothing: an earlier run can have been killed after it changed the Pod, and before it
         // changed the Service.
-        bool hasLeft = pod.IsOutsideService && view.Written(OperationStepKind.LeaveService, pod) is not null;
+        bool hasLeft = pod.IsOutsideService && view.FindStepTime(OperationStepKind.LeaveService, pod) is not null;
         if (hasLeft || FindFailure(view, OperationStepKind.LeaveService) is not null)
         {
             return null;
@@ -35,7 +35,7 @@ internal static class ServiceExit
 
         ObservedPod[] servingPods =
         [
-            .. view.Pets.Where(other =>
+            .. view.Pods.Where(other =>
                 other.Name != pod.Name && other is { Ready: true, HasServingLabel: true or null }
             ),
         ];
@@ -54,19 +54,19 @@ internal static class ServiceExit
     }
 
     /// <summary>Waits until the nodes have stopped sending new connections to a server.</summary>
-    public static OperationDecision? Wait(OperationView view, ObservedPod pod)
+    public static OperationDecision? WaitForPropagation(OperationView view, ObservedPod pod)
     {
-        DateTimeOffset? leaveTime = view.Written(OperationStepKind.LeaveService, pod);
+        DateTimeOffset? leaveTime = view.FindStepTime(OperationStepKind.LeaveService, pod);
         if (leaveTime is null || view.Set.ObservedAt - leaveTime.Value >= PropagationDelay)
         {
             return null;
         }
 
-        return OperationDecision.Hold(OperationGate.Service, $"{pod.Name} is leaving its Service");
+        return OperationDecision.Wait(OperationGate.Service, $"{pod.Name} is leaving its Service");
     }
 
     /// <summary>Returns the step that puts any server back. Null if none is outside.</summary>
-    public static OperationDecision? Return(OperationView view)
+    public static OperationDecision? AddServerBack(OperationView view)
     {
         ObservedPod? outsidePod = view.Set.Pods.FirstOrDefault(pod =>
             pod is { IsOutsideService: true, Deleting: false } && CanReturn(view.Observation, pod)
@@ -80,13 +80,13 @@ internal static class ServiceExit
         {
             Uid = outsidePod.Uid,
         };
-        return OperationDecision.Do(step);
+        return OperationDecision.Execute(step);
     }
 
     /// <summary>
     /// Returns the step that gives the client Service its normal selector. Null if the Service has it.
     /// </summary>
-    public static OperationDecision? Restore(OperationView view)
+    public static OperationDecision? RestoreSelector(OperationView view)
     {
         if (view.Observation.Selector is not { } selector)
         {
@@ -97,11 +97,11 @@ internal static class ServiceExit
         {
             Reason = "an interrupted command has changed it",
         };
-        return OperationDecision.Do(step);
+        return OperationDecision.Execute(step);
     }
 
     /// <summary>Returns what the plan of a restart in place says about the Services.</summary>
-    public static IEnumerable<string> Notes(PetSetObservation set, ObservedServices services)
+    public static IEnumerable<string> GetNotes(PetSetObservation set, ObservedServices services)
     {
         if (services.Leavable.Count > 0)
         {
@@ -131,13 +131,13 @@ internal static class ServiceExit
     /// keep running.
     /// </summary>
     /// <param name="excludedPodUid">The UID of the Pod that may stay outside.</param>
-    public static OperationDecision? ReturnBefore(
+    public static OperationDecision? RestoreBefore(
         OperationDecision decision,
         OperationView view,
         string? excludedPodUid
     )
     {
-        if (Return(view) is { } addition)
+        if (AddServerBack(view) is { } addition)
         {
             return addition.Step!.Uid == excludedPodUid ? null : addition;
         }
@@ -145,7 +145,7 @@ internal static class ServiceExit
         StepOutcome? failure = FindFailure(view, OperationStepKind.RestoreSelector);
         if (failure is null || view.Observation.Selector is not { } selector)
         {
-            return Restore(view);
+            return RestoreSelector(view);
         }
 
         string problem =
@@ -154,7 +154,7 @@ internal static class ServiceExit
             "With an account that can change the Service",
             selector.Fix.ToCommand(view.Workload)
         );
-        ObservedPod? selectedPod = view.Pets.FirstOrDefault(pod => pod.Name == selector.OnlyServer && pod.Ready);
+        ObservedPod? selectedPod = view.Pods.FirstOrDefault(pod => pod.Name == selector.OnlyServer && pod.Ready);
         if (decision.Step is not null && selectedPod is not null && StopsServer(view, decision.Step, selectedPod))
         {
             return OperationDecision.Refuse(
@@ -165,11 +165,11 @@ internal static class ServiceExit
         }
 
         bool wasOnlyStep = decision.Kind == OperationDecisionKind.Done && view.Observation.State is null;
-        return wasOnlyStep ? OperationDecision.Leave($"{problem} {advice}") : null;
+        return wasOnlyStep ? OperationDecision.DoneWithWorkLeft($"{problem} {advice}") : null;
     }
 
     /// <summary>Returns a warning for each server that an operation could not put back.</summary>
-    public static IEnumerable<string> Warnings(OperationObservation observation) =>
+    public static IEnumerable<string> GetWarnings(OperationObservation observation) =>
         from pod in observation.Set.Pods
         where pod is { IsOutsideService: true, Deleting: false } && !CanReturn(observation, pod)
         let restartCommand = new Suggestion.Restart([pod.Name]).ToCommandText(observation.Set.Workload)
@@ -189,7 +189,7 @@ internal static class ServiceExit
         {
             OperationStepKind.SetReplicas => view.Operation.Kind == OperationKind.Resize
                 && step.Number is { } replicas
-                && replicas <= view.Place(pod),
+                && replicas <= view.GetIndex(pod),
             OperationStepKind.DeleteClaim => step.Target == pod.DataClaim,
             OperationStepKind.UpdateRunning or OperationStepKind.TransferLeadership or OperationStepKind.JoinGossip =>
                 false,

@@ -6,11 +6,11 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>
 /// The input of <see cref="RolloutChecks"/>: an operation, the set before it, and the change for its servers.
 /// </summary>
-/// <param name="First">The planner's first decision.</param>
+/// <param name="FirstDecision">The planner's first decision.</param>
 /// <param name="Template">Null if the operation keeps the template.</param>
-internal sealed record RolloutSubject(
+internal sealed record RolloutContext(
     OperationView View,
-    OperationDecision First,
+    OperationDecision FirstDecision,
     PreparedTemplate? Template,
     RolloutChange Change
 )
@@ -23,10 +23,10 @@ internal sealed record RolloutSubject(
     /// <summary>
     /// A ConfigMap that a controller has changed, if this operation is not the rollout of that change.
     /// </summary>
-    public string? WaitingConfigMap { get; private init; }
+    public string? PendingConfigMap { get; private init; }
 
     /// <summary>Whether the operation rolls out what another tool has written.</summary>
-    public bool IsWritten { get; private init; }
+    public bool IsExternalChange { get; private init; }
 
     /// <summary>Null if no server gets a lower memory limit.</summary>
     public LowerMemoryLimit? Memory { get; private init; }
@@ -37,15 +37,15 @@ internal sealed record RolloutSubject(
     /// </summary>
     public bool ChangesServers =>
         DecisionAfterSelectorRestore.Kind != OperationDecisionKind.Done
-        && View.Operation is not { Kind: OperationKind.Reset, Pets.Count: 0 };
+        && View.Operation is not { Kind: OperationKind.Reset, NamedServers.Count: 0 };
 
     // Restoring the selector of the Service changes no server.
     private OperationDecision DecisionAfterSelectorRestore =>
         View.Observation.Selector is null
-            ? First
+            ? FirstDecision
             : OperationPlanner.Decide(View.Operation, View.Observation with { Selector = null });
 
-    public static async Task<RolloutSubject> ReadAsync(
+    public static async Task<RolloutContext> ReadAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
         OperationRequest request,
@@ -71,13 +71,13 @@ internal sealed record RolloutSubject(
             MutatedTemplate = template?.Mutation?.TemplateHash,
             Image = template?.Image,
             HasGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
-            EmptiedBy = template is null
+            WipingContainer = template is null
                 ? null
                 : DataWipeDetector.FindWipingContainer(template.Template.GetProperty("spec")),
             OutdatedSettings = isExternalChange ? [.. outdatedPods.Select(static pod => pod.Uid)] : [],
         };
         inPlace.OutdatedSettings = operation.OutdatedSettings;
-        var observer = OperationObserver.For(cluster, operation, template, inPlace, comparer);
+        var observer = OperationObserver.Create(cluster, operation, template, inPlace, comparer);
         (OperationObservation observation, OperationDecision firstDecision) = await cluster.Observer.RepeatAsync(
             async () =>
             {
@@ -94,7 +94,7 @@ internal sealed record RolloutSubject(
         Task<ObservedServices>? servicesTask = operation.InPlace
             ? new ClientServices(cluster, workload).ReadAsync(observation.Set, cancellationToken)
             : null;
-        RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(
+        RolloutChange change = await new RevisionReader(cluster, workload).ReadChangeAsync(
             observation.Set,
             template,
             cancellationToken
@@ -121,16 +121,24 @@ internal sealed record RolloutSubject(
             {
                 HasAmpleMemory = memory is { IsAmple: true },
                 NeedsLowerSoftLimit = memory is not null && memory.NeedsRestart(observation.Set),
-                RaisesMemory = MemoryReader.IsRaised(change),
+                RaisesMemory = MemoryReader.IsLimitRaised(change),
                 LimitsConnections = ServingGate.LimitsConnections(change),
             },
             observation
         );
-        return new RolloutSubject(view, firstDecision, template, change with { Named = template?.Named ?? [] })
+        return new RolloutContext(
+            view,
+            firstDecision,
+            template,
+            change with
+            {
+                SpecifiedKeys = template?.SpecifiedKeys ?? [],
+            }
+        )
         {
-            WaitingConfigMap = isExternalChange ? null : changedMap,
+            PendingConfigMap = isExternalChange ? null : changedMap,
             History = observer.History,
-            IsWritten = isExternalChange,
+            IsExternalChange = isExternalChange,
             Memory = memory,
         };
     }
@@ -168,14 +176,14 @@ internal sealed record RolloutSubject(
         var loadedSettings = new Dictionary<string, ServerSetup>();
         foreach (JsonElement pod in pods)
         {
-            ServerSetup? settings = files.Loaded(pod);
-            if (settings is not null && SetupDifference.FindBetween(settings, files.Present).Any())
+            ServerSetup? settings = files.FindLoadedSettings(pod);
+            if (settings is not null && SetupDifference.FindBetween(settings, files.TemplateSettings).Any())
             {
                 loadedSettings.Add(pod.Name(), settings);
             }
         }
 
-        return servers.All(loadedSettings.ContainsKey) ? change.With(loadedSettings, files.Present) : change;
+        return servers.All(loadedSettings.ContainsKey) ? change.With(loadedSettings, files.TemplateSettings) : change;
     }
 
     // Without the permission to read ConfigMaps, a restart still works.

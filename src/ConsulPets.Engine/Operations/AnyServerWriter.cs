@@ -3,7 +3,7 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>
 /// Sends writes that concern the whole cluster. During a rollout, only some servers may accept our address.
 /// </summary>
-internal sealed class AnyServer(ClusterConnection cluster, PetSetObservation set)
+internal sealed class AnyServerWriter(ClusterConnection cluster, PetSetObservation set)
 {
     public async Task<bool> WriteAsync(Func<ConsulClient, Task<bool>> write)
     {
