@@ -53,7 +53,7 @@ internal sealed class LogReplay(
     /// </summary>
     /// <param name="snapshot">Receives the folder of the snapshot as a tar archive.</param>
     /// <exception cref="ConsulPetsException">SnapshotUnwritable, and others.</exception>
-    public async Task RunAsync(SurvivorRoom memoryBudget, Stream snapshot, CancellationToken cancellationToken)
+    public async Task RunAsync(SurvivorMemoryBudget memoryBudget, Stream snapshot, CancellationToken cancellationToken)
     {
         ObservedPod survivorPod = set.Pods.First(pod => pod.Name == survivor.Pod);
         List<ObservedPod> fallbackPods =
@@ -118,7 +118,7 @@ internal sealed class LogReplay(
                     + "Without that copy, the repair would lose intentions and proxies. "
                     + string.Join(' ', failures),
                 "Fix the reported problem, then retry. The namespace must allow one more Pod, "
-                    + $"with {Phrases.Memory(SurvivorRoom.ForAgents)} more memory than a server. "
+                    + $"with {Phrases.Memory(SurvivorMemoryBudget.AgentBytes)} more memory than a server. "
                     + $"The data is saved in '{archive.Path}'.",
                 survivor.Pod
             );
@@ -180,20 +180,25 @@ internal sealed class LogReplay(
         return
         [
             archive.Bytes.ToString(CultureInfo.InvariantCulture),
-            RaftFolder.EndOf(survivor),
-            RaftFolder.PeersOf(survivor.Member!),
+            RaftFolder.FormatLogEnd(survivor),
+            RaftFolder.BuildPeersJson(survivor.Member!),
             isIPv6 ? "::1" : "127.0.0.1",
             $"connect{{enabled=true{string.Concat(ranges)}}}",
         ];
     }
 
-    private JsonObject BuildHelperPod(JsonElement pod, JsonElement server, SurvivorRoom memoryBudget, string? license)
+    private JsonObject BuildHelperPod(
+        JsonElement pod,
+        JsonElement server,
+        SurvivorMemoryBudget memoryBudget,
+        string? license
+    )
     {
         JsonObject resources = HelperResources.CreateForBackup(server);
         if (memoryBudget.Limit is { } limit)
         {
             resources["limits"]!["memory"] = FormattableString.Invariant(
-                $"{(limit.Bytes + SurvivorRoom.ForAgents) >> 20}Mi"
+                $"{(limit.Bytes + SurvivorMemoryBudget.AgentBytes) >> 20}Mi"
             );
         }
 

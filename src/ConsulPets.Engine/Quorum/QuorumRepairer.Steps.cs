@@ -38,7 +38,7 @@ internal sealed partial class QuorumRepairer
                 );
             case QuorumRepairStep.StartRepair:
                 await Data.SaveAsync(observation.Set, observedServer!, cancellationToken);
-                return observation.Repaired == server
+                return observation.RecoveryServer == server
                     ? StepResult.Written
                     : await AnnotateAsync(step, server, cancellationToken);
             case QuorumRepairStep.WritePeersFile
@@ -64,7 +64,7 @@ internal sealed partial class QuorumRepairer
                 break;
             case QuorumRepairStep.RemovePeersFile:
                 await GetRaftFolder(observation.Set, server).RemovePeersFileAsync(cancellationToken);
-                Data.Forget();
+                Data.MarkUnprepared();
                 podWithPeersFile = null;
                 break;
             case QuorumRepairStep.MovePeersFile:
@@ -189,7 +189,7 @@ internal sealed partial class QuorumRepairer
                     + "Its data might still be there when it starts.",
                 "To find the reason, run: "
                     + $"{workload.Scope.FormatCommand($"kubectl logs {server} --previous --tail=50")}. "
-                    + $"{QuorumRepairPlanner.IfLost}",
+                    + $"{QuorumRepairPlanner.LostDataAdvice}",
                 server
             );
         }

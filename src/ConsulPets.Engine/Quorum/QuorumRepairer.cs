@@ -67,8 +67,8 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             {
                 observation = await ObserveAsync(cancellationToken);
                 firstDecision = QuorumRepairPlanner.Decide(observation);
-                refusal = QuorumRepairPlanner.StartRefusal(observation, firstDecision);
-                if (refusal is not null && !QuorumRepairPlanner.CanPass(refusal, observation.Set))
+                refusal = QuorumRepairPlanner.CheckCanStart(observation, firstDecision);
+                if (refusal is not null && !QuorumRepairPlanner.IsTransient(refusal, observation.Set))
                 {
                     throw refusal.ToException(workload.FullName);
                 }
@@ -166,7 +166,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         QuorumRepairObservation observation = await ObserveAsync(cancellationToken);
         podWithPeersFile = observation.HasPeersFile switch
         {
-            true => observation.Set.Pods.First(pod => pod.Name == observation.Repaired),
+            true => observation.Set.Pods.First(pod => pod.Name == observation.RecoveryServer),
             false => null,
             null => podWithPeersFile,
         };
@@ -219,7 +219,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         }
 
         return StepResult.FromDecision(
-            QuorumRepairPlanner.AfterRepair(set, comparer.GetResult(set), serverRelyingOnGuard),
+            QuorumRepairPlanner.VerifyRepair(set, comparer.GetResult(set), serverRelyingOnGuard),
             workload
         );
     }
@@ -253,10 +253,10 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         return new QuorumRepairObservation
         {
             Set = set with { LostServers = LostServers },
-            Repaired = serverUnderRepair,
+            RecoveryServer = serverUnderRepair,
             HasPeersFile = hasPeersFile,
             IsSaved = Data.IsSaved,
-            Cured = fixedServers,
+            UnblockedServers = fixedServers,
             GossipKeys = gossipKeys,
             Bootstrap = set.Consul is { HasLeader: true }
                 ? new([], null)

@@ -14,11 +14,11 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     /// <summary>
     /// Returns the term and the index of the end of a log, with which the name of its snapshot starts.
     /// </summary>
-    public static string EndOf(ObservedServer server) =>
+    public static string FormatLogEnd(ObservedServer server) =>
         FormattableString.Invariant($"{server.Log!.Value.Term}-{server.Log.Value.Index}");
 
     /// <summary>Returns the content of a <c>peers.json</c> in which a server is the only voter.</summary>
-    public static string PeersOf(ObservedMember server) =>
+    public static string BuildPeersJson(ObservedMember server) =>
         new JsonArray(
             new JsonObject
             {
@@ -39,7 +39,7 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     {
         // An incomplete file would prevent the server from starting.
         const string Script = "cd \"$0/raft\" && printf %s \"$1\" > peers.new && mv peers.new peers.json";
-        return RunForTextAsync(Script, cancellationToken, PeersOf(server));
+        return RunForTextAsync(Script, cancellationToken, BuildPeersJson(server));
     }
 
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     {
         const string Script =
             """if [ -d "$0/consulpets-repair/$1-repair" ] || [ -d "$0/raft/snapshots/$1-repair" ]; then echo yes; fi""";
-        return await RunForTextAsync(Script, cancellationToken, EndOf(server)) == "yes";
+        return await RunForTextAsync(Script, cancellationToken, FormatLogEnd(server)) == "yes";
     }
 
     /// <summary>
@@ -69,7 +69,7 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         snapshot.Position = 0;
         return RunAsync(
             ShellScript.ReadWithoutComments("store-snapshot.sh"),
-            [EndOf(server), snapshot.Length.ToString(CultureInfo.InvariantCulture)],
+            [FormatLogEnd(server), snapshot.Length.ToString(CultureInfo.InvariantCulture)],
             snapshot,
             Stream.Null,
             cancellationToken
@@ -82,7 +82,7 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         const string Script =
             """cd "$0"; [ ! -d "consulpets-repair/$1-repair" ] || """
             + """mv "consulpets-repair/$1-repair" raft/snapshots/ && rm -rf consulpets-repair""";
-        return RunForTextAsync(Script, cancellationToken, EndOf(server));
+        return RunForTextAsync(Script, cancellationToken, FormatLogEnd(server));
     }
 
     /// <summary>
@@ -104,11 +104,11 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     /// Returns the memory of the container. The kernel reports it, because a survivor can know no token that reads its
     /// metrics.
     /// </summary>
-    public async Task<SurvivorRoom> RoomAsync(CancellationToken cancellationToken)
+    public async Task<SurvivorMemoryBudget> ReadMemoryBudgetAsync(CancellationToken cancellationToken)
     {
         if (pod.MemoryLimit is not { } limit)
         {
-            return new SurvivorRoom(null, null);
+            return new SurvivorMemoryBudget(null, null);
         }
 
         // Version 2 of control groups has "anon", and version 1 has "rss".
@@ -118,11 +118,11 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         string[] lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         if (lines.Length == 0)
         {
-            return new SurvivorRoom(limit, null);
+            return new SurvivorMemoryBudget(limit, null);
         }
 
         long usedBytes = lines.Sum(static line => long.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
-        return new SurvivorRoom(limit, usedBytes);
+        return new SurvivorMemoryBudget(limit, usedBytes);
     }
 
     private async Task<string> RunForTextAsync(

@@ -100,7 +100,7 @@ internal sealed class SurvivorData(
             : Task.CompletedTask;
 
     /// <summary>Notes that <see cref="RaftFolder.RemovePeersFileAsync"/> has removed the prepared snapshot.</summary>
-    public void Forget() => preparedLog = null;
+    public void MarkUnprepared() => preparedLog = null;
 
     private async Task ReplayAsync(
         PetSetObservation set,
@@ -110,7 +110,7 @@ internal sealed class SurvivorData(
     )
     {
         RaftFolder raftFolder = GetRaftFolder(set, server);
-        SurvivorRoom memoryBudget = await raftFolder.RoomAsync(cancellationToken);
+        SurvivorMemoryBudget memoryBudget = await raftFolder.ReadMemoryBudgetAsync(cancellationToken);
         try
         {
             await using FileStream snapshot = TemporaryPath.CreateStream(folder);
@@ -143,7 +143,7 @@ internal sealed class SurvivorData(
         if (!archives.TryGetValue((server.Pod, server.Log), out RaftArchive? archive))
         {
             cluster.OnWaiting?.Invoke($"saving the data of {server.Pod}");
-            archive = await saver.ArchiveAsync(server.Pod, GetRaftFolder(set, server), cancellationToken);
+            archive = await saver.SaveArchiveAsync(server.Pod, GetRaftFolder(set, server), cancellationToken);
             archives[(server.Pod, server.Log)] = archive;
             await ReportAsync(archive.Path);
         }
@@ -157,7 +157,7 @@ internal sealed class SurvivorData(
         CancellationToken cancellationToken
     )
     {
-        SurvivorRoom memoryBudget = await GetRaftFolder(set, server).RoomAsync(cancellationToken);
+        SurvivorMemoryBudget memoryBudget = await GetRaftFolder(set, server).ReadMemoryBudgetAsync(cancellationToken);
         memoryBudget = memoryBudget with { Limit = memoryBudget.Limit?.WithSoftLimit(server.Start) };
         if (!memoryBudget.AllowsSnapshot)
         {
@@ -168,7 +168,7 @@ internal sealed class SurvivorData(
         }
 
         cluster.OnWaiting?.Invoke($"saving a snapshot of {server.Pod}");
-        return await saver.SnapshotAsync(cluster.Agent(workload, GetPod(set, server)), cancellationToken);
+        return await saver.SaveSnapshotAsync(cluster.Agent(workload, GetPod(set, server)), cancellationToken);
     }
 
     private Task ReportAsync(string path) => onSaved?.Invoke(path) ?? Task.CompletedTask;

@@ -11,7 +11,7 @@ internal sealed class SurvivorSaver(string folder, TimeProvider clock)
     /// <summary>
     /// Saves a snapshot, and returns its path. A server that has restarted since it had a leader refuses.
     /// </summary>
-    public async Task<string> SnapshotAsync(ConsulClient server, CancellationToken cancellationToken)
+    public async Task<string> SaveSnapshotAsync(ConsulClient server, CancellationToken cancellationToken)
     {
         ConsulSnapshot snapshot = await SnapshotFile.SaveAsync(
             BuildPath(server.Name, "snap"),
@@ -25,7 +25,7 @@ internal sealed class SurvivorSaver(string folder, TimeProvider clock)
     /// <summary>
     /// Saves the Raft folder. This computer compresses it, because the server can have a low CPU limit, or no gzip.
     /// </summary>
-    public Task<RaftArchive> ArchiveAsync(string server, RaftFolder raftFolder, CancellationToken cancellationToken)
+    public Task<RaftArchive> SaveArchiveAsync(string server, RaftFolder raftFolder, CancellationToken cancellationToken)
     {
         string path = BuildPath(server, "raft.tar.gz");
         return UserFile.WriteAsync(

@@ -71,7 +71,7 @@ internal sealed class SurvivorWatch(ClusterConnection cluster, ObservedWorkload 
                     ObservedPod? currentPod = json is null
                         ? null
                         : WorkloadReader.Pod(json.Value, previousPod.Container);
-                    exitReason = SurvivorEnd.Describe(previousPod, currentPod, isRestarting);
+                    exitReason = SurvivorTermination.Describe(previousPod, currentPod, isRestarting);
                 }
             }
 

@@ -54,7 +54,7 @@ public sealed record ConsulQuorumTest : ClusterObject
     public required TextList Reasons { get; init; }
 
     /// <param name="servers">Names of Pods or Consul servers. Duplicates count once.</param>
-    internal static ConsulQuorumTest Of(
+    internal static ConsulQuorumTest Evaluate(
         PetSetObservation observation,
         IReadOnlyCollection<string> servers,
         bool graceful

@@ -41,7 +41,7 @@ internal sealed record QuorumRepairObservation
     public required PetSetObservation Set { get; init; }
 
     /// <summary>The server that an unfinished repair makes the leader.</summary>
-    public string? Repaired { get; init; }
+    public string? RecoveryServer { get; init; }
 
     /// <summary>Whether this server has a <c>peers.json</c> that it did not read yet. Null if unknown.</summary>
     public bool? HasPeersFile { get; init; } = false;
@@ -50,7 +50,7 @@ internal sealed record QuorumRepairObservation
     public bool IsSaved { get; init; }
 
     /// <summary>The servers that could not start because of a <c>peers.json</c>, which is moved now.</summary>
-    public IReadOnlyCollection<string> Cured { get; init; } = [];
+    public IReadOnlyCollection<string> UnblockedServers { get; init; } = [];
 
     public ObservedBootstrap Bootstrap { get; init; } = new([], null);
 

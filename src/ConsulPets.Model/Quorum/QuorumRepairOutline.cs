@@ -10,23 +10,23 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
     private readonly bool isMajorityLost = LeaderDiagnosis.Diagnose(observation.Set)?.Loss == LeaderLoss.MajorityLost;
 
     /// <summary>The end of the data that the set continues with. Null if no data is lost.</summary>
-    public RaftLog? End => isMajorityLost ? survivors.NewestServer!.Log : null;
+    public RaftLog? LastLogEntry => isMajorityLost ? survivors.NewestServer!.Log : null;
 
     private string RecoveryServer =>
-        survivors.NewestServer?.Pod ?? observation.Repaired ?? observation.Set.Workload.Name;
+        survivors.NewestServer?.Pod ?? observation.RecoveryServer ?? observation.Set.Workload.Name;
 
     /// <summary>What is lost, as a sentence for the prompt.</summary>
-    public string Loss =>
+    public string LossSummary =>
         isMajorityLost
             ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"{RecoveryServer} has the newest data, up to index {End?.Index}. "
+                $"{RecoveryServer} has the newest data, up to index {LastLogEntry?.Index}. "
                     + $"Newer writes are lost, if there were any."
             )
             : "No data is lost.";
 
     /// <summary>The data of each server.</summary>
-    public IEnumerable<string> Data =>
+    public IEnumerable<string> DataSummaries =>
         observation.Set.Servers.OrderBy(static server => server.Pod, PodNameComparer.Instance).Select(DescribeData);
 
     public IReadOnlyList<ConsulPetStep> Steps
@@ -40,7 +40,7 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
             );
             if (QuorumRepairPlanner.OnlyRejoins(observation))
             {
-                string leavingServers = Phrases.List(QuorumRepairPlanner.ReportedAsLeaving(observation.Set));
+                string leavingServers = Phrases.List(QuorumRepairPlanner.GetServersReportedAsLeaving(observation.Set));
                 return
                 [
                     new("join", leavingServers, "to the others again, to correct the status 'leaving' in gossip"),

@@ -15,7 +15,7 @@ internal static class QuorumRepairPlanner
     private const string Runbook = "docs/runbooks/no-leader.md in the module folder";
 
     /// <summary>What to do if the data of a server can never return.</summary>
-    public const string IfLost =
+    public const string LostDataAdvice =
         $"Continue without the missing servers only if their data is destroyed, as {Runbook} explains.";
 
     // A new Pod needs time until its server responds.
@@ -32,23 +32,23 @@ internal static class QuorumRepairPlanner
 
         if (observation.HasPeersFile is not { } hasPeersFile)
         {
-            return new(WaitReason: $"{observation.Repaired} cannot run commands yet");
+            return new(WaitReason: $"{observation.RecoveryServer} cannot run commands yet");
         }
 
         if (hasPeersFile && diagnosis is not { Loss: LeaderLoss.MajorityLost })
         {
             // Other servers have returned. This one must not leave them at its next start.
-            return new(QuorumRepairStep.RemovePeersFile, observation.Repaired);
+            return new(QuorumRepairStep.RemovePeersFile, observation.RecoveryServer);
         }
 
         if (
             !hasPeersFile
             && set.Consul is not { HasLeader: true }
-            && set.Servers.Any(server => server.Pod == observation.Repaired && IsOnlyVoter(server))
+            && set.Servers.Any(server => server.Pod == observation.RecoveryServer && IsOnlyVoter(server))
         )
         {
             // The other survivors still have the previous configuration. None of them must become another only voter.
-            return new(WaitReason: $"{observation.Repaired} is not the leader yet");
+            return new(WaitReason: $"{observation.RecoveryServer} is not the leader yet");
         }
 
         if (set.Consul is { HasLeader: true })
@@ -88,10 +88,10 @@ internal static class QuorumRepairPlanner
 
         // After a join, leaders come and go while they correct the addresses, and each reports another list of voters.
         bool isSettling = observation.IsStarted && set.Pods.Count(static pod => pod.Running) >= set.Workload.Replicas;
-        string? restartingServer = observation.Repaired ?? observation.Cured.FirstOrDefault();
+        string? restartingServer = observation.RecoveryServer ?? observation.UnblockedServers.FirstOrDefault();
         return diagnosis?.Loss switch
         {
-            LeaderLoss.ServersCanReturn or null when isSettling && observation.Repaired is null => new(
+            LeaderLoss.ServersCanReturn or null when isSettling && observation.RecoveryServer is null => new(
                 WaitReason: "the servers have not elected a leader yet"
             ),
             LeaderLoss.Election => new(WaitReason: diagnosis.Detail),
@@ -106,7 +106,7 @@ internal static class QuorumRepairPlanner
     }
 
     /// <summary>Returns the servers that respond, but that gossip reports as leaving.</summary>
-    public static string[] ReportedAsLeaving(PetSetObservation set)
+    public static string[] GetServersReportedAsLeaving(PetSetObservation set)
     {
         var matcher = new ServerMatcher(set);
         return
@@ -120,13 +120,13 @@ internal static class QuorumRepairPlanner
 
     /// <summary>Returns whether a repair that starts now has nothing to do but to correct gossip.</summary>
     public static bool OnlyRejoins(QuorumRepairObservation observation) =>
-        observation is { Repaired: null, Set.Consul.HasLeader: true }
+        observation is { RecoveryServer: null, Set.Consul.HasLeader: true }
         && GossipRejoin.FindIsolatedServers(observation.Set).Count == 0;
 
     /// <summary>
     /// Returns why a repair cannot start with this first decision. Null if it can start, or continue.
     /// </summary>
-    public static PlanRefusal? StartRefusal(
+    public static PlanRefusal? CheckCanStart(
         QuorumRepairObservation observation,
         Decision<QuorumRepairStep> firstDecision
     )
@@ -148,7 +148,7 @@ internal static class QuorumRepairPlanner
     /// Returns whether a refusal can end by itself. Just after a loss, servers start, elect, report the previous
     /// leader, or do not respond.
     /// </summary>
-    public static bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
+    public static bool IsTransient(PlanRefusal refusal, PetSetObservation set) =>
         refusal.ErrorId switch
         {
             ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown => !LeaderDiagnosis.IsElectionOverdue(set),
@@ -166,7 +166,7 @@ internal static class QuorumRepairPlanner
     /// brings back what one lacks.
     /// </summary>
     /// <param name="guardedSurvivor">The survivor, if its recovery has relied on the start guard.</param>
-    public static Decision<QuorumRepairStep> AfterRepair(
+    public static Decision<QuorumRepairStep> VerifyRepair(
         PetSetObservation set,
         DataComparison data,
         string? guardedSurvivor = null
@@ -229,8 +229,8 @@ internal static class QuorumRepairPlanner
     // The repaired server needs its file when it restarts.
     private static bool IsCrashing(ObservedPod pod, QuorumRepairObservation observation) =>
         pod is { Running: false, Phase: "CrashLoopBackOff" }
-        && pod.Name != observation.Repaired
-        && !observation.Cured.Contains(pod.Name)
+        && pod.Name != observation.RecoveryServer
+        && !observation.UnblockedServers.Contains(pod.Name)
         && !observation.Set.LostServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase);
 
     private static Decision<QuorumRepairStep> DecideWithLeader(QuorumRepairObservation observation)
@@ -256,13 +256,13 @@ internal static class QuorumRepairPlanner
             return new(WaitReason: stability.Missing);
         }
 
-        return observation.Repaired is null ? new() : new(QuorumRepairStep.EndRepair, observation.Repaired);
+        return observation.RecoveryServer is null ? new() : new(QuorumRepairStep.EndRepair, observation.RecoveryServer);
     }
 
     // A server that joins again announces that it is alive, which corrects gossip (GossipRejoin).
     private static Decision<QuorumRepairStep>? FindRejoinStep(PetSetObservation set)
     {
-        string? leavingServer = ReportedAsLeaving(set).FirstOrDefault();
+        string? leavingServer = GetServersReportedAsLeaving(set).FirstOrDefault();
         string[] joinTargets =
         [
             .. from server in set.Servers
@@ -289,7 +289,7 @@ internal static class QuorumRepairPlanner
         }
 
         ObservedServer newestSurvivor = survivors.ServersWithData.FirstOrDefault(server =>
-            server.Pod == observation.Repaired && server.Log == survivors.NewestServer!.Log
+            server.Pod == observation.RecoveryServer && server.Log == survivors.NewestServer!.Log
         ) ?? survivors.NewestServer!;
         ObservedServer? unreadableServer = survivors.ServersWithData.FirstOrDefault(static server =>
             server.Log is null || server.Member?.RaftAddress is null
@@ -313,7 +313,7 @@ internal static class QuorumRepairPlanner
         }
 
         if (
-            observation.Repaired is { } recoveryServer
+            observation.RecoveryServer is { } recoveryServer
             && recoveryServer != newestSurvivor.Pod
             && observation.HasPeersFile == true
         )
@@ -328,7 +328,7 @@ internal static class QuorumRepairPlanner
 
         // An annotation can be left from an earlier loss. The file is written after the data is saved.
         bool mustSaveData = observation.HasPeersFile is false && !observation.IsSaved;
-        if (observation.Repaired != newestSurvivor.Pod || mustSaveData)
+        if (observation.RecoveryServer != newestSurvivor.Pod || mustSaveData)
         {
             return new(QuorumRepairStep.StartRepair, newestSurvivor.Pod);
         }
@@ -394,7 +394,7 @@ internal static class QuorumRepairPlanner
             $"The majority of the servers of '{set.Workload.Name}' is not permanently lost. {diagnosis.Detail}",
             (diagnosis.Purpose, diagnosis.Fix)
         );
-        return refusal with { Advice = refusal.Advice + $". {IfLost}" };
+        return refusal with { Advice = refusal.Advice + $". {LostDataAdvice}" };
     }
 
     // Indexes of different clusters cannot be compared, so only the user knows which data to keep.

@@ -114,6 +114,6 @@ public sealed class RaftArchiveTests : FakeClusterTest
             Token
         );
         var data = new RaftFolder(Lab.Api, set.Workload, set.Pods[0]);
-        return await new SurvivorSaver(Folder, TimeProvider.System).ArchiveAsync(set.Pods[0].Name, data, Token);
+        return await new SurvivorSaver(Folder, TimeProvider.System).SaveArchiveAsync(set.Pods[0].Name, data, Token);
     }
 }

@@ -104,7 +104,7 @@ public class SameDataTests
         PetSetObservation set = Given.Healthy() with { Servers = [GivenServers.Survivor("consul-0")] };
         Assert.Equal(
             ErrorId.ServerDataDiffers,
-            QuorumRepairPlanner.AfterRepair(set, new() { SkipReason = "no memory" }, "consul-0").Refusal?.ErrorId
+            QuorumRepairPlanner.VerifyRepair(set, new() { SkipReason = "no memory" }, "consul-0").Refusal?.ErrorId
         );
     }
 
@@ -405,10 +405,10 @@ public class SameDataTests
     [Fact]
     public void Repair_that_leaves_a_gap_is_not_a_success()
     {
-        Assert.True(QuorumRepairPlanner.AfterRepair(Given.Healthy(), Equal).IsDone);
+        Assert.True(QuorumRepairPlanner.VerifyRepair(Given.Healthy(), Equal).IsDone);
         Assert.Equal(
             ErrorId.ServerDataDiffers,
-            QuorumRepairPlanner.AfterRepair(Given.Healthy(), Lacking("consul-0")).Refusal?.ErrorId
+            QuorumRepairPlanner.VerifyRepair(Given.Healthy(), Lacking("consul-0")).Refusal?.ErrorId
         );
     }
 

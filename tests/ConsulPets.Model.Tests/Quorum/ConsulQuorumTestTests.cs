@@ -21,7 +21,7 @@ public class ConsulQuorumTestTests
     [InlineData(3, 0, false, QuorumAnswer.Yes)]
     public void Answer_depends_on_whether_servers_leave_Raft(int size, int lost, bool graceful, string answer)
     {
-        ConsulQuorumTest test = ConsulQuorumTest.Of(Given.Healthy(size), Names(lost), graceful);
+        ConsulQuorumTest test = ConsulQuorumTest.Evaluate(Given.Healthy(size), Names(lost), graceful);
         Assert.Equal(answer, test.Answer);
         Assert.Equal((size, size), (test.Voters, test.HealthyVoters));
         Assert.NotEmpty(test.Reasons);
@@ -34,7 +34,7 @@ public class ConsulQuorumTestTests
     [Fact]
     public void Reasons_use_the_singular_for_one_server()
     {
-        ConsulQuorumTest test = ConsulQuorumTest.Of(Given.Healthy(1), Names(1), graceful: false);
+        ConsulQuorumTest test = ConsulQuorumTest.Evaluate(Given.Healthy(1), Names(1), graceful: false);
 
         Assert.Equal(
             [
@@ -67,7 +67,7 @@ public class ConsulQuorumTestTests
                 Given.Member("blue", id: member.NodeId, address: "172.18.0.9")
             ),
         };
-        ConsulQuorumTest test = ConsulQuorumTest.Of(observation, ["consul-1"], graceful: false);
+        ConsulQuorumTest test = ConsulQuorumTest.Evaluate(observation, ["consul-1"], graceful: false);
         Assert.Equal(QuorumAnswer.Unknown, test.Answer);
         Assert.Single(test.Reasons);
     }
@@ -76,12 +76,12 @@ public class ConsulQuorumTestTests
     public void Unhealthy_voter_can_stop()
     {
         PetSetObservation observation = Given.Healthy().Unhealthy("consul-1");
-        Assert.Equal(QuorumAnswer.Yes, ConsulQuorumTest.Of(observation, ["consul-1"], graceful: false).Answer);
+        Assert.Equal(QuorumAnswer.Yes, ConsulQuorumTest.Evaluate(observation, ["consul-1"], graceful: false).Answer);
         Assert.Equal(
             QuorumAnswer.No,
-            ConsulQuorumTest.Of(observation, ["consul-1", "consul-2"], graceful: false).Answer
+            ConsulQuorumTest.Evaluate(observation, ["consul-1", "consul-2"], graceful: false).Answer
         );
-        ConsulQuorumTest test = ConsulQuorumTest.Of(observation, ["consul-1"], graceful: true);
+        ConsulQuorumTest test = ConsulQuorumTest.Evaluate(observation, ["consul-1"], graceful: true);
         Assert.Equal((3, 2), (test.VotersAfter, test.HealthyVotersAfter));
     }
 
@@ -97,7 +97,7 @@ public class ConsulQuorumTestTests
             .Plus(Given.Pod("consul-4") with { Running = false, Ready = false });
         Assert.Equal(
             QuorumAnswer.Yes,
-            ConsulQuorumTest.Of(observation, ["consul-3", "consul-4"], graceful: false).Answer
+            ConsulQuorumTest.Evaluate(observation, ["consul-3", "consul-4"], graceful: false).Answer
         );
     }
 
@@ -106,7 +106,7 @@ public class ConsulQuorumTestTests
         Assert.Equal(
             QuorumAnswer.No,
             ConsulQuorumTest
-                .Of(
+                .Evaluate(
                     Given.Healthy().Pod("consul-2", static pod => pod with { Deleting = true }),
                     ["consul-1"],
                     graceful: false
@@ -118,14 +118,16 @@ public class ConsulQuorumTestTests
     public void Duplicate_names_count_once() =>
         Assert.Equal(
             QuorumAnswer.Yes,
-            ConsulQuorumTest.Of(Given.Healthy(), ["consul-1", "CONSUL-1"], graceful: false).Answer
+            ConsulQuorumTest.Evaluate(Given.Healthy(), ["consul-1", "CONSUL-1"], graceful: false).Answer
         );
 
     [Fact]
     public void Answer_is_No_if_quorum_is_lost_already() =>
         Assert.Equal(
             QuorumAnswer.No,
-            ConsulQuorumTest.Of(Given.Healthy().Unhealthy("consul-1", "consul-2"), ["consul-1"], graceful: false).Answer
+            ConsulQuorumTest
+                .Evaluate(Given.Healthy().Unhealthy("consul-1", "consul-2"), ["consul-1"], graceful: false)
+                .Answer
         );
 
     private static string[] Names(int count) => [.. Given.Healthy(5).Pods.Take(count).Select(static pod => pod.Name)];

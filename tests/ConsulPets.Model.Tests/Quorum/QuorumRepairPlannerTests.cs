@@ -31,7 +31,7 @@ public class QuorumRepairPlannerTests
             new QuorumRepairObservation
             {
                 Set = set,
-                Repaired = repaired,
+                RecoveryServer = repaired,
                 HasPeersFile = file,
                 IsSaved = isSaved,
                 Bootstrap = bootstrap ?? new([5], null),
@@ -241,7 +241,7 @@ public class QuorumRepairPlannerTests
                     Created = Given.Now.AddSeconds(-age),
                 }
             );
-        Assert.Equal(waits, QuorumRepairPlanner.CanPass(Decide(set).Refusal!, set));
+        Assert.Equal(waits, QuorumRepairPlanner.IsTransient(Decide(set).Refusal!, set));
     }
 
     /// <summary>

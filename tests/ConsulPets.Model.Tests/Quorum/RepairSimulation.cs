@@ -324,7 +324,7 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
         return new QuorumRepairObservation
         {
             Set = set,
-            Repaired = repairedServer,
+            RecoveryServer = repairedServer,
             HasPeersFile = servers.Exists(server =>
                 server.Name == repairedServer && server is { IsRunning: true, HasPeersFile: true }
             ),

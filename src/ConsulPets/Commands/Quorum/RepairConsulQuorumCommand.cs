@@ -43,9 +43,14 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
         if (!decision.IsDone)
         {
             var outline = new QuorumRepairOutline(observation);
-            string headline = observation.Repaired is null ? target : $"{target} (resuming an interrupted repair)";
-            string description = TableText.Plan(string.Join("\n  ", outline.Data.Prepend(headline)), outline.Steps);
-            string question = $"Repair {Describe(cluster, workload)}? {outline.Loss}";
+            string headline = observation.RecoveryServer is null
+                ? target
+                : $"{target} (resuming an interrupted repair)";
+            string description = TableText.Plan(
+                string.Join("\n  ", outline.DataSummaries.Prepend(headline)),
+                outline.Steps
+            );
+            string question = $"Repair {Describe(cluster, workload)}? {outline.LossSummary}";
             string[] notes = await DescribePendingChangeAsync(cluster, observation.Set);
             if (!await ConfirmAsync(description, question, notes, []))
             {
@@ -54,10 +59,12 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
 
             // PowerShell drops warnings after Ctrl-C.
             DescribeStop = () => repairer.CleanupWarning;
-            await this.RecordAsync(cluster, workload, () => repairer.RunAsync(outline.End, StepTimeout, StopToken));
+            await this.RecordAsync(cluster, workload, () =>
+                repairer.RunAsync(outline.LastLogEntry, StepTimeout, StopToken)
+            );
             result = $"Repaired {target}.";
             if (
-                observation.Repaired is not null
+                observation.RecoveryServer is not null
                 || LeaderDiagnosis.Diagnose(observation.Set)?.Loss == LeaderLoss.MajorityLost
             )
             {

@@ -66,7 +66,7 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         {
             string[] lostServers =
                 nodes.Length > 0 ? GetServersOnNodes(nodes, observation with { Neighbors = neighbors }) : Without;
-            return ConsulQuorumTest.Of(observation, lostServers, Graceful);
+            return ConsulQuorumTest.Evaluate(observation, lostServers, Graceful);
         }
     }
 

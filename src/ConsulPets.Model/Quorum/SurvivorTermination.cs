@@ -3,7 +3,7 @@ using static System.FormattableString;
 namespace ConsulPets.Quorum;
 
 /// <summary>Explains a failed repair if a surviving server has terminated.</summary>
-internal static class SurvivorEnd
+internal static class SurvivorTermination
 {
     /// <summary>
     /// Returns how a server has ended since an earlier observation, as a sentence. Null if it still runs, or if the

@@ -2,11 +2,11 @@ namespace ConsulPets.Quorum;
 
 /// <summary>Decides what a repair can do within the memory limit of a survivor.</summary>
 /// <param name="Limit">The limit of its container. Null if there is none.</param>
-/// <param name="Used">The memory of the container that the kernel cannot reclaim. Null if it is unknown.</param>
-internal readonly record struct SurvivorRoom(MemoryLimit? Limit, long? Used)
+/// <param name="UsedBytes">The memory of the container that the kernel cannot reclaim. Null if it is unknown.</param>
+internal readonly record struct SurvivorMemoryBudget(MemoryLimit? Limit, long? UsedBytes)
 {
     /// <summary>The memory for two agents without data, and for the pages of their program.</summary>
-    public const long ForAgents = 128 * 1024 * 1024;
+    public const long AgentBytes = 128 * 1024 * 1024;
 
     // A catalog is about seven times as large in memory as in a file.
     private const int MemoryPerStoredByte = 10;
@@ -19,7 +19,7 @@ internal readonly record struct SurvivorRoom(MemoryLimit? Limit, long? Used)
     /// <summary>
     /// Returns whether a second server fits beside the survivor, even if the heap of the survivor doubles.
     /// </summary>
-    public bool AllowsReplay(long raftBytes) => HasFreeMemory(ForAgents + (MemoryPerStoredByte * raftBytes));
+    public bool AllowsReplay(long raftBytes) => HasFreeMemory(AgentBytes + (MemoryPerStoredByte * raftBytes));
 
     private bool HasFreeMemory(long bytes)
     {
@@ -28,6 +28,6 @@ internal readonly record struct SurvivorRoom(MemoryLimit? Limit, long? Used)
             return true;
         }
 
-        return Used is { } usedBytes && Limit.EstimatePeak(usedBytes) + bytes < Limit.Bytes;
+        return UsedBytes is { } usedBytes && Limit.EstimatePeak(usedBytes) + bytes < Limit.Bytes;
     }
 }
