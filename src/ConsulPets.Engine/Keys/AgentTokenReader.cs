@@ -25,7 +25,7 @@ internal sealed class AgentTokenReader(ClusterConnection cluster)
         {
             PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
             IReadOnlyList<CatalogNode> nodes = await cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken);
-            string[] servers = [.. CatalogRules.WithoutAgentToken(set, nodes).Select(static pod => pod.Name)];
+            string[] servers = [.. CatalogRules.FindPodsWithoutAgentToken(set, nodes).Select(static pod => pod.Name)];
             return servers.Length == 0 ? null : CatalogRules.DescribeMissingToken(workload, servers);
         }
     }

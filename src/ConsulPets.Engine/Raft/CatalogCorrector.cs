@@ -16,12 +16,12 @@ internal sealed class CatalogCorrector(ClusterConnection cluster, ObservedWorklo
         ConsulClient agent = cluster.Agent(set);
         IReadOnlyList<CatalogNode> nodes = await agent.ReadCatalogNodesAsync(cancellationToken);
         CatalogRules.Decision decision = CatalogRules.Decide(set.Consul!.Members, nodes);
-        if (decision.Missing is { } missingServer)
+        if (decision.UnregisteredServer is { } missingServer)
         {
             return StepResult.Wait($"{missingServer} is not registered in the catalog yet");
         }
 
-        if (decision.Outdated is not { } outdatedNode)
+        if (decision.OutdatedNode is not { } outdatedNode)
         {
             return StepResult.Done;
         }

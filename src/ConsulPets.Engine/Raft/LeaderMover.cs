@@ -65,7 +65,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
 
         ObservedPeer previousLeader = transfer.From!;
         ObservedPeer successor = transfer.To!;
-        var leaderData = new LeaderData(observation, dataComparison!);
+        var leaderData = new SuccessorDataCheck(observation, dataComparison!);
         ConsulPetsException? failure = null;
         try
         {
@@ -98,7 +98,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
             );
         }
 
-        if (leader!.Id != successor.Id && leaderData.Warning(leader) is { } warning)
+        if (leader!.Id != successor.Id && leaderData.FindWarning(leader) is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
         }

@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Raft;
 internal sealed class StaleRemover(ClusterConnection cluster)
 {
     /// <summary>The time between two observations. A server that only missed a probe is alive again by then.</summary>
-    public static readonly TimeSpan BetweenObservations = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan ConfirmationDelay = TimeSpan.FromSeconds(5);
 
     private static readonly ConsulReadOptions AskEveryAgent = new(EveryAgent: true);
     private static readonly ConsulReadOptions AskEveryAgentAndWan = new(Wan: true, EveryAgent: true);
@@ -176,10 +176,10 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     )
     {
         TimeSpan age = clock.GetUtcNow() - firstObservation.ObservedAt;
-        if (age < BetweenObservations)
+        if (age < ConfirmationDelay)
         {
             await Task.Delay(
-                age > TimeSpan.Zero ? BetweenObservations - age : BetweenObservations,
+                age > TimeSpan.Zero ? ConfirmationDelay - age : ConfirmationDelay,
                 clock,
                 cancellationToken
             );
@@ -284,7 +284,10 @@ internal sealed class StaleRemover(ClusterConnection cluster)
                 await agent.ForceLeaveAsync(staleItem.Name, prune: true, cancellationToken);
                 hasLeft = true;
             }
-            else if (RemoveStalePlanner.Peer(staleItem, observation) is { } peer && IsDead(peer.Id, observation.Consul))
+            else if (
+                RemoveStalePlanner.FindPeer(staleItem, observation) is { } peer
+                && IsDead(peer.Id, observation.Consul)
+            )
             {
                 // The leader removes the Raft peer of a member that left, but old versions can leave a voter behind
                 // (hashicorp/consul#2742).
@@ -292,7 +295,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             }
             else if (
                 staleItem.Kind == StalePetKind.Member
-                && observation.Consul.Members.Any(member => RemoveStalePlanner.IsThis(member, staleItem))
+                && observation.Consul.Members.Any(member => RemoveStalePlanner.IsSameMember(member, staleItem))
             )
             {
                 // The first request changes the member from failed to left. The next one removes it from the list

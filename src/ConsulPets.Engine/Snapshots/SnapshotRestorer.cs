@@ -159,7 +159,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 break;
             case RestoreStep.CorrectCatalog:
                 CatalogRules.Decision catalog = CatalogRules.Decide(set.Consul!.Members, observation.Nodes);
-                await leader.ReplaceNodeAsync(catalog.Outdated!, catalog.Server!, cancellationToken);
+                await leader.ReplaceNodeAsync(catalog.OutdatedNode!, catalog.Server!, cancellationToken);
                 break;
             case RestoreStep.Finish:
                 Restored = set;

@@ -77,7 +77,8 @@ internal sealed class OperationView
     /// Whether leadership can be transferred by the API: by the servers' versions, unless Consul has refused it.
     /// </summary>
     public bool CanTransferLeadership =>
-        Observation.CanTransferLeadership ?? (Consul is { } consul && LeaderTransferPlanner.TooOld(consul) is null);
+        Observation.CanTransferLeadership
+        ?? (Consul is { } consul && LeaderTransferPlanner.FindUnsupportedServer(consul) is null);
 
     /// <summary>Whether a server returns as another member of Raft, so that the old one must be removed.</summary>
     public bool ReplacesServers => !IsStatefulSet || Operation.Kind == OperationKind.Reset;

@@ -44,10 +44,10 @@ internal static class AutopilotPlanner
     /// The shortest accepted time except zero. PowerShell converts a number without a unit to units of 100 ns, and the
     /// user meant seconds.
     /// </summary>
-    public static readonly TimeSpan ShortestTime = TimeSpan.FromMilliseconds(1);
+    public static readonly TimeSpan MinDuration = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Refuses values that are invalid for every cluster.</summary>
-    public static PlanRefusal? Refusal(AutopilotChange change)
+    public static PlanRefusal? CheckValues(AutopilotChange change)
     {
         return change switch
         {
@@ -64,11 +64,11 @@ internal static class AutopilotPlanner
                 $"MaxTrailingLogs cannot be {FormatNumber(change.MaxTrailingLogs)}.",
                 "Specify a number of log entries, for example 250."
             ),
-            { LastContactThreshold: { } threshold } when threshold < ShortestTime => RefuseValue(
+            { LastContactThreshold: { } threshold } when threshold < MinDuration => RefuseValue(
                 $"With a LastContactThreshold of {ConsulDuration.Text(threshold)}, every server would be unhealthy.",
                 "Specify a time with a unit, for example 200ms, which is Consul's default."
             ),
-            { ServerStabilizationTime: { } time } when time != TimeSpan.Zero && time < ShortestTime => RefuseValue(
+            { ServerStabilizationTime: { } time } when time != TimeSpan.Zero && time < MinDuration => RefuseValue(
                 $"ServerStabilizationTime cannot be {ConsulDuration.Text(time)}.",
                 "Specify a time with a unit, for example 10s, which is Consul's default."
             ),
@@ -86,7 +86,7 @@ internal static class AutopilotPlanner
         bool force = false
     )
     {
-        if (Refusal(change) is { } refusal)
+        if (CheckValues(change) is { } refusal)
         {
             return new ConsulPetPlan(target, [], refusal);
         }

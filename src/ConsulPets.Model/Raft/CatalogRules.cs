@@ -7,17 +7,24 @@ namespace ConsulPets.Raft;
 /// </summary>
 internal static class CatalogRules
 {
-    /// <param name="Outdated">The node to replace next.</param>
+    /// <param name="OutdatedNode">The node to replace next.</param>
     /// <param name="Server">The running server with its name.</param>
-    /// <param name="Missing">
+    /// <param name="UnregisteredServer">
     /// The server that is not registered yet. Wait for it first, so that DNS always returns the other servers.
     /// </param>
-    internal readonly record struct Decision(CatalogNode? Outdated, ObservedMember? Server, string? Missing);
+    internal readonly record struct Decision(
+        CatalogNode? OutdatedNode,
+        ObservedMember? Server,
+        string? UnregisteredServer
+    );
 
     /// <summary>
     /// Returns the servers with ACLs whose agent has not completed its entry. Without a token, it never does.
     /// </summary>
-    public static IEnumerable<ObservedPod> WithoutAgentToken(PetSetObservation set, IReadOnlyList<CatalogNode> nodes)
+    public static IEnumerable<ObservedPod> FindPodsWithoutAgentToken(
+        PetSetObservation set,
+        IReadOnlyList<CatalogNode> nodes
+    )
     {
         var matcher = new ServerMatcher(set);
         return set.Pods.Where(pod =>
@@ -46,10 +53,10 @@ internal static class CatalogRules
     {
         string verb = servers.Count == 1 ? "has" : "have";
         return $"{string.Join(", ", servers)} {verb} no valid ACL token for the agent, "
-            + $"so Consul does not update the catalog. {TokenCure(workload)}";
+            + $"so Consul does not update the catalog. {SuggestTokenFix(workload)}";
     }
 
-    public static string TokenCure(ObservedWorkload workload)
+    public static string SuggestTokenFix(ObservedWorkload workload)
     {
         if (workload is { IsFromChart: true, Release: not null })
         {
@@ -65,7 +72,7 @@ internal static class CatalogRules
     /// Returns the result of a command that has started servers with empty volumes. The chart keeps their agent tokens
     /// only there.
     /// </summary>
-    public static string WithLostTokens(string result, PetSetObservation set)
+    public static string AppendLostTokenNote(string result, PetSetObservation set)
     {
         IEnumerable<ObservedMember> members = set
             .Servers.Select(static server => server.Member)
@@ -74,7 +81,7 @@ internal static class CatalogRules
         bool hasAcls = members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"));
         return set.Workload.IsFromChart && hasAcls
             ? $"{result} Servers that started with an empty volume need their agent token again. "
-                + $"{TokenCure(set.Workload)}"
+                + $"{SuggestTokenFix(set.Workload)}"
             : result;
     }
 

@@ -12,7 +12,7 @@ internal static class LeaderTransferPlanner
     /// <summary>
     /// The first Consul version whose API can transfer leadership (hashicorp/consul, pull request 14132).
     /// </summary>
-    public static readonly Version FirstVersion = new(1, 15);
+    public static readonly Version MinVersion = new(1, 15);
 
     private const string NewerLeaderRisk = "A newer leader can write entries that older servers cannot read.";
 
@@ -46,17 +46,22 @@ internal static class LeaderTransferPlanner
 
         if (pod is not null && matcher.FindMember(pod)?.NodeId == leader.Id)
         {
-            return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, VersionWarning(consul, leader));
+            return new LeaderTransfer(
+                new ConsulPetPlan(target, []),
+                leader,
+                leader,
+                FindVersionWarning(consul, leader)
+            );
         }
 
-        if (TooOld(consul) is { } oldServer)
+        if (FindUnsupportedServer(consul) is { } oldServer)
         {
             string leaderName = FindPod(leader, observation, matcher)?.Name ?? leader.Name;
             return Refuse(
                 new PlanRefusal(
                     ErrorId.LeaderTransferUnsupported,
                     $"'{oldServer.Name}' runs Consul {oldServer.Build}. "
-                        + $"The API can transfer leadership only if all servers run Consul {FirstVersion} or later.",
+                        + $"The API can transfer leadership only if all servers run Consul {MinVersion} or later.",
                     Advice.Run("To make the others elect a new leader", $"Restart-ConsulPet {leaderName} -PetSet {set}")
                 )
             );
@@ -67,7 +72,7 @@ internal static class LeaderTransferPlanner
             return Refuse(ConsulPreconditions.RefuseQuorumLoss($"An election in '{set}'", consul.Quorum));
         }
 
-        var dataCheck = new LeaderData(observation, data ?? new());
+        var dataCheck = new SuccessorDataCheck(observation, data ?? new());
         ObservedPeer? successor = pod is null
             ? ChooseSuccessor(observation, matcher, dataCheck)
             : matcher.FindPeer(matcher.FindMember(pod)?.NodeId);
@@ -96,7 +101,7 @@ internal static class LeaderTransferPlanner
             );
         }
 
-        if (dataCheck.Refusal(successor, isNamed: requestedLeader is not null) is { } dataRefusal)
+        if (dataCheck.CheckSuccessor(successor, isNamed: requestedLeader is not null) is { } dataRefusal)
         {
             return Refuse(dataRefusal);
         }
@@ -126,7 +131,7 @@ internal static class LeaderTransferPlanner
             new ConsulPetPlan(target, [step]),
             leader,
             successor,
-            dataCheck.Warning(successor) ?? VersionWarning(consul, successor)
+            dataCheck.FindWarning(successor) ?? FindVersionWarning(consul, successor)
         );
 
         LeaderTransfer Refuse(PlanRefusal refusal) => new(new ConsulPetPlan(target, [], refusal), null, null);
@@ -135,7 +140,7 @@ internal static class LeaderTransferPlanner
     /// <summary>
     /// Returns a warning if a server that leads, or will lead, runs a newer version than others. Otherwise null.
     /// </summary>
-    public static string? VersionWarning(ObservedConsul consul, ObservedPeer leader) =>
+    public static string? FindVersionWarning(ObservedConsul consul, ObservedPeer leader) =>
         GetOlderServers(consul, leader) is { Length: > 0 } olderServers
             ? $"'{leader.Name}' runs Consul {consul.FindVersion(leader.Id)}, "
                 + $"which is newer than the version of {Phrases.List(olderServers)}. "
@@ -146,12 +151,10 @@ internal static class LeaderTransferPlanner
     /// Returns a server that is too old for a transfer. Any server forwards the request to the leader, and Consul
     /// refuses it unless all servers support it. If a server does not report its version, Consul decides.
     /// </summary>
-    internal static ObservedMember? TooOld(ObservedConsul consul) =>
+    internal static ObservedMember? FindUnsupportedServer(ObservedConsul consul) =>
         consul
             .Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
-            .FirstOrDefault(static member =>
-                ConsulBuild.Parse(member.Build) is { } build && build.Number < FirstVersion
-            );
+            .FirstOrDefault(static member => ConsulBuild.Parse(member.Build) is { } build && build.Number < MinVersion);
 
     private static string ExplainChoice(ObservedConsul consul, ObservedPeer successor, DataComparison? data)
     {
@@ -167,7 +170,7 @@ internal static class LeaderTransferPlanner
     private static ObservedPeer? ChooseSuccessor(
         PetSetObservation observation,
         ServerMatcher matcher,
-        LeaderData dataCheck
+        SuccessorDataCheck dataCheck
     ) =>
         observation
             .Consul!.Peers!.Where(peer =>

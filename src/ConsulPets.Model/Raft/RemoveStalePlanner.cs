@@ -17,7 +17,7 @@ internal static class RemoveStalePlanner
         }
 
         RaftQuorum? quorumBefore = observation.Consul?.Quorum;
-        ObservedPeer? peer = Peer(staleItem, observation);
+        ObservedPeer? peer = FindPeer(staleItem, observation);
         RaftQuorum? quorumAfter =
             peer is { IsVoter: true } && quorumBefore is not null
                 ? quorumBefore with
@@ -68,16 +68,16 @@ internal static class RemoveStalePlanner
             StalePetKind.WanMember => !(observation.Consul.WanMembers ?? []).Any(member =>
                 member.Name == staleItem.Name
             ),
-            StalePetKind.RaftPeer => Peer(staleItem, observation) is null,
-            _ => Peer(staleItem, observation) is null
-                && !observation.Consul.Members.Any(member => IsThis(member, staleItem)),
+            StalePetKind.RaftPeer => FindPeer(staleItem, observation) is null,
+            _ => FindPeer(staleItem, observation) is null
+                && !observation.Consul.Members.Any(member => IsSameMember(member, staleItem)),
         };
 
     /// <summary>
     /// Returns the Raft peer of a stale member. Null if it has none, or if its ID has another name now (a Pod that kept
     /// its data on the node).
     /// </summary>
-    public static ObservedPeer? Peer(StalePet staleItem, PetSetObservation observation)
+    public static ObservedPeer? FindPeer(StalePet staleItem, PetSetObservation observation)
     {
         if (staleItem.NodeId is null || observation.Consul is not { } consul)
         {
@@ -92,7 +92,7 @@ internal static class RemoveStalePlanner
         return isReused ? null : consul.Peers?.FirstOrDefault(peer => peer.Id == staleItem.NodeId);
     }
 
-    public static bool IsThis(ObservedMember member, StalePet staleItem) =>
+    public static bool IsSameMember(ObservedMember member, StalePet staleItem) =>
         member.Name == staleItem.Name
         && (member.NodeId is null || staleItem.NodeId is null || member.NodeId == staleItem.NodeId);
 
@@ -142,7 +142,7 @@ internal static class RemoveStalePlanner
             return updateRefusal;
         }
 
-        return ConsulPreconditions.CheckPeerRemoval(staleItem.Name, Peer(staleItem, observation), observation);
+        return ConsulPreconditions.CheckPeerRemoval(staleItem.Name, FindPeer(staleItem, observation), observation);
     }
 
     private static bool IsTooOldForWanRemoval(ObservedMember member) =>

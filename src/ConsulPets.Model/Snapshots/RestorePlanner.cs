@@ -147,12 +147,12 @@ internal static class RestorePlanner
         }
 
         CatalogRules.Decision catalog = CatalogRules.Decide(set.Consul!.Members, observation.Nodes);
-        if (catalog.Missing is not null)
+        if (catalog.UnregisteredServer is not null)
         {
-            return new(WaitReason: $"{catalog.Missing} is not registered in the catalog yet");
+            return new(WaitReason: $"{catalog.UnregisteredServer} is not registered in the catalog yet");
         }
 
-        if (catalog.Outdated is not null)
+        if (catalog.OutdatedNode is not null)
         {
             return RestoreStep.CorrectCatalog;
         }

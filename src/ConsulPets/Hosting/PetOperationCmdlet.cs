@@ -191,7 +191,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         string result = Result($"{string.Join(", ", servers)} of {workload.FullName}", !rollout.Operation.NoWait);
         if (rollout.Operation.Kind == OperationKind.Reset)
         {
-            result = CatalogRules.WithLostTokens(result, rollout.Observation.Set);
+            result = CatalogRules.AppendLostTokenNote(result, rollout.Observation.Set);
         }
 
         result += await new ApplicationReader(cluster).DescribeResultAsync(rollout, StopToken);

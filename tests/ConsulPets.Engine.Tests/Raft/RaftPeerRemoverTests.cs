@@ -26,7 +26,7 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
     {
         DateTimeOffset planned = Lab.Cluster.Clock.GetUtcNow();
         await remover.RemoveAsync(observation, Lost, Token);
-        Assert.True(Lab.Cluster.Clock.GetUtcNow() - planned >= StaleRemover.BetweenObservations);
+        Assert.True(Lab.Cluster.Clock.GetUtcNow() - planned >= StaleRemover.ConfirmationDelay);
         FakeRequest write = Assert.Single(Lab.Server.Writes);
         Assert.Equal(("DELETE", $"?id={Lost}"), (write.Method, write.Query));
         Assert.Equal(3, Lab.Set.Consul.Peers.Count);

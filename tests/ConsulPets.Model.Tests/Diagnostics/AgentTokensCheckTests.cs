@@ -154,6 +154,6 @@ public class AgentTokensCheckTests
                 }
             )
             .Member("consul-1", member => member.Tagged("acls", acls));
-        Assert.Equal(isLost, CatalogRules.WithLostTokens("Reset.", set) != "Reset.");
+        Assert.Equal(isLost, CatalogRules.AppendLostTokenNote("Reset.", set) != "Reset.");
     }
 }

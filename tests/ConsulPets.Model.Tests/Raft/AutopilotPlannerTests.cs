@@ -132,7 +132,7 @@ public class AutopilotPlannerTests
     [MemberData(nameof(Values))]
     public void Invalid_values_are_refused_without_a_cluster(AutopilotChange change, bool isUsable)
     {
-        PlanRefusal? refusal = AutopilotPlanner.Refusal(change);
+        PlanRefusal? refusal = AutopilotPlanner.CheckValues(change);
         Assert.Equal(isUsable ? null : ErrorId.AutopilotValueInvalid, refusal?.ErrorId);
         Assert.Equal(refusal, AutopilotPlanner.Plan("t", change, Settings, 3).Refusal);
     }

@@ -27,7 +27,7 @@ public sealed class CatalogRulesTests
                 .Select(static entry => new CatalogNode(entry.Split(' ')[0], entry.Split(' ')[1], "dc1")),
         ];
         CatalogRules.Decision decision = CatalogRules.Decide(members, nodes);
-        Assert.Equal((outdated, missing), (decision.Outdated?.Name, decision.Missing));
+        Assert.Equal((outdated, missing), (decision.OutdatedNode?.Name, decision.UnregisteredServer));
     }
 
     private static ObservedMember Server(string name, string id) =>

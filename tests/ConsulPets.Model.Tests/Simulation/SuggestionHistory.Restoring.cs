@@ -204,7 +204,7 @@ internal sealed partial class SuggestionHistory
             case RestoreStep.CorrectCatalog:
                 string outdatedNode = CatalogRules
                     .Decide(observation.Set.Consul!.Members, observation.Nodes)
-                    .Outdated!.Name;
+                    .OutdatedNode!.Name;
                 return store.TryWrite(data => data with { Outdated = data.Outdated.Remove(outdatedNode) });
             case RestoreStep.Finish when store.TryWrite(static data => data with { Marker = null }):
                 store.State = null;

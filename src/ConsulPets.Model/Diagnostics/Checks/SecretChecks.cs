@@ -136,7 +136,7 @@ internal static class SecretChecks
         IReadOnlyList<CatalogNode>? nodes = subject.Surroundings.Catalog.Value;
         string[] serversWithIncompleteEntry =
         [
-            .. CatalogRules.WithoutAgentToken(subject.Observation, nodes ?? []).Select(static pod => pod.Name),
+            .. CatalogRules.FindPodsWithoutAgentToken(subject.Observation, nodes ?? []).Select(static pod => pod.Name),
         ];
         IEnumerable<string> serversRejectedOnce =
             from log in subject.Surroundings.Serving.Logs
@@ -232,7 +232,7 @@ internal static class SecretChecks
         )
         {
             return CheckVerdict.Failed(
-                $"{problem} {CatalogRules.TokenCure(workload)}",
+                $"{problem} {CatalogRules.SuggestTokenFix(workload)}",
                 SuggestShowChart(workload),
                 servers
             );

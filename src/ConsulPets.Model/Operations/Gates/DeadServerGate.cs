@@ -27,7 +27,7 @@ internal static class DeadServerGate
 
         if (view.IsGateEnabled(OperationGate.Quorum))
         {
-            var peer = RemoveStalePlanner.Peer(deadServer, view.Set);
+            var peer = RemoveStalePlanner.FindPeer(deadServer, view.Set);
             PlanRefusal? refusal = ConsulPreconditions.CheckPeerRemoval(deadServer.Name, peer, view.Set);
             if (refusal is not null)
             {

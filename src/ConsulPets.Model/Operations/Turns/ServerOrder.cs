@@ -52,7 +52,7 @@ internal static class ServerOrder
             return OperationDecision.Refuse(
                 ErrorId.CanaryIsLeader,
                 $"'{firstPod.Name}' is the leader, so it restarts last and cannot be the canary. "
-                    + $"Consul before {LeaderTransferPlanner.FirstVersion} cannot transfer leadership.",
+                    + $"Consul before {LeaderTransferPlanner.MinVersion} cannot transfer leadership.",
                 "Specify another server with -StopAfter."
             );
         }

@@ -111,7 +111,7 @@ public sealed partial class UpdateConsulPetSetCommand
         string result = $"Changed the volumes of {target}.";
         if (plan.Servers.Count > 0)
         {
-            result = CatalogRules.WithLostTokens(result, rollout.Observation.Set);
+            result = CatalogRules.AppendLostTokenNote(result, rollout.Observation.Set);
         }
 
         await FinishAsync(cluster, workload, result);

@@ -68,7 +68,7 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
                 || LeaderDiagnosis.Diagnose(observation.Set)?.Loss == LeaderLoss.MajorityLost
             )
             {
-                result = CatalogRules.WithLostTokens(result, observation.Set);
+                result = CatalogRules.AppendLostTokenNote(result, observation.Set);
             }
         }
 

@@ -50,7 +50,7 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
             // An election can choose another server.
             if (observation.Consul is { Leader: { } newLeader } consul)
             {
-                string? versionWarning = LeaderTransferPlanner.VersionWarning(consul, newLeader);
+                string? versionWarning = LeaderTransferPlanner.FindVersionWarning(consul, newLeader);
                 if (versionWarning is not null && versionWarning != transfer.Warning)
                 {
                     await WarnAsync(versionWarning);

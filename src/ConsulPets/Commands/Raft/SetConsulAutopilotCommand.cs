@@ -38,7 +38,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
 
     private protected override void Validate()
     {
-        AutopilotPlanner.Refusal(CreateChange())?.Throw(ErrorTarget);
+        AutopilotPlanner.CheckValues(CreateChange())?.Throw(ErrorTarget);
     }
 
     private protected override async Task ProcessSetsAsync(ClusterConnection cluster)

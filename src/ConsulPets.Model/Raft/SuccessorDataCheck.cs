@@ -4,7 +4,7 @@ namespace ConsulPets.Raft;
 /// Checks the data of a new leader. The leader answers most reads and provides the backups, so what it lacks is gone
 /// for all clients.
 /// </summary>
-internal sealed class LeaderData(PetSetObservation set, DataComparison data)
+internal sealed class SuccessorDataCheck(PetSetObservation set, DataComparison data)
 {
     private readonly ServerMatcher matcher = new(set);
 
@@ -16,7 +16,7 @@ internal sealed class LeaderData(PetSetObservation set, DataComparison data)
     /// better.
     /// </summary>
     /// <param name="isNamed">Whether the user has chosen the successor.</param>
-    public PlanRefusal? Refusal(ObservedPeer successor, bool isNamed)
+    public PlanRefusal? CheckSuccessor(ObservedPeer successor, bool isNamed)
     {
         if (!LacksLeaderData(successor) || (isNamed && !data.HasCompleteMajority))
         {
@@ -35,7 +35,7 @@ internal sealed class LeaderData(PetSetObservation set, DataComparison data)
     }
 
     /// <summary>Returns the warning for a new leader that lacks data of the present one. Otherwise null.</summary>
-    public string? Warning(ObservedPeer successor) =>
+    public string? FindWarning(ObservedPeer successor) =>
         LacksLeaderData(successor)
             ? $"{data.Describe(GetPodName(successor))}. While it leads, clients and backups lack that too. "
                 + $"See {DataComparison.Runbook}."
