@@ -43,7 +43,7 @@ internal static class CIJob
                 string folder = UserFile.FromVariable("AGENT_TEMPDIRECTORY") ?? Path.GetTempPath();
                 string path = Path.GetFullPath(Path.Combine(folder, $"Consul-{Guid.NewGuid().ToString()[..8]}.md"));
                 await File.WriteAllTextAsync(path, MarkdownReport.Render(report), cancellationToken);
-                return JobLog.UploadSummary(path);
+                return JobLog.FormatUploadCommand(path);
             }
 
             if (Current == CISystem.GitHub && UserFile.FromVariable("GITHUB_STEP_SUMMARY") is { } summaryPath)

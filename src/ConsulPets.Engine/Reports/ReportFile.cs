@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Reports;
 /// <summary>Writes a report in the format that the extension names.</summary>
 internal static class ReportFile
 {
-    public static Func<Report, string> FormatOf(string path) =>
+    public static Func<Report, string> GetRenderer(string path) =>
         Path.GetExtension(path).ToUpperInvariant() switch
         {
             ".HTML" or ".HTM" => HtmlReport.Render,
@@ -29,7 +29,7 @@ internal static class ReportFile
             async temporaryPath =>
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-                Func<Report, string> render = FormatOf(path);
+                Func<Report, string> render = GetRenderer(path);
                 string text = render(report).Replace("\r\n", "\n", StringComparison.Ordinal);
                 await File.WriteAllTextAsync(temporaryPath, text, cancellationToken);
                 return path;

@@ -44,7 +44,7 @@ internal static class HtmlReport
         XElement RenderLink(ReportedSet set, int index)
         {
             var target = new XAttribute("href", Invariant($"#set{index}"));
-            return Tag("a", $"badge {report.ResultOf(set)}", target, $"{set.Name}: {set.Status}");
+            return Tag("a", $"badge {report.GetResult(set)}", target, $"{set.Name}: {set.Status}");
         }
     }
 
@@ -86,7 +86,7 @@ internal static class HtmlReport
         XElement heading = Tag("h1", null, $"{set.Name} ", Tag("span", badgeClasses, set.Status));
         XElement? message = set.State is null ? null : RenderCollapsible(null, set.State.Message, ". ");
         XElement checksLink = Tag("a", "state", new XAttribute("href", Invariant($"#checks{index}")), set.Counts);
-        return Tag("header", report.ResultOf(set), caption, heading, message, checksLink);
+        return Tag("header", report.GetResult(set), caption, heading, message, checksLink);
     }
 
     private static IEnumerable<XElement> RenderFacts(ReportedSet set)
@@ -153,18 +153,18 @@ internal static class HtmlReport
         };
         XElement roleBadge =
             server.RaftRole == RaftRole.Leader
-                ? Tag("span", "badge leader", "★ ", ReportText.Role(server))
-                : Tag("span", "badge Skipped", ReportText.Role(server));
+                ? Tag("span", "badge leader", "★ ", ReportText.DescribeRole(server))
+                : Tag("span", "badge Skipped", ReportText.DescribeRole(server));
         string? version = server.Version is null ? null : $"Consul {server.Version}";
         string? restarts = server.Restarts is { } count ? Phrases.Count(count, "restart") : null;
         return Tag(
             "div",
             $"server {result}",
             Tag("div", "row", Tag("span", "sign", sign), Tag("h4", null, server.Name), roleBadge),
-            RenderCollapsible("state", ReportText.Health(server), ": "),
+            RenderCollapsible("state", ReportText.DescribeHealth(server), ": "),
             Tag("p", "note", server.Image),
             Tag("p", "note", Join(version, restarts)),
-            Tag("p", "row lag", Tag("span", "note", "Raft log"), Tag("span", null, ReportText.Lag(server))),
+            Tag("p", "row lag", Tag("span", "note", "Raft log"), Tag("span", null, ReportText.DescribeLag(server))),
             RenderLagBar(server)
         );
     }
@@ -213,7 +213,7 @@ internal static class HtmlReport
     {
         var element = new XElement(
             name,
-            content.Select(static item => item is string text ? ReportText.Line(text) : item)
+            content.Select(static item => item is string text ? ReportText.Sanitize(text) : item)
         );
         element.SetAttributeValue("class", classes);
 

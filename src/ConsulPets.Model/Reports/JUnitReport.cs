@@ -15,7 +15,7 @@ internal static class JUnitReport
             .. report.Sets.SelectMany(set => set.Checks.Select(check => RenderTestCase(report, set, check))),
         ];
         IEnumerable<string> findings = report.Sets.SelectMany(static set =>
-            set.Findings.Select(check => ReportText.Finding(set, check))
+            set.Findings.Select(check => ReportText.DescribeFinding(set, check))
         );
         var suite = new XElement(
             "testsuite",
@@ -40,18 +40,18 @@ internal static class JUnitReport
 
     private static XElement RenderTestCase(Report report, ReportedSet set, ConsulPetSetCheck check)
     {
-        var message = new XAttribute("message", ReportText.Line(check.Detail));
+        var message = new XAttribute("message", ReportText.Sanitize(check.Detail));
         var testCase = new XElement(
             "testcase",
-            new XAttribute("classname", ReportText.Line(set.Name)),
-            new XAttribute("name", ReportText.Line($"{check.Name} of {set.Name}")),
+            new XAttribute("classname", ReportText.Sanitize(set.Name)),
+            new XAttribute("name", ReportText.Sanitize($"{check.Name} of {set.Name}")),
             new XAttribute("time", 0)
         );
-        if (report.Fails(check))
+        if (report.IsFailure(check))
         {
             string elementName = check.Result == CheckResult.Unknown ? "error" : "failure";
             var type = new XAttribute("type", check.Result);
-            testCase.Add(new XElement(elementName, message, type, ReportText.Finding(set, check)));
+            testCase.Add(new XElement(elementName, message, type, ReportText.DescribeFinding(set, check)));
         }
 
         if (check.Result == CheckResult.Skipped)

@@ -16,7 +16,7 @@ internal static class JobLog
     private const int MaxAnnotationLength = 4000;
 
     /// <summary>Returns a line for each finding, and one for each set. The worst findings are annotations.</summary>
-    public static IEnumerable<string> Lines(Report report, CISystem system)
+    public static IEnumerable<string> RenderLines(Report report, CISystem system)
     {
         // The first finding of a set can cause its others, so each set gets an annotation before any gets a second one.
         (ReportedSet Set, ConsulPetSetCheck Check, int Rank)[] findings =
@@ -27,21 +27,23 @@ internal static class JobLog
         var candidatesByLevel = candidates
             .OrderBy(static finding => GetPriority(finding.Check))
             .ThenBy(static finding => finding.Rank)
-            .ToLookup(finding => report.Fails(finding.Check));
+            .ToLookup(finding => report.IsFailure(finding.Check));
         foreach ((ReportedSet set, ConsulPetSetCheck check, int rank) in findings)
         {
-            string text = ReportText.Finding(set, check);
-            bool isAnnotated = candidatesByLevel[report.Fails(check)].Take(MaxAnnotations).Contains((set, check, rank));
+            string text = ReportText.DescribeFinding(set, check);
+            bool isAnnotated = candidatesByLevel[report.IsFailure(check)]
+                .Take(MaxAnnotations)
+                .Contains((set, check, rank));
             if (isAnnotated)
             {
                 // A suggested command that is cut off could do something else.
                 string annotationText =
                     text.Length <= MaxAnnotationLength
                         ? text
-                        : ReportText.Finding(set, check with { Detail = "See the log.", Fix = null });
+                        : ReportText.DescribeFinding(set, check with { Detail = "See the log.", Fix = null });
                 yield return FormatAnnotation(
                     system,
-                    report.Fails(check),
+                    report.IsFailure(check),
                     $"Consul check {check.Name}",
                     annotationText
                 );
@@ -70,12 +72,12 @@ internal static class JobLog
 
         foreach (ReportedSet set in report.Sets)
         {
-            yield return ReportText.Line($"Checks of {set.Name}: {set.Counts}.");
+            yield return ReportText.Sanitize($"Checks of {set.Name}: {set.Counts}.");
         }
     }
 
     /// <summary>Returns the command that adds a file to the summary of a run in Azure DevOps.</summary>
-    public static string UploadSummary(string path) => $"##vso[task.uploadsummary]{EscapeForAzure(path)}";
+    public static string FormatUploadCommand(string path) => $"##vso[task.uploadsummary]{EscapeForAzure(path)}";
 
     private static int GetPriority(ConsulPetSetCheck check) => check.Result == CheckResult.Failed ? 0 : 1;
 

@@ -12,7 +12,7 @@ internal static partial class MarkdownReport
 
     private static IEnumerable<string> RenderBlocks(Report report, ReportedSet set)
     {
-        yield return $"## {GetIcon(report.ResultOf(set))} {Escape(set.Name)}: {set.Status}";
+        yield return $"## {GetIcon(report.GetResult(set))} {Escape(set.Name)}: {set.Status}";
         string? contextSuffix = set.State?.Context is { } context ? $" in context {Escape(context)}" : null;
         yield return $"Checks at {report.Time}{contextSuffix}: {set.Counts}.";
         foreach (ConsulPetSetCheck check in set.Findings)
@@ -21,7 +21,7 @@ internal static partial class MarkdownReport
             if (check.Fix is { } fix)
             {
                 // Unlike a fence, an indented block has no end that its text could contain.
-                yield return $"    {ReportText.Line(fix)}";
+                yield return $"    {ReportText.Sanitize(fix)}";
             }
         }
 
@@ -53,9 +53,9 @@ internal static partial class MarkdownReport
     private static string?[] GetCells(ConsulPetState server) =>
         [
             server.Name,
-            ReportText.Role(server),
-            ReportText.Health(server),
-            ReportText.Lag(server),
+            ReportText.DescribeRole(server),
+            ReportText.DescribeHealth(server),
+            ReportText.DescribeLag(server),
             server.Version,
             server.Node,
             server.Volume,
@@ -82,7 +82,7 @@ internal static partial class MarkdownReport
     // Dialects differ in what a backslash escapes, but all read character references.
     private static string Escape(string? text) =>
         MarkupPattern()
-            .Replace(ReportText.Line(text ?? string.Empty), static match =>
+            .Replace(ReportText.Sanitize(text ?? string.Empty), static match =>
                 FormattableString.Invariant($"&#{(int)match.Value[0]};")
             );
 

@@ -18,11 +18,11 @@ internal sealed record Report(
     public IEnumerable<ReportedSet> WorstFirst => Sets.Where(HasFailure).Concat(Sets.Where(set => !HasFailure(set)));
 
     /// <summary>The names of the checks whose findings do not fail the report.</summary>
-    public IReadOnlyList<string> Accepted { get; private init; } = [];
+    public IReadOnlyList<string> AcceptedChecks { get; private init; } = [];
 
-    public bool Fails(ConsulPetSetCheck check)
+    public bool IsFailure(ConsulPetSetCheck check)
     {
-        if (Accepted.Contains(check.Name))
+        if (AcceptedChecks.Contains(check.Name))
         {
             return false;
         }
@@ -36,12 +36,12 @@ internal sealed record Report(
     public Report Accept(IReadOnlyList<string> names) =>
         this with
         {
-            Accepted = names,
+            AcceptedChecks = names,
             Sets = [.. Sets.Select(set => MarkAccepted(set, names))],
         };
 
     /// <summary>Returns Failed, Warning, or Passed.</summary>
-    public string ResultOf(ReportedSet set)
+    public string GetResult(ReportedSet set)
     {
         if (HasFailure(set))
         {
@@ -55,9 +55,9 @@ internal sealed record Report(
     /// Returns the error that fails a step, or null. PowerShell wraps its message, so it has no free text that could
     /// begin a line.
     /// </summary>
-    public ConsulPetsException? Failure()
+    public ConsulPetsException? FindError()
     {
-        ConsulPetSetCheck[] failedChecks = [.. Checks.Where(Fails)];
+        ConsulPetSetCheck[] failedChecks = [.. Checks.Where(IsFailure)];
         if (failedChecks.Length == 0)
         {
             return null;
@@ -66,17 +66,17 @@ internal sealed record Report(
         string[] sets = [.. Sets.Where(HasFailure).Select(DescribeFailures)];
         return new ConsulPetsException(
             ErrorId.PetSetCheckFailed,
-            ReportText.Line($"{Phrases.Count(failedChecks.Length, "check")} did not pass: {Phrases.List(sets)}."),
+            ReportText.Sanitize($"{Phrases.Count(failedChecks.Length, "check")} did not pass: {Phrases.List(sets)}."),
             "Start with the first finding above, because it can cause the others.",
             failedChecks
         );
     }
 
-    private bool HasFailure(ReportedSet set) => set.Checks.Any(Fails);
+    private bool HasFailure(ReportedSet set) => set.Checks.Any(IsFailure);
 
     private string DescribeFailures(ReportedSet set)
     {
-        string[] names = [.. set.Checks.Where(Fails).Select(static check => check.Name)];
+        string[] names = [.. set.Checks.Where(IsFailure).Select(static check => check.Name)];
         return $"{set.Name} ({Phrases.List(names)})";
     }
 

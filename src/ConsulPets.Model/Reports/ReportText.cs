@@ -10,7 +10,7 @@ internal static partial class ReportText
     /// Returns one line that XML can hold, and that contains no command for a terminal or a CI system. It must not
     /// begin a line of a log.
     /// </summary>
-    public static string Line(string text)
+    public static string Sanitize(string text)
     {
         string xmlText = string.Concat(
             text.EnumerateRunes().Where(static rune => rune.Value is not (0xFFFE or 0xFFFF))
@@ -19,16 +19,16 @@ internal static partial class ReportText
         return AttachmentPattern().Replace(plainText, "$0 ");
     }
 
-    public static string Finding(ReportedSet set, ConsulPetSetCheck check)
+    public static string DescribeFinding(ReportedSet set, ConsulPetSetCheck check)
     {
         string? fix = check.Fix is null ? null : $" Run: {check.Fix}";
-        return Line($"{check.Result}: {check.Name} of {set.Name}: {check.Detail}{fix}");
+        return Sanitize($"{check.Result}: {check.Name} of {set.Name}: {check.Detail}{fix}");
     }
 
-    public static string Health(ConsulPetState server) =>
+    public static string DescribeHealth(ConsulPetState server) =>
         server.Reason ?? (server.Healthy == true ? "healthy" : "health unknown");
 
-    public static string Role(ConsulPetState server) =>
+    public static string DescribeRole(ConsulPetState server) =>
         server.RaftRole switch
         {
             null => "Role unknown",
@@ -37,7 +37,7 @@ internal static partial class ReportText
             var role => role,
         };
 
-    public static string Lag(ConsulPetState server) =>
+    public static string DescribeLag(ConsulPetState server) =>
         server.LogLag switch
         {
             null => "unknown",

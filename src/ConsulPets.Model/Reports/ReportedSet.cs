@@ -67,7 +67,7 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         }
     }
 
-    public static ReportedSet Of(PetSetObservation observation, PetSetSurroundings surroundings)
+    public static ReportedSet FromObservation(PetSetObservation observation, PetSetSurroundings surroundings)
     {
         ObservedCertificate[]? certificates = surroundings.Certificates.Value is { } serverCertificates
             ? [.. serverCertificates, .. surroundings.CACertificates.Value ?? []]
@@ -83,7 +83,7 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     /// <summary>
     /// Returns an error as a failed check, so that no report looks good because a set is missing from it.
     /// </summary>
-    public static ReportedSet Unreadable(string name, ErrorId error, string detail) =>
+    public static ReportedSet FromError(string name, ErrorId error, string detail) =>
         new(
             name,
             [
@@ -101,7 +101,7 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     /// <summary>
     /// Adds the context to the names if the sets are in several clusters, where they often have the same name.
     /// </summary>
-    public static IReadOnlyList<ReportedSet> Distinguish(IReadOnlyList<ReportedSet> sets)
+    public static IReadOnlyList<ReportedSet> DisambiguateNames(IReadOnlyList<ReportedSet> sets)
     {
         int contextCount = sets.Select(static set => set.State?.Context).OfType<string>().Distinct().Count();
         return contextCount < 2 ? sets : [.. sets.Select(AddContextToName)];

@@ -422,7 +422,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         else if (showsInformation && Host.Name == "ConsoleHost" && ProgressLog.UsesStandardError)
         {
             // PowerShell would write the line to standard output, for example in front of JSON.
-            Console.Error.WriteLine(ReportText.Line(text));
+            Console.Error.WriteLine(ReportText.Sanitize(text));
         }
     }
 

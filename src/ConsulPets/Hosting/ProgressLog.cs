@@ -24,13 +24,13 @@ internal static class ProgressLog
         if (UsesStandardError)
         {
             // A shell script that captures the output must get only the objects.
-            Console.Error.WriteLine(ReportText.Line(text));
+            Console.Error.WriteLine(ReportText.Sanitize(text));
         }
         else if (cmdlet.Host.Name == "ConsoleHost")
         {
             // Azure Pipelines can fail a step that writes to standard error. Other hosts, such as jobs, need standard
             // output for their protocol.
-            Console.Out.WriteLine(ReportText.Line(text));
+            Console.Out.WriteLine(ReportText.Sanitize(text));
         }
     }
 }

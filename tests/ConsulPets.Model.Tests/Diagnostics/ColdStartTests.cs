@@ -161,12 +161,12 @@ public sealed class ColdStartTests
         );
         var report = new Report([new("default/consul", [check], null)], default, default, WarningAsError: true);
 
-        Assert.Equal((result, deep), (check.Result, report.Failure() is not null));
+        Assert.Equal((result, deep), (check.Result, report.FindError() is not null));
         Assert.Matches(
             $"^{annotation} .*did not run.*cannot create the Pod",
-            JobLog.Lines(report, CISystem.GitHub).First()
+            JobLog.RenderLines(report, CISystem.GitHub).First()
         );
-        Assert.Contains("did not run", JobLog.Lines(report, CISystem.None).First(), StringComparison.Ordinal);
+        Assert.Contains("did not run", JobLog.RenderLines(report, CISystem.None).First(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -41,11 +41,11 @@ public sealed class ReportTests
         Assert.DoesNotContain(body.Descendants(), static element => element.IsEmpty || element.Name == "img");
         Assert.DoesNotMatch(@"[<\[`]|://|\|c|\n::", MarkdownReport.Render(report));
         Assert.DoesNotMatch(@"\[\[ATTACHMENT", XElement.Parse(JUnitReport.Render(report)).Value);
-        Assert.All(Enum.GetValues<CISystem>().SelectMany(system => JobLog.Lines(report, system)), static line =>
+        Assert.All(Enum.GetValues<CISystem>().SelectMany(system => JobLog.RenderLines(report, system)), static line =>
             Assert.DoesNotMatch(@"\p{Cc}|.##(vso)?\[", line)
         );
-        Assert.Matches("%250A", JobLog.Lines(report, CISystem.GitHub).First());
-        Assert.Matches("%AZP250A", JobLog.Lines(report, CISystem.Azure).First());
+        Assert.Matches("%250A", JobLog.RenderLines(report, CISystem.GitHub).First());
+        Assert.Matches("%AZP250A", JobLog.RenderLines(report, CISystem.Azure).First());
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class ReportTests
             new ReportedSet("last", [Check(CheckResult.Failed) with { Detail = new string('x', 5000) }], null)
         );
         ILookup<string, string> lines = JobLog
-            .Lines(report, CISystem.GitHub)
+            .RenderLines(report, CISystem.GitHub)
             .ToLookup(static line => line.Split(' ')[0]);
         Assert.Equal(
             (9, 9, 6, 4),

@@ -73,7 +73,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     {
         Report report = await CompleteAsync(WarningAsError);
         report = report.Accept(GetExemptChecks());
-        IEnumerable<string?> lines = JobLog.Lines(report, CIJob.Current);
+        IEnumerable<string?> lines = JobLog.RenderLines(report, CIJob.Current);
         string? summaryLine = await CIJob.AddSummaryAsync(report, StopToken);
         foreach (string line in lines.Append(summaryLine).OfType<string>())
         {
@@ -82,7 +82,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
 
         // A file that cannot be written does not prevent the others.
         await Task.WhenAll(ReportPath.Select(path => WriteFileAsync(path, report)));
-        if (report.Failure() is { } failure)
+        if (report.FindError() is { } failure)
         {
             throw failure;
         }

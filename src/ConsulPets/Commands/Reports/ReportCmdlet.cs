@@ -23,11 +23,11 @@ public abstract class ReportCmdlet : PetSetCmdlet
     )
     {
         // A wrong extension ends the command before it waits for the cluster.
-        Array.ForEach(paths, static path => ReportFile.FormatOf(path));
+        Array.ForEach(paths, static path => ReportFile.GetRenderer(path));
         await RecordErrorsAsync(reference?.ToString() ?? "*", async () =>
         {
             int previousCount = sets.Count;
-            ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Line(text)) };
+            ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Sanitize(text)) };
             var checker = new PetSetChecker(cluster) { ColdStart = coldStart, Deep = deep };
             await ForEachPetSetAsync(cluster, reference, set =>
                 RecordErrorsAsync(set.FullName, () => AddAsync(checker, set))
@@ -51,7 +51,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
             );
         }
 
-        return new Report(ReportedSet.Distinguish(sets), startedAt, clock.Elapsed, warningAsError);
+        return new Report(ReportedSet.DisambiguateNames(sets), startedAt, clock.Elapsed, warningAsError);
     }
 
     /// <summary>Receives the error of a set that cannot be checked.</summary>
@@ -60,7 +60,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
     private async Task AddAsync(PetSetChecker checker, ObservedWorkload set)
     {
         (PetSetObservation observation, PetSetSurroundings surroundings) = await checker.ObserveAsync(set, StopToken);
-        sets.Add(ReportedSet.Of(observation, surroundings));
+        sets.Add(ReportedSet.FromObservation(observation, surroundings));
     }
 
     private async Task RecordErrorsAsync(string name, Func<Task> work)
@@ -73,7 +73,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
         {
             ConsulPetsException error =
                 exception as ConsulPetsException ?? ErrorRecords.ConnectionLost(exception, name);
-            sets.Add(ReportedSet.Unreadable(name, error.ErrorId, $"{error.Message} {error.Advice.Format(Location)}"));
+            sets.Add(ReportedSet.FromError(name, error.ErrorId, $"{error.Message} {error.Advice.Format(Location)}"));
             await OnErrorAsync(error);
         }
     }
