@@ -22,25 +22,25 @@ internal sealed class LoginReader(ServiceReads reads)
             return view;
         }
 
-        MeshView mesh = LoginLink.MeshOf(view);
+        MeshView mesh = ServiceLoginCheck.CreateMeshView(view);
         string[] authMethods = AuthMethods.GetUsedNames(mesh);
-        if (authMethods.Length > 0 || view.Unregistered.Any())
+        if (authMethods.Length > 0 || view.UnregisteredPods.Any())
         {
-            ServiceLogins? logins = await reads.TryAsync(ServiceLink.Login, cancellationToken =>
+            ServiceLogins? logins = await reads.TryReadAsync(ServiceCheckName.Login, cancellationToken =>
                 AddMethodsAsync(view.Logins, mesh, cancellationToken)
             );
             view = view with { Logins = logins ?? view.Logins };
         }
 
-        List<string?> accessors = [LoginLink.DenialOf(view).Denial?.Accessor];
+        List<string?> accessors = [ServiceLoginCheck.FindDenial(view).Denial?.Accessor];
         if (authMethods.Length > 0)
         {
             // Older versions ignore the name, and would return all tokens.
-            LoginToken[]? tokens = view.HasVersion(1, 17) ? await ReadServiceTokensAsync(view) : [];
+            LoginToken[]? tokens = view.HasMinVersion(1, 17) ? await ReadServiceTokensAsync(view) : [];
             MeshPod[] podsWithoutToken = tokens is null ? [] : FindPodsWithoutToken(mesh, tokens);
             if (podsWithoutToken.Length > 0)
             {
-                tokens = await reads.TryAsync(ServiceLink.Login, cancellationToken =>
+                tokens = await reads.TryReadAsync(ServiceCheckName.Login, cancellationToken =>
                     ReadPodTokensAsync(view.Set, mesh, cancellationToken)
                 );
                 IEnumerable<LoginToken> podTokens = (tokens ?? []).Where(token =>
@@ -52,7 +52,7 @@ internal sealed class LoginReader(ServiceReads reads)
             view = view with { Logins = view.Logins with { Tokens = tokens } };
         }
 
-        Dictionary<string, TokenGrants>? grants = await reads.TryAsync(null, cancellationToken =>
+        Dictionary<string, TokenGrants>? grants = await reads.TryReadAsync(null, cancellationToken =>
             ReadGrantsAsync(accessors.OfType<string>().Distinct(), cancellationToken)
         );
         return view with { Logins = view.Logins with { Grants = grants ?? [] } };
@@ -72,7 +72,7 @@ internal sealed class LoginReader(ServiceReads reads)
         async Task<(string, TokenGrants)> ReadTokenAsync(string accessorId)
         {
             JsonElement token = await reads.Agent.FindTokenAsync(accessorId, cancellationToken);
-            return (accessorId, ServiceJson.Grants(token));
+            return (accessorId, ServiceJson.ParseGrants(token));
         }
     }
 
@@ -103,8 +103,8 @@ internal sealed class LoginReader(ServiceReads reads)
     }
 
     private Task<LoginToken[]?> ReadServiceTokensAsync(ServiceView view) =>
-        reads.ConsulAsync(
-            ServiceLink.Login,
+        reads.ReadConsulAsync(
+            ServiceCheckName.Login,
             $"acl/tokens?servicename={Uri.EscapeDataString(view.Name)}",
             "acl:read",
             list =>
@@ -141,18 +141,20 @@ internal sealed class LoginReader(ServiceReads reads)
         [
             .. view
                 .Pods.Where(static pod => pod is { Problem: not null, IsEnding: false })
-                .Union(view.Unregistered)
+                .Union(view.UnregisteredPods)
                 .Take(MaxPods),
         ];
         IEnumerable<ObservedPod> servers = view.Set.Pods.Where(pod =>
             pod is { Running: true, Ready: true } && view.Settings is not { HasAcls: false }
         );
-        ServiceLink? link = view.IsMissing ? ServiceLink.Login : null;
+        ServiceCheckName? link = view.IsMissing ? ServiceCheckName.Login : null;
         List<(DateTimeOffset Time, string Text)>[] logs = await Task.WhenAll(
             problemPods
-                .Select(pod => reads.LogAsync(null, pod.Id.Namespace, pod.Id.Name, pod.Container))
+                .Select(pod => reads.ReadLogAsync(null, pod.Id.Namespace, pod.Id.Name, pod.Container))
                 .Concat(
-                    servers.Select(pod => reads.LogAsync(link, view.Set.Workload.Namespace, pod.Name, pod.Container))
+                    servers.Select(pod =>
+                        reads.ReadLogAsync(link, view.Set.Workload.Namespace, pod.Name, pod.Container)
+                    )
                 )
         );
         List<Denial> denials = [.. logs.Skip(problemPods.Length).SelectMany(ParseDenials)];

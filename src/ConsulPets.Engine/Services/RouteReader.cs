@@ -18,12 +18,12 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         bool needsDefaults = view.Instances.Count == 0 || (source is { Proxies: [] } && view.IsInMesh);
         string path = $"config/service-defaults/{Uri.EscapeDataString(view.Name)}";
         ServiceDefaults? defaults = needsDefaults
-            ? await reads.ConsulAsync(null, path, "service:read", ServiceJson.Defaults)
+            ? await reads.ReadConsulAsync(null, path, "service:read", ServiceJson.ParseDefaults)
             : null;
         if (source is not null)
         {
             IEnumerable<RouteTarget> targets = routes
-                .Select(static route => route.Active)
+                .Select(static route => route.ActiveTarget)
                 .DefaultIfEmpty(new(view.Name));
             string[] names =
             [
@@ -34,10 +34,10 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
             ];
 
             // Newer servers refuse this request if the mesh is off.
-            ServiceLink? link = view.Settings is { HasMesh: false } ? null : ServiceLink.Intention;
+            ServiceCheckName? link = view.Settings is { HasMesh: false } ? null : ServiceCheckName.Intention;
             source = source with
             {
-                Intentions = await reads.TryAsync(link, cancellationToken =>
+                Intentions = await reads.TryReadAsync(link, cancellationToken =>
                     ReadIntentionsAsync(names, cancellationToken)
                 ),
             };
@@ -56,22 +56,26 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
     {
         if (source.Peer is not { } peer)
         {
-            CatalogInstance[]? instances = await reads.VisibleAsync(ServiceLink.Upstream, source.Name, ofMesh: false);
+            CatalogInstance[]? instances = await reads.FindVisibleInstancesAsync(
+                ServiceCheckName.Upstream,
+                source.Name,
+                meshOnly: false
+            );
             return source with
             {
                 Name = instances is [{ Service: { } registeredName }, ..] ? registeredName : source.Name,
                 Instances = instances,
-                Proxies = await reads.VisibleAsync(
-                    ServiceLink.Upstream,
+                Proxies = await reads.FindVisibleInstancesAsync(
+                    ServiceCheckName.Upstream,
                     source.Name,
-                    ofMesh: true,
+                    meshOnly: true,
                     "&merge-central-config"
                 ),
             };
         }
 
-        JsonElement[]? exports = await reads.ConsulAsync(
-            ServiceLink.Upstream,
+        JsonElement[]? exports = await reads.ReadConsulAsync(
+            ServiceCheckName.Upstream,
             "config/exported-services/default",
             "mesh:read",
             entry =>
@@ -82,7 +86,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         );
         return source with
         {
-            PeeringState = await ReadPeeringStateAsync(ServiceLink.Upstream, peer),
+            PeeringState = await ReadPeeringStateAsync(ServiceCheckName.Upstream, peer),
             IsExported = exports?.Any(export =>
                 export.Items("Consumers").Any(consumer => consumer.Text("Peer") == peer)
             ),
@@ -106,18 +110,18 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         if (routes.Count == 0 || routes.Count < upstreams.Length)
         {
             // Servers without the mesh refuse this request.
-            ServiceLink? link = view.IsInMesh ? ServiceLink.Discovery : null;
-            ServiceRoute[]? chainRoutes = await reads.ConsulAsync(
+            ServiceCheckName? link = view.IsInMesh ? ServiceCheckName.Discovery : null;
+            ServiceRoute[]? chainRoutes = await reads.ReadConsulAsync(
                 link,
                 $"discovery-chain/{Uri.EscapeDataString(view.Name)}",
                 "service:read",
-                ServiceJson.Routes
+                ServiceJson.ParseRoutes
             );
             routes.AddRange(chainRoutes ?? []);
         }
 
         var defaultTarget = new RouteTarget(view.Name);
-        routes.RemoveAll(route => route.IsRest && route.Target == defaultTarget && view.Instances.Count == 0);
+        routes.RemoveAll(route => route.IsDefaultRoute && route.Target == defaultTarget && view.Instances.Count == 0);
         if (routes is [{ Failover: [] } onlyRoute] && onlyRoute.Target == defaultTarget)
         {
             return [];
@@ -129,7 +133,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
     private async Task<ServiceRoute> AddRouteHealthAsync(ServiceRoute route)
     {
         RouteTarget target = await CountInstancesAsync(route.Target);
-        if (target.Healthy is { } healthyCount && healthyCount > 0)
+        if (target.HealthyCount is { } healthyCount && healthyCount > 0)
         {
             return new ServiceRoute(target, []);
         }
@@ -144,10 +148,10 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
             FormatParameter("dc", target.Datacenter)
             + FormatParameter("peer", target.Peer)
             + FormatParameter("filter", target.Filter);
-        CatalogInstance[]? instances = await reads.VisibleAsync(
-            ServiceLink.Discovery,
+        CatalogInstance[]? instances = await reads.FindVisibleInstancesAsync(
+            ServiceCheckName.Discovery,
             target.Service,
-            ofMesh: true,
+            meshOnly: true,
             options
         );
 
@@ -155,22 +159,31 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         bool hasSidecar = view.Proxies is not null && view.Proxies.Any(static proxy => !proxy.IsGateway);
         if (instances is [] && !hasSidecar)
         {
-            instances = await reads.VisibleAsync(ServiceLink.Discovery, target.Service, ofMesh: false, options);
+            instances = await reads.FindVisibleInstancesAsync(
+                ServiceCheckName.Discovery,
+                target.Service,
+                meshOnly: false,
+                options
+            );
         }
 
         return target with
         {
-            Healthy = instances?.Count(instance => target.OmitsWarnings ? instance.IsPassing : !instance.IsCritical),
+            HealthyCount = instances?.Count(instance =>
+                target.OmitsWarnings ? instance.IsPassing : !instance.IsCritical
+            ),
             HasInstances = instances is [_, ..],
-            PeeringState = target.Peer is null ? null : await ReadPeeringStateAsync(ServiceLink.Discovery, target.Peer),
+            PeeringState = target.Peer is null
+                ? null
+                : await ReadPeeringStateAsync(ServiceCheckName.Discovery, target.Peer),
         };
 
         static string? FormatParameter(string name, string? value) =>
             value is null ? null : $"&{name}={Uri.EscapeDataString(value)}";
     }
 
-    private Task<string?> ReadPeeringStateAsync(ServiceLink link, string peer) =>
-        reads.ConsulAsync(link, $"peering/{Uri.EscapeDataString(peer)}", "peering:read", static peering =>
+    private Task<string?> ReadPeeringStateAsync(ServiceCheckName link, string peer) =>
+        reads.ReadConsulAsync(link, $"peering/{Uri.EscapeDataString(peer)}", "peering:read", static peering =>
             peering.Text("State")
         );
 
@@ -184,7 +197,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         {
             string path = $"connect/intentions/match?by=destination&name={Uri.EscapeDataString(name)}";
             JsonElement matches = await reads.Agent.LookUpAsync(path, "intention:read", cancellationToken);
-            intentions[name] = [.. matches.Items(name).Select(ServiceJson.Intention)];
+            intentions[name] = [.. matches.Items(name).Select(ServiceJson.ParseIntention)];
         }
 
         return intentions;
@@ -197,7 +210,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
                 ? withIntentions
                 : kind.Entry.StartsWith("service-", StringComparison.Ordinal)
         );
-        if (view.Injectors.Count == 0 || !DiscoveryLink.IsDnsLabel(view.Name))
+        if (view.Injectors.Count == 0 || !ServiceDiscoveryCheck.IsDnsLabel(view.Name))
         {
             return [];
         }

@@ -38,13 +38,15 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         ServiceView? view = pod is null ? new(set, name!) : await FindServiceOfPodAsync(reads, set, pod);
         if (view is null)
         {
-            CheckVerdict verdict = reads.Unread.TryPeek(out (ServiceLink Link, ObservedFailure Failure) failedRead)
+            CheckVerdict verdict = reads.FailedReads.TryPeek(
+                out (ServiceCheckName Link, ObservedFailure Failure) failedRead
+            )
                 ? CheckVerdict.Unknown(ServiceChecks.Describe(failedRead.Failure, set))
                 : CheckVerdict.Failed(
                     $"The Pod {pod!.FullName} does not exist.",
                     new Suggestion.Show($"kubectl get pods --namespace {pod.Namespace}")
                 );
-            return [ServiceChecks.Result(ServiceLink.Pod, verdict, set)];
+            return [ServiceChecks.CreateResult(ServiceCheckName.Pod, verdict, set)];
         }
 
         Fact<ServiceView> result = await ClusterConnection.ReadAsync<ServiceView>(
@@ -59,7 +61,12 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
 
     private static async Task<ServiceView> ReadAsync(ServiceReads reads, ServiceView view, ServiceSource? source)
     {
-        Task<AccessSettings?> settings = reads.ConsulAsync(null, "agent/self", "agent:read", ServiceJson.Settings);
+        Task<AccessSettings?> settings = reads.ReadConsulAsync(
+            null,
+            "agent/self",
+            "agent:read",
+            ServiceJson.ParseSettings
+        );
         Task<IReadOnlyList<JsonElement>?> injectors = reads.ListAsync(
             null,
             KubernetesResource.Pods,
@@ -76,10 +83,13 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         view = await AddPodsRoutesAndLoginsAsync(reads, view, source);
 
         // An application that registers itself can choose any name. Older versions ignore the filter.
-        if (view is { IsMissing: true, Asked: { IsInjected: false, Address: { } address } } && view.HasVersion(1, 14))
+        if (
+            view is { IsMissing: true, RequestedPod: { IsInjected: false, Address: { } address } }
+            && view.HasMinVersion(1, 14)
+        )
         {
             string filter = Uri.EscapeDataString($"ServiceAddress == `{address}`");
-            string[] names = await reads.NamesAsync($"?filter={filter}");
+            string[] names = await reads.ListServiceNamesAsync($"?filter={filter}");
             if (names.Length > 0)
             {
                 view = await AddInstancesAsync(reads, view with { Name = names[0] });
@@ -89,8 +99,8 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
 
         return view with
         {
-            OtherNames = view is { IsMissing: true, Instances: [] } ? await reads.NamesAsync() : [],
-            Unread = [.. reads.Unread],
+            CatalogNames = view is { IsMissing: true, Instances: [] } ? await reads.ListServiceNamesAsync() : [],
+            ReadFailures = [.. reads.FailedReads],
         };
     }
 
@@ -100,7 +110,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         ServiceSource? source
     )
     {
-        if (view.Asked is null)
+        if (view.RequestedPod is null)
         {
             view = await new ServicePodFinder(reads, view).AddAsync();
         }
@@ -111,10 +121,14 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
 
     private static async Task<ServiceView> AddInstancesAsync(ServiceReads reads, ServiceView view)
     {
-        Task<CatalogInstance[]?> proxies = reads.VisibleAsync(ServiceLink.Health, view.Name, ofMesh: true);
-        (CatalogInstance[] instances, bool isComplete) = await reads.InstancesAsync(view.Name);
+        Task<CatalogInstance[]?> proxies = reads.FindVisibleInstancesAsync(
+            ServiceCheckName.Health,
+            view.Name,
+            meshOnly: true
+        );
+        (CatalogInstance[] instances, bool isComplete) = await reads.ReadInstancesAsync(view.Name);
         JsonElement[]? publicInstances = instances is [var firstInstance, ..]
-            ? await reads.TryAsync(ServiceLink.Discovery, cancellationToken =>
+            ? await reads.TryReadAsync(ServiceCheckName.Discovery, cancellationToken =>
                 reads.Agent.ReadInstancesAnonymouslyAsync(view.Name, firstInstance.Node, cancellationToken)
             )
             : null;
@@ -125,8 +139,8 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         view = view with { Proxies = await proxies };
         bool isDenied =
             instances is []
-            && reads.Unread.Any(static failedRead =>
-                failedRead.Link == ServiceLink.Health && failedRead.Failure.IsDenied
+            && reads.FailedReads.Any(static failedRead =>
+                failedRead.Link == ServiceCheckName.Health && failedRead.Failure.IsDenied
             );
         return view with
         {
@@ -140,7 +154,11 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     // The catalog gets the output of a check minutes after the agent that runs it.
     private static async Task RefreshWorstCheckAsync(ServiceReads reads, ServiceView view, CatalogInstance[] instances)
     {
-        if (HealthLink.Worst(view.Concerned(instances)) is not ({ } instance, { } worstCheck))
+        if (
+            ServiceHealthCheck.FindWorstCheck(view.FilterByRequestedPod(instances))
+            is not
+            ({ } instance, { } worstCheck)
+        )
         {
             return;
         }
@@ -173,7 +191,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             return null;
         }
 
-        return await reads.TryAsync(null, cancellationToken =>
+        return await reads.TryReadAsync(null, cancellationToken =>
             reads.Cluster.Agent(set.Workload, server).ReadCheckOutputAsync(checkId, cancellationToken)
         );
     }
@@ -185,7 +203,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     )
     {
         IReadOnlyList<JsonElement>? pods = await reads.ListAsync(
-            ServiceLink.Pod,
+            ServiceCheckName.Pod,
             KubernetesResource.Pods,
             podId.Namespace,
             null,
@@ -197,14 +215,14 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         }
 
         IReadOnlyList<JsonElement>? services = await reads.ListAsync(
-            ServiceLink.Pod,
+            ServiceCheckName.Pod,
             KubernetesResource.Services,
             podId.Namespace,
             null,
             null
         );
         ServicePod pod = new ServicePodReader(set.ObservedAt).Read(json, services);
-        if (pod is { IsInjected: true, Names: [], Services: null })
+        if (pod is { IsInjected: true, ConsulNames: [], Services: null })
         {
             // Only its Kubernetes Service has its name in Consul. A wrong guess would look like a missing service.
             return null;
@@ -213,12 +231,12 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         string?[] names =
         [
             set.Pods.Any(server => server.Uid == pod.Id.Uid) ? "consul" : null,
-            .. pod.Names,
+            .. pod.ConsulNames,
             .. pod.Services ?? [],
             .. ServicePodFinder.NameLabels.Select(label => json.TextOrNull("metadata", "labels", label)),
         ];
         string serviceName = names.OfType<string>().FirstOrDefault(podId.Name);
-        return new ServiceView(set, serviceName) { Asked = pod, Pods = [pod] };
+        return new ServiceView(set, serviceName) { RequestedPod = pod, Pods = [pod] };
     }
 
     private async Task<ConsulPetSetCheck> DiagnoseServersAsync(
@@ -229,8 +247,8 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     {
         if (failure is { IsDenied: true })
         {
-            return ServiceChecks.Result(
-                ServiceLink.Servers,
+            return ServiceChecks.CreateResult(
+                ServiceCheckName.Servers,
                 CheckVerdict.Unknown(ServiceChecks.Describe(failure, set)),
                 set
             );
@@ -242,11 +260,15 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             ?? (set.Consul is null ? "No server responds." : "The servers have no leader.");
         if (firstCheck.Result == CheckResult.Failed)
         {
-            return firstCheck with { Name = nameof(ServiceLink.Servers), Detail = $"{problem} {firstCheck.Detail}" };
+            return firstCheck with
+            {
+                Name = nameof(ServiceCheckName.Servers),
+                Detail = $"{problem} {firstCheck.Detail}",
+            };
         }
 
-        return ServiceChecks.Result(
-            ServiceLink.Servers,
+        return ServiceChecks.CreateResult(
+            ServiceCheckName.Servers,
             CheckVerdict.Failed(problem, new Suggestion.Show($"Test-ConsulPetSet {set.Workload.Name}")),
             set
         );

@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Services;
 /// <summary>Reads Consul's responses about a service.</summary>
 internal static class ServiceJson
 {
-    public static CatalogInstance Instance(JsonElement entry, string? datacenter)
+    public static CatalogInstance ParseInstance(JsonElement entry, string? datacenter)
     {
         JsonElement service = entry.Find("Service") ?? default;
         ServiceInstance instance = CatalogEntries.ParseInstance(service);
@@ -58,7 +58,7 @@ internal static class ServiceJson
         );
     }
 
-    public static AccessSettings Settings(JsonElement self)
+    public static AccessSettings ParseSettings(JsonElement self)
     {
         JsonElement settings = self.Find("DebugConfig") ?? default;
         bool allowsByDefault = settings.TextOrNull("DefaultIntentionPolicy") is { } policy
@@ -73,11 +73,11 @@ internal static class ServiceJson
         );
     }
 
-    public static ServiceDefaults Defaults(JsonElement entry) =>
+    public static ServiceDefaults ParseDefaults(JsonElement entry) =>
         new(entry.Items("Destination", "Addresses").Any(), entry.Text("MutualTLSMode") == "permissive");
 
     /// <summary>Returns the ends of a discovery chain that receive requests.</summary>
-    public static ServiceRoute[] Routes(JsonElement response)
+    public static ServiceRoute[] ParseRoutes(JsonElement response)
     {
         JsonElement chain = response.Find("Chain") ?? default;
         return [.. Follow(chain.Text("StartNode")).DistinctBy(static route => route.Target)];
@@ -107,7 +107,7 @@ internal static class ServiceJson
                 bool isCatchAll = index > 0 && index == routes.Length - 1;
                 foreach (ServiceRoute route in Follow(branches[index].Text("NextNode")))
                 {
-                    results.Add(isCatchAll ? route with { IsRest = true } : route);
+                    results.Add(isCatchAll ? route with { IsDefaultRoute = true } : route);
                 }
             }
 
@@ -126,7 +126,7 @@ internal static class ServiceJson
         }
     }
 
-    public static Intention Intention(JsonElement rule) =>
+    public static Intention ParseIntention(JsonElement rule) =>
         new(
             rule.Text("SourceName"),
             rule.TextOrNull("SourcePeer"),
@@ -150,7 +150,7 @@ internal static class ServiceJson
             ],
         };
 
-    public static TokenGrants Grants(JsonElement token)
+    public static TokenGrants ParseGrants(JsonElement token)
     {
         return new(
             GetNames("ServiceIdentities", "ServiceName"),

@@ -57,7 +57,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         return view with
         {
             Pods = [.. podsByNamespace.SelectMany(static pods => pods)],
-            WithoutPod = instancesWithoutPod,
+            OrphanedInstances = instancesWithoutPod,
         };
     }
 
@@ -70,7 +70,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         if (pods.Any(pod => pod.IsInjected && !(pod.IsReady && IsRegistered(pod))))
         {
             IReadOnlyList<JsonElement>? services = await reads.ListAsync(
-                ServiceLink.Pod,
+                ServiceCheckName.Pod,
                 KubernetesResource.Services,
                 namespacePods.Key,
                 null,
@@ -102,9 +102,9 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
             return false;
         }
 
-        if (pod.Names.Count > 0)
+        if (pod.ConsulNames.Count > 0)
         {
-            return view.Instances.Count == 0 || pod.Names.Contains(view.Name);
+            return view.Instances.Count == 0 || pod.ConsulNames.Contains(view.Name);
         }
 
         return pod.Services is null or [] || pod.Services.Contains(view.Name);
@@ -126,7 +126,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
 
         JsonElement[][] lists = await Task.WhenAll(
             services
-                .Where(static service => DiscoveryLink.IsDnsLabel(service.Name))
+                .Where(static service => ServiceDiscoveryCheck.IsDnsLabel(service.Name))
                 .Select(service => FindSelectedPodsAsync(service.Namespace, service.Name))
         );
         return [.. lists.SelectMany(static list => list)];
@@ -135,7 +135,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     private async Task<JsonElement[]> FindSelectedPodsAsync(string? namespaceName, string name)
     {
         IReadOnlyList<JsonElement>? services = await reads.ListAsync(
-            ServiceLink.Pod,
+            ServiceCheckName.Pod,
             KubernetesResource.Services,
             namespaceName,
             null,
@@ -169,7 +169,13 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     {
         IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(
             selectors.Select(selector =>
-                reads.ListAsync(ServiceLink.Pod, KubernetesResource.Pods, selector.Namespace, selector.Labels, null)
+                reads.ListAsync(
+                    ServiceCheckName.Pod,
+                    KubernetesResource.Pods,
+                    selector.Namespace,
+                    selector.Labels,
+                    null
+                )
             )
         );
         return [.. lists.SelectMany(static list => list ?? [])];
@@ -178,13 +184,19 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     private Task<IReadOnlyList<JsonElement>?> FindOwnersAsync(CatalogInstance instance) =>
         instance.Pod is { } pod
             ? reads.ListAsync(
-                ServiceLink.Pod,
+                ServiceCheckName.Pod,
                 KubernetesResource.Pods,
                 pod.Namespace,
                 null,
                 $"metadata.name={pod.Name}"
             )
-            : reads.ListAsync(ServiceLink.Pod, KubernetesResource.Pods, null, null, $"status.podIP={instance.Address}");
+            : reads.ListAsync(
+                ServiceCheckName.Pod,
+                KubernetesResource.Pods,
+                null,
+                null,
+                $"status.podIP={instance.Address}"
+            );
 
     private bool HasPodAddress(CatalogInstance instance) =>
         instance is { Pod: null, UsesNodeAddress: false }

@@ -37,7 +37,8 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             )
                 ? wantsInjection
                 : null,
-            Names = names?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [],
+            ConsulNames = names?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+                ?? [],
             Services = services?.Where(RegistersPod).Select(static service => service.Name()).ToArray(),
             Ports = [.. containers.Where(IsApplication).SelectMany(GetPorts)],
             Created = pod.Created(),

@@ -20,11 +20,11 @@ internal sealed class ServiceReads(
 
     public ConsulClient Agent { get; } = cluster.Agent(set.Workload, ReadOrder.PreferFollower(set));
 
-    public ConcurrentQueue<(ServiceLink Link, ObservedFailure Failure)> Unread { get; } = new();
+    public ConcurrentQueue<(ServiceCheckName Link, ObservedFailure Failure)> FailedReads { get; } = new();
 
     /// <summary>Returns null if the read fails.</summary>
     /// <param name="link">The check that then reports the failure. Null if the read only adds evidence.</param>
-    public async Task<T?> TryAsync<T>(ServiceLink? link, Func<CancellationToken, Task<T>> read)
+    public async Task<T?> TryReadAsync<T>(ServiceCheckName? link, Func<CancellationToken, Task<T>> read)
         where T : class
     {
         Fact<T> fact = await ClusterConnection.ReadAsync<T>(
@@ -37,27 +37,32 @@ internal sealed class ServiceReads(
             cluster.OnDetail?.Invoke($"cannot read all evidence: {failure.Message}");
             if (link is not null)
             {
-                Unread.Enqueue((link.Value, failure));
+                FailedReads.Enqueue((link.Value, failure));
             }
         }
 
         return fact.Value;
     }
 
-    public Task<T?> ConsulAsync<T>(ServiceLink? link, string path, string permission, Func<JsonElement, T> read)
+    public Task<T?> ReadConsulAsync<T>(
+        ServiceCheckName? link,
+        string path,
+        string permission,
+        Func<JsonElement, T> read
+    )
         where T : class =>
-        TryAsync(link, async timeoutToken => read(await Agent.LookUpAsync(path, permission, timeoutToken)));
+        TryReadAsync(link, async timeoutToken => read(await Agent.LookUpAsync(path, permission, timeoutToken)));
 
     public Task<IReadOnlyList<JsonElement>?> ListAsync(
-        ServiceLink? link,
+        ServiceCheckName? link,
         KubernetesResource kind,
         string? namespaceName,
         string? labels,
         string? fields
-    ) => TryAsync(link, timeoutToken => cluster.Api.ListAsync(kind, namespaceName, labels, fields, timeoutToken));
+    ) => TryReadAsync(link, timeoutToken => cluster.Api.ListAsync(kind, namespaceName, labels, fields, timeoutToken));
 
     /// <returns>The instances, and whether ACLs are known to hide none.</returns>
-    public async Task<(CatalogInstance[] Instances, bool IsComplete)> InstancesAsync(
+    public async Task<(CatalogInstance[] Instances, bool IsComplete)> ReadInstancesAsync(
         string service,
         bool meshOnly = false,
         string options = ""
@@ -73,19 +78,22 @@ internal sealed class ServiceReads(
 
         // A token that sees no member sees no node, and does not show the version of the servers.
         bool isComplete = await reportsAclFiltering && !isFiltered && set.Consul!.Members.Count > 0;
-        return ([.. list.Items().Select(entry => ServiceJson.Instance(entry, set.Consul!.Datacenter))], isComplete);
+        return (
+            [.. list.Items().Select(entry => ServiceJson.ParseInstance(entry, set.Consul!.Datacenter))],
+            isComplete
+        );
     }
 
     /// <summary>Returns null if the read fails, or if ACLs can be why there are no instances.</summary>
-    public async Task<CatalogInstance[]?> VisibleAsync(
-        ServiceLink? link,
+    public async Task<CatalogInstance[]?> FindVisibleInstancesAsync(
+        ServiceCheckName? link,
         string service,
-        bool ofMesh,
+        bool meshOnly,
         string options = ""
     )
     {
-        Tuple<CatalogInstance[], bool>? result = await TryAsync(link, async _ =>
-            (await InstancesAsync(service, ofMesh, options)).ToTuple()
+        Tuple<CatalogInstance[], bool>? result = await TryReadAsync(link, async _ =>
+            (await ReadInstancesAsync(service, meshOnly, options)).ToTuple()
         );
         if (result is null)
         {
@@ -97,7 +105,7 @@ internal sealed class ServiceReads(
     }
 
     /// <summary>Returns the names in the catalog, if the server has the memory for that.</summary>
-    public async Task<string[]> NamesAsync(string query = "")
+    public async Task<string[]> ListServiceNamesAsync(string query = "")
     {
         string[]? names = await new LargeReader(cluster, set).ReadOptionalAsync(
             "names of the services",
@@ -115,14 +123,14 @@ internal sealed class ServiceReads(
     }
 
     /// <summary>Returns the end of the last hour of a log.</summary>
-    public async Task<List<(DateTimeOffset Time, string Text)>> LogAsync(
-        ServiceLink? link,
+    public async Task<List<(DateTimeOffset Time, string Text)>> ReadLogAsync(
+        ServiceCheckName? link,
         string namespaceName,
         string pod,
         string container
     )
     {
-        return await TryAsync(link, ReadLinesAsync) ?? [];
+        return await TryReadAsync(link, ReadLinesAsync) ?? [];
 
         async Task<List<(DateTimeOffset, string)>> ReadLinesAsync(CancellationToken cancellationToken)
         {

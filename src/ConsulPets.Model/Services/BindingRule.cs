@@ -8,8 +8,8 @@ namespace ConsulPets.Services;
 /// </summary>
 internal sealed partial record BindingRule(string Method, string Selector, string Type, string Name)
 {
-    public string NameFor(ServicePod pod) =>
-        Name.Replace("${serviceaccount.name}", pod.Account, StringComparison.Ordinal)
+    public string ResolveName(ServicePod pod) =>
+        Name.Replace("${serviceaccount.name}", pod.ServiceAccount, StringComparison.Ordinal)
             .Replace("${serviceaccount.namespace}", pod.Id.Namespace, StringComparison.Ordinal);
 
     /// <summary>
@@ -96,7 +96,7 @@ internal sealed partial record BindingRule(string Method, string Selector, strin
         (string name, string value) = operation == "in" ? (right, left) : (left, right);
         string? podValue = name switch
         {
-            "serviceaccount.name" => pod.Account,
+            "serviceaccount.name" => pod.ServiceAccount,
             "serviceaccount.namespace" => pod.Id.Namespace,
             _ => null,
         };

@@ -41,7 +41,7 @@ internal sealed record InstanceCheck(
     string Name,
     string Status,
     string Output,
-    bool IsOfNode = false,
+    bool IsNodeCheck = false,
     string Type = ""
 )
 {

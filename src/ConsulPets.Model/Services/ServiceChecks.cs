@@ -3,7 +3,7 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Services;
 
 /// <summary>The checks along the path from a Pod to its callers, in order. Scripts rely on these names.</summary>
-internal enum ServiceLink
+internal enum ServiceCheckName
 {
     Servers,
     Pod,
@@ -24,24 +24,24 @@ internal static class ServiceChecks
     /// <summary>Returns a result for each check, starting with the earliest check that fails.</summary>
     public static IReadOnlyList<ConsulPetSetCheck> Run(ServiceView view)
     {
-        List<(ServiceLink Link, CheckVerdict Verdict)> checks =
+        List<(ServiceCheckName Link, CheckVerdict Verdict)> checks =
         [
-            (ServiceLink.Servers, CheckServers(view.Set)),
-            (ServiceLink.Pod, PodLink.Run(view)),
-            (ServiceLink.Login, LoginLink.Run(view)),
-            (ServiceLink.Registration, RegistrationLink.Run(view)),
-            (ServiceLink.Health, HealthLink.Run(view)),
-            (ServiceLink.Discovery, DiscoveryLink.Run(view)),
+            (ServiceCheckName.Servers, CheckServers(view.Set)),
+            (ServiceCheckName.Pod, ServicePodCheck.Run(view)),
+            (ServiceCheckName.Login, ServiceLoginCheck.Run(view)),
+            (ServiceCheckName.Registration, ServiceRegistrationCheck.Run(view)),
+            (ServiceCheckName.Health, ServiceHealthCheck.Run(view)),
+            (ServiceCheckName.Discovery, ServiceDiscoveryCheck.Run(view)),
         ];
         if (view.Source is { } source)
         {
-            checks.Add((ServiceLink.Intention, SourceLinks.Intentions(view, source)));
-            checks.Add((ServiceLink.Upstream, SourceLinks.Upstream(view, source)));
+            checks.Add((ServiceCheckName.Intention, SourceServiceChecks.CheckIntentions(view, source)));
+            checks.Add((ServiceCheckName.Upstream, SourceServiceChecks.CheckUpstream(view, source)));
         }
 
         if (checks.All(static check => check.Verdict.Result != CheckResult.Failed))
         {
-            checks.Add((ServiceLink.Traffic, SkipTraffic(view)));
+            checks.Add((ServiceCheckName.Traffic, SkipTraffic(view)));
         }
 
         return
@@ -50,7 +50,7 @@ internal static class ServiceChecks
                 .Select(check => (check.Link, Verdict: ApplyReadFailures(view, check.Link, check.Verdict)))
                 .OrderBy(static check => GetResultRank(check.Verdict.Result))
                 .ThenBy(static check => GetPosition(check.Link, check.Verdict))
-                .Select(check => Result(check.Link, check.Verdict, view.Set)),
+                .Select(check => CreateResult(check.Link, check.Verdict, view.Set)),
         ];
     }
 
@@ -61,7 +61,11 @@ internal static class ServiceChecks
         return faults.FirstOrDefault(static fault => fault.Result == CheckResult.Failed) ?? faults.FirstOrDefault();
     }
 
-    public static ConsulPetSetCheck Result(ServiceLink checkName, CheckVerdict verdict, PetSetObservation set) =>
+    public static ConsulPetSetCheck CreateResult(
+        ServiceCheckName checkName,
+        CheckVerdict verdict,
+        PetSetObservation set
+    ) =>
         PetSetChecks.CreateResult(
             $"{checkName}",
             verdict with
@@ -85,8 +89,8 @@ internal static class ServiceChecks
     }
 
     // A failed login also makes a container fail, so a minor finding comes directly after the result of the login.
-    private static (ServiceLink Check, int Offset) GetPosition(ServiceLink checkName, CheckVerdict verdict) =>
-        verdict.IsMinor ? (ServiceLink.Login, 1) : (checkName, 0);
+    private static (ServiceCheckName Check, int Offset) GetPosition(ServiceCheckName checkName, CheckVerdict verdict) =>
+        verdict.IsMinor ? (ServiceCheckName.Login, 1) : (checkName, 0);
 
     private static CheckVerdict CheckServers(PetSetObservation set) =>
         set.Consul!.Quorum is { } quorum && quorum.HealthyVoters < quorum.Voters
@@ -105,11 +109,11 @@ internal static class ServiceChecks
         );
 
     // A missing permission is not a fault of the service. Any other error leaves the answer open.
-    private static CheckVerdict ApplyReadFailures(ServiceView view, ServiceLink checkName, CheckVerdict verdict)
+    private static CheckVerdict ApplyReadFailures(ServiceView view, ServiceCheckName checkName, CheckVerdict verdict)
     {
         ObservedFailure[] failures =
         [
-            .. view.Unread.Where(read => read.Link == checkName).Select(static read => read.Failure),
+            .. view.ReadFailures.Where(read => read.Link == checkName).Select(static read => read.Failure),
         ];
         ObservedFailure? failure = failures.FirstOrDefault(static failure => !failure.IsDenied)
             ?? failures.FirstOrDefault();

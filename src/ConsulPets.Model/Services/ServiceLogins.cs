@@ -24,11 +24,11 @@ internal sealed record ServiceLogins
     public IReadOnlyDictionary<string, TokenGrants> Grants { get; init; } = new Dictionary<string, TokenGrants>();
 }
 
-/// <param name="Others">The names of the policies and roles.</param>
+/// <param name="PoliciesAndRoles">The names of the policies and roles.</param>
 internal sealed record TokenGrants(
     IReadOnlyList<string> Services,
     IReadOnlyList<string> Nodes,
-    IReadOnlyList<string> Others
+    IReadOnlyList<string> PoliciesAndRoles
 );
 
 /// <summary>
@@ -50,7 +50,7 @@ internal sealed partial record Denial(
     public bool IsAnonymous { get; init; }
 
     /// <summary>Whether an agent has accepted the service, but cannot copy it to the catalog.</summary>
-    public bool IsOfAgent { get; init; }
+    public bool IsAgentSync { get; init; }
 
     public bool IsLogin => Path == "acl/login";
 
@@ -79,7 +79,7 @@ internal sealed partial record Denial(
         {
             IsTokenUnknown = LineContains("ACL not found"),
             IsAnonymous = LineContains("anonymous token") || LineContains("00000000-0000-0000-0000-000000000002"),
-            IsOfAgent = isAgentSync,
+            IsAgentSync = isAgentSync,
         };
 
         bool LineContains(string text) => line.Contains(text, StringComparison.Ordinal);

@@ -4,7 +4,7 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Services;
 
 /// <summary>The Pod of an application, with or without a sidecar.</summary>
-internal sealed record ServicePod(NamedPod Id, string Account, string? Address)
+internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Address)
 {
     /// <summary>Null without consul-dataplane.</summary>
     public MeshPod? Mesh { get; init; }
@@ -15,7 +15,7 @@ internal sealed record ServicePod(NamedPod Id, string Account, string? Address)
     public bool? WantsInjection { get; init; }
 
     /// <summary>The names in Consul that its annotations specify.</summary>
-    public IReadOnlyList<string> Names { get; init; } = [];
+    public IReadOnlyList<string> ConsulNames { get; init; } = [];
 
     /// <summary>
     /// The Kubernetes Services that select it, without those that the injector ignores. Null if they were not read.
@@ -56,7 +56,8 @@ internal sealed record ServicePod(NamedPod Id, string Account, string? Address)
         return instance.Address == Address || instance.Address.Split('.')[0] == Id.Name;
     }
 
-    public Suggestion Describe() => new Suggestion.Show($"kubectl describe pod {Id.Name} --namespace {Id.Namespace}");
+    public Suggestion SuggestDescribe() =>
+        new Suggestion.Show($"kubectl describe pod {Id.Name} --namespace {Id.Namespace}");
 
     public override string ToString() => Id.FullName;
 }

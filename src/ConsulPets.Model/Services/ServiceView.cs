@@ -8,7 +8,7 @@ namespace ConsulPets.Services;
 internal sealed record ServiceView(PetSetObservation Set, string Name)
 {
     /// <summary>The Pod that the user has asked about. It is then the only one in <see cref="Pods"/>.</summary>
-    public ServicePod? Asked { get; init; }
+    public ServicePod? RequestedPod { get; init; }
 
     public IReadOnlyList<ServicePod> Pods { get; init; } = [];
 
@@ -26,10 +26,10 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
     public bool IsComplete { get; init; } = true;
 
     /// <summary>The instances for which Kubernetes has answered that it has no Pod.</summary>
-    public IReadOnlyList<CatalogInstance> WithoutPod { get; init; } = [];
+    public IReadOnlyList<CatalogInstance> OrphanedInstances { get; init; } = [];
 
     /// <summary>The names in the catalog. Only read if the service is missing.</summary>
-    public IReadOnlyList<string> OtherNames { get; init; } = [];
+    public IReadOnlyList<string> CatalogNames { get; init; } = [];
 
     public AccessSettings? Settings { get; init; }
 
@@ -51,7 +51,7 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
 
     public ServiceSource? Source { get; init; }
 
-    public IReadOnlyList<(ServiceLink Link, ObservedFailure Failure)> Unread { get; init; } = [];
+    public IReadOnlyList<(ServiceCheckName Link, ObservedFailure Failure)> ReadFailures { get; init; } = [];
 
     public bool IsInMesh =>
         Proxies is [_, ..]
@@ -62,24 +62,27 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
     /// Whether the name only leads to other services, datacenters, or peers, or to an address outside the mesh.
     /// </summary>
     public bool IsVirtual =>
-        Asked is null
+        RequestedPod is null
         && Instances.Count == 0
-        && (Defaults.HasDestination || Routes.Any(route => route.Active.Service != Name || route.Active.IsRemote));
+        && (
+            Defaults.HasDestination
+            || Routes.Any(route => route.ActiveTarget.Service != Name || route.ActiveTarget.IsRemote)
+        );
 
-    public bool IsMissing => IsComplete && !IsVirtual && !Concerned(Instances).Any();
+    public bool IsMissing => IsComplete && !IsVirtual && !FilterByRequestedPod(Instances).Any();
 
     /// <summary>The Pods that should have an instance and have none.</summary>
-    public IEnumerable<ServicePod> Unregistered =>
+    public IEnumerable<ServicePod> UnregisteredPods =>
         Pods.Where(pod => IsComplete && !IsVirtual && !pod.IsEnding && !Instances.Any(pod.Owns));
 
     /// <summary>Returns the instances that the user has asked about.</summary>
-    public IEnumerable<CatalogInstance> Concerned(IEnumerable<CatalogInstance> instances) =>
-        instances.Where(instance => Asked is null || Asked.Owns(instance));
+    public IEnumerable<CatalogInstance> FilterByRequestedPod(IEnumerable<CatalogInstance> instances) =>
+        instances.Where(instance => RequestedPod is null || RequestedPod.Owns(instance));
 
     public bool IsOnServer(CatalogInstance instance) =>
         Set.Consul!.Members.Any(member => member.IsServer && member.Name == instance.Node);
 
-    public bool HasVersion(int major, int minor)
+    public bool HasMinVersion(int major, int minor)
     {
         Version? oldestVersion = Set.Consul!.Members.Where(static member => member.IsServer)
             .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
@@ -90,14 +93,15 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
     public bool UsesOtherServers(ServicePod pod) =>
         pod.Mesh?.Servers.Split('.') is [_, var namespaceName, "svc", ..] && namespaceName != Set.Workload.Namespace;
 
-    public Suggestion ShowApi(string path) => new Suggestion.Show($"Invoke-ConsulApi {path} {Set.Workload.Name}");
+    public Suggestion SuggestApiCall(string path) =>
+        new Suggestion.Show($"Invoke-ConsulApi {path} {Set.Workload.Name}");
 
-    public Suggestion ShowInstances() => ShowApi($"health/service/{Uri.EscapeDataString(Name)}");
+    public Suggestion SuggestListInstances() => SuggestApiCall($"health/service/{Uri.EscapeDataString(Name)}");
 
-    public Suggestion TestService(string name) =>
+    public Suggestion SuggestServiceTest(string name) =>
         new Suggestion.Show($"Test-ConsulService {name} -PetSet {Set.Workload.Name}");
 
-    public Suggestion TestMesh() => new Suggestion.Show($"Test-ConsulPetSet {Set.Workload.Name} -Deep");
+    public Suggestion SuggestMeshTest() => new Suggestion.Show($"Test-ConsulPetSet {Set.Workload.Name} -Deep");
 }
 
 /// <param name="AllowsConnections">What applies if no intention matches.</param>
@@ -113,8 +117,13 @@ internal sealed record AccessSettings(
 /// <param name="IsPermissive">Whether the proxies also accept connections without mutual TLS.</param>
 internal sealed record ServiceDefaults(bool HasDestination = false, bool IsPermissive = false);
 
-/// <param name="Healthy">The number of healthy instances. Null if it is unknown.</param>
-internal sealed record RouteTarget(string Service, string? Datacenter = null, string? Peer = null, int? Healthy = null)
+/// <param name="HealthyCount">The number of healthy instances. Null if it is unknown.</param>
+internal sealed record RouteTarget(
+    string Service,
+    string? Datacenter = null,
+    string? Peer = null,
+    int? HealthyCount = null
+)
 {
     public string? Subset { get; init; }
 
@@ -130,7 +139,7 @@ internal sealed record RouteTarget(string Service, string? Datacenter = null, st
 
     public bool IsRemote => Datacenter is not null || Peer is not null;
 
-    public bool IsKnownHealthy => Healthy is > 0;
+    public bool IsKnownHealthy => HealthyCount is > 0;
 
     public override string ToString()
     {
@@ -141,12 +150,16 @@ internal sealed record RouteTarget(string Service, string? Datacenter = null, st
     }
 }
 
-/// <param name="IsRest">Whether it gets only the requests that no rule of a router matches.</param>
-internal sealed record ServiceRoute(RouteTarget Target, IReadOnlyList<RouteTarget> Failover, bool IsRest = false)
+/// <param name="IsDefaultRoute">Whether it gets only the requests that no rule of a router matches.</param>
+internal sealed record ServiceRoute(
+    RouteTarget Target,
+    IReadOnlyList<RouteTarget> Failover,
+    bool IsDefaultRoute = false
+)
 {
     /// <summary>The target that gets the requests now.</summary>
-    public RouteTarget Active =>
-        Target.Healthy == 0 ? Failover.FirstOrDefault(static target => target.IsKnownHealthy, Target) : Target;
+    public RouteTarget ActiveTarget =>
+        Target.HealthyCount == 0 ? Failover.FirstOrDefault(static target => target.IsKnownHealthy, Target) : Target;
 
     /// <summary>The target and its failover targets, in the order in which the mesh tries them.</summary>
     public IEnumerable<RouteTarget> AllTargets => Failover.Prepend(Target);

@@ -37,7 +37,7 @@ public sealed class ServiceCompleter : ObjectCompleter
         }
 
         PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
-        string[] names = await new ServiceReads(cluster, set, cancellationToken).NamesAsync();
+        string[] names = await new ServiceReads(cluster, set, cancellationToken).ListServiceNamesAsync();
         return names.Where(static name =>
             !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal) && PlainText.Sanitize(name) == name
         );

@@ -29,6 +29,6 @@ public class LoginLinkTests
             Logins = new() { Tokens = [] },
         };
 
-        Assert.Equal(fix, $"{LoginLink.Run(view).Fix?.ToCommand("consul")}");
+        Assert.Equal(fix, $"{ServiceLoginCheck.Run(view).Fix?.ToCommand("consul")}");
     }
 }

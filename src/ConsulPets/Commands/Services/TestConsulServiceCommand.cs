@@ -124,7 +124,7 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
     }
 
     private static bool HasValidName(NamedPod pod) =>
-        pod.Name.Split('.').Append(pod.Namespace).All(DiscoveryLink.IsDnsLabel);
+        pod.Name.Split('.').Append(pod.Namespace).All(ServiceDiscoveryCheck.IsDnsLabel);
 
     private ConsulPetsException CreateInvalidValueError(string parameter, string? value, string action) =>
         ErrorRecords.InvalidArgument(

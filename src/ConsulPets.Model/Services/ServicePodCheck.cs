@@ -4,13 +4,13 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Services;
 
 /// <summary>Answers whether the Pods run, and whether the injector can register them.</summary>
-internal static class PodLink
+internal static class ServicePodCheck
 {
     private const string InjectAnnotation = "consul.hashicorp.com/connect-inject";
 
     public static CheckVerdict Run(ServiceView view)
     {
-        if (view.Asked is { IsEnding: true } endingPod)
+        if (view.RequestedPod is { IsEnding: true } endingPod)
         {
             return CreateFailure(endingPod, "is terminating or has ended. Ask about the Pod that replaces it.");
         }
@@ -55,7 +55,7 @@ internal static class PodLink
             return null;
         }
 
-        bool needsInjection = view.Unregistered.Contains(pod) && (view.IsMissing || view.IsInMesh);
+        bool needsInjection = view.UnregisteredPods.Contains(pod) && (view.IsMissing || view.IsInMesh);
         if (!needsInjection)
         {
             return null;
@@ -91,7 +91,7 @@ internal static class PodLink
 
     private static CheckVerdict? CheckInjectedPod(ServiceView view, ServicePod pod)
     {
-        bool isUnregistered = view.Unregistered.Contains(pod);
+        bool isUnregistered = view.UnregisteredPods.Contains(pod);
         if (isUnregistered && view.UsesOtherServers(pod))
         {
             return CreateFailure(
@@ -109,7 +109,7 @@ internal static class PodLink
             );
         }
 
-        if (pod is { Services.Count: > 1, Names.Count: 0, IsReady: false })
+        if (pod is { Services.Count: > 1, ConsulNames.Count: 0, IsReady: false })
         {
             return CreateFailure(
                 pod,
@@ -120,13 +120,13 @@ internal static class PodLink
 
         if (
             isUnregistered
-            && pod.Names is [var otherService, ..]
-            && !pod.Names.Contains(view.Name, StringComparer.OrdinalIgnoreCase)
+            && pod.ConsulNames is [var otherService, ..]
+            && !pod.ConsulNames.Contains(view.Name, StringComparer.OrdinalIgnoreCase)
         )
         {
             return CheckVerdict.Failed(
                 $"The annotation 'connect-service' of {pod} names the service '{otherService}'.",
-                view.TestService(otherService),
+                view.SuggestServiceTest(otherService),
                 $"{pod}"
             );
         }
@@ -136,7 +136,7 @@ internal static class PodLink
         {
             return CheckVerdict.Failed(
                 $"The injector {view.Injectors[0].Workload} is not ready, so nothing registers {pod}.",
-                view.TestMesh(),
+                view.SuggestMeshTest(),
                 $"{pod}"
             );
         }
@@ -171,5 +171,5 @@ internal static class PodLink
     }
 
     private static CheckVerdict CreateFailure(ServicePod pod, string text) =>
-        CheckVerdict.Failed($"The Pod {pod} {text}", pod.Describe(), $"{pod}");
+        CheckVerdict.Failed($"The Pod {pod} {text}", pod.SuggestDescribe(), $"{pod}");
 }

@@ -4,12 +4,12 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Services;
 
 /// <summary>Answers whether the name leads to an instance, in the mesh and in DNS.</summary>
-internal static class DiscoveryLink
+internal static class ServiceDiscoveryCheck
 {
     public static CheckVerdict Run(ServiceView view)
     {
         ServiceRoute? brokenRoute = view.Routes.FirstOrDefault(static route =>
-            route.AllTargets.All(static target => target.Healthy == 0)
+            route.AllTargets.All(static target => target.HealthyCount == 0)
         );
         if (brokenRoute is not null)
         {
@@ -19,7 +19,7 @@ internal static class DiscoveryLink
         IEnumerable<MeshResource> routingResources = view.Resources.Where(static resource =>
             resource.Kind != ResourceKind.Intentions
         );
-        if (Unsynced(routingResources) is { } syncFault)
+        if (CheckResourceSync(routingResources) is { } syncFault)
         {
             return syncFault;
         }
@@ -29,7 +29,7 @@ internal static class DiscoveryLink
             .FirstOrDefault(static target => target.PeeringState is not (null or "ACTIVE"));
         if (inactiveTarget is not null)
         {
-            CheckVerdict peeringFault = Peering(view, inactiveTarget.Peer!, inactiveTarget.PeeringState)!;
+            CheckVerdict peeringFault = CheckPeering(view, inactiveTarget.Peer!, inactiveTarget.PeeringState)!;
             return peeringFault with { Result = CheckResult.Warning };
         }
 
@@ -60,7 +60,7 @@ internal static class DiscoveryLink
         && name.Trim('-') == name
         && name.All(static character => char.IsAsciiLetterOrDigit(character) || character == '-');
 
-    public static CheckVerdict? Unsynced(IEnumerable<MeshResource> resources)
+    public static CheckVerdict? CheckResourceSync(IEnumerable<MeshResource> resources)
     {
         MeshResource? resource = resources.FirstOrDefault(static resource => resource.IsSynced is false);
         if (resource is null)
@@ -78,17 +78,17 @@ internal static class DiscoveryLink
         );
     }
 
-    public static CheckVerdict? Peering(ServiceView view, string peer, string? state) =>
+    public static CheckVerdict? CheckPeering(ServiceView view, string peer, string? state) =>
         state switch
         {
             null or "ACTIVE" => null,
             "" => CheckVerdict.Failed(
                 $"The peering '{peer}' does not exist. Correct the name, or establish the peering.",
-                view.ShowApi("peerings")
+                view.SuggestApiCall("peerings")
             ),
             _ => CheckVerdict.Failed(
                 $"The peering '{peer}' is {state}, so it copies no services. Check its mesh gateways.",
-                view.ShowApi("peerings")
+                view.SuggestApiCall("peerings")
             ),
         };
 
@@ -96,13 +96,13 @@ internal static class DiscoveryLink
     {
         string qualifier = target.HasInstances ? "healthy " : string.Empty;
         string detail = $"Requests for '{view.Name}' go to {target}, which has no {qualifier}instance.";
-        Suggestion showChain = view.ShowApi($"discovery-chain/{Uri.EscapeDataString(view.Name)}");
+        Suggestion showChain = view.SuggestApiCall($"discovery-chain/{Uri.EscapeDataString(view.Name)}");
         return target switch
         {
-            { Peer: { } peer, HasInstances: false } => Peering(view, peer, target.PeeringState)
+            { Peer: { } peer, HasInstances: false } => CheckPeering(view, peer, target.PeeringState)
                 ?? CheckVerdict.Failed(
                     $"{detail} On the peer, register the service, and add it to 'exported-services'.",
-                    view.ShowApi("peerings")
+                    view.SuggestApiCall("peerings")
                 ),
             { IsRemote: true } => CheckVerdict.Failed($"{detail} Test the service there.", null),
             { Filter: { } filter } => CheckVerdict.Failed(
@@ -112,7 +112,7 @@ internal static class DiscoveryLink
             _ when target.Service == view.Name => CheckVerdict.Failed(detail, showChain),
             _ => CheckVerdict.Failed(
                 $"{detail} Start that service, or correct the resolver, splitter, or router.",
-                view.TestService(target.Service)
+                view.SuggestServiceTest(target.Service)
             ),
         };
     }

@@ -5,7 +5,7 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Services;
 
 /// <summary>Answers whether the Pods get a token, and whether that token is for this service.</summary>
-internal static class LoginLink
+internal static class ServiceLoginCheck
 {
     private static readonly TimeSpan MaxDenialAge = TimeSpan.FromMinutes(2);
 
@@ -26,30 +26,30 @@ internal static class LoginLink
             return fault;
         }
 
-        int count = view.Pods.Count(pod => TokensOf(view, pod).Any());
+        int count = view.Pods.Count(pod => GetTokens(view, pod).Any());
         return count > 0
             ? CheckVerdict.Passed($"Consul has a token for {Phrases.Count(count, "Pod")}.")
             : CheckVerdict.Skipped("No login and no denied request was found.");
     }
 
     /// <summary>Returns the part of the mesh that consists of the Pods of this service.</summary>
-    public static MeshView MeshOf(ServiceView view) =>
+    public static MeshView CreateMeshView(ServiceView view) =>
         new(view.Set.ObservedAt, view.Set.Consul!.Datacenter)
         {
             Pods = [.. view.Pods.Where(static pod => !pod.IsEnding).Select(static pod => pod.Mesh).OfType<MeshPod>()],
         };
 
-    public static IEnumerable<LoginToken> TokensOf(ServiceView view, ServicePod pod) =>
+    public static IEnumerable<LoginToken> GetTokens(ServiceView view, ServicePod pod) =>
         (view.Logins.Tokens ?? []).Where(token => pod.Mesh is not null && pod.Mesh.CanHold(token));
 
     /// <summary>
     /// Returns the newest denial that still matters. A denied registration no longer does when the instance exists.
     /// </summary>
-    public static (Denial? Denial, bool IsCause) DenialOf(ServiceView view)
+    public static (Denial? Denial, bool IsCause) FindDenial(ServiceView view)
     {
         HashSet<string> unregisteredAddresses =
         [
-            .. view.Unregistered.Select(static pod => pod.Address).OfType<string>(),
+            .. view.UnregisteredPods.Select(static pod => pod.Address).OfType<string>(),
         ];
         HashSet<string> podAddresses =
         [
@@ -90,7 +90,7 @@ internal static class LoginLink
 
     private static CheckVerdict? CheckPodOutsideMesh(ServiceView view, ServicePod pod)
     {
-        if (view.Logins.Methods.Count == 0 || !view.Unregistered.Contains(pod))
+        if (view.Logins.Methods.Count == 0 || !view.UnregisteredPods.Contains(pod))
         {
             return null;
         }
@@ -106,7 +106,7 @@ internal static class LoginLink
 
         // Nothing shows that the Pod logs in. A failed login is still the best explanation for a Pod that the user has
         // named, unless there is an injector or a denial.
-        bool isLikely = view is { Asked: not null, Instances: [], Injectors: [] } && !DenialOf(view).IsCause;
+        bool isLikely = view is { RequestedPod: not null, Instances: [], Injectors: [] } && !FindDenial(view).IsCause;
         return fault with
         {
             Result = isLikely ? CheckResult.Failed : CheckResult.Warning,
@@ -131,17 +131,17 @@ internal static class LoginLink
             string detail =
                 $"Pods cannot log in, because the auth method '{mesh.AuthMethod}' is missing or from "
                 + "another installation.";
-            return CheckVerdict.Failed(detail, view.TestMesh(), $"{pod}");
+            return CheckVerdict.Failed(detail, view.SuggestMeshTest(), $"{pod}");
         }
 
         TokenGrants?[] grants =
         [
-            .. TokensOf(view, pod).Select(token => view.Logins.Grants.GetValueOrDefault(token.AccessorId)),
+            .. GetTokens(view, pod).Select(token => view.Logins.Grants.GetValueOrDefault(token.AccessorId)),
         ];
         if (grants.Length > 0)
         {
             bool isForOtherService = grants.All(grant =>
-                grant is { Others: [], Services: [_, ..] }
+                grant is { PoliciesAndRoles: [], Services: [_, ..] }
                 && !grant.Services.Contains(view.Name, StringComparer.OrdinalIgnoreCase)
             );
             return isForOtherService ? DescribeWrongIdentity(view, pod, grants[0]!.Services[0]) : null;
@@ -179,7 +179,7 @@ internal static class LoginLink
     private static CheckVerdict? CheckBindingRules(ServiceView view, ServicePod pod, IReadOnlyList<string> methods)
     {
         // A Pod with several services logs in with a ServiceAccount for each.
-        if (view.Logins.Rules is null || pod.Names.Count > 1)
+        if (view.Logins.Rules is null || pod.ConsulNames.Count > 1)
         {
             return null;
         }
@@ -196,31 +196,31 @@ internal static class LoginLink
                         + "Give the Pod its own ServiceAccount that matches.";
             return CheckVerdict.Failed(
                 $"The Pod {pod} cannot log in, because no binding rule of '{Phrases.List(methods)}' matches its "
-                    + $"ServiceAccount '{pod.Account}'. {remedy}",
-                view.ShowApi("acl/binding-rules"),
+                    + $"ServiceAccount '{pod.ServiceAccount}'. {remedy}",
+                view.SuggestApiCall("acl/binding-rules"),
                 $"{pod}"
             );
         }
 
         bool isForOtherService = matchingRules.All(rule =>
-            rule.Type == "service" && !view.Name.Equals(rule.NameFor(pod), StringComparison.OrdinalIgnoreCase)
+            rule.Type == "service" && !view.Name.Equals(rule.ResolveName(pod), StringComparison.OrdinalIgnoreCase)
         );
         return isForOtherService && pod is { IsInjected: true, IsReady: false }
-            ? DescribeWrongIdentity(view, pod, matchingRules[0].NameFor(pod))
+            ? DescribeWrongIdentity(view, pod, matchingRules[0].ResolveName(pod))
             : null;
     }
 
     private static CheckVerdict DescribeWrongIdentity(ServiceView view, ServicePod pod, string identity) =>
         CheckVerdict.Failed(
-            $"The Pod {pod} logs in with the ServiceAccount '{pod.Account}', so its token is for the service "
+            $"The Pod {pod} logs in with the ServiceAccount '{pod.ServiceAccount}', so its token is for the service "
                 + $"'{identity}', not for '{view.Name}'. Give the ServiceAccount and the service the same name.",
-            view.ShowApi("acl/binding-rules"),
+            view.SuggestApiCall("acl/binding-rules"),
             $"{pod}"
         );
 
     private static CheckVerdict? CheckDenials(ServiceView view)
     {
-        if (DenialOf(view) is not ({ } denial, bool isCause))
+        if (FindDenial(view) is not ({ } denial, bool isCause))
         {
             return null;
         }
@@ -263,11 +263,11 @@ internal static class LoginLink
             ({ IsLogin: true }, _) => "Check the name of the auth method, and its binding rules.",
             ({ IsTokenUnknown: true }, _) =>
                 $"The token was deleted, has expired, or is from another installation. {remedy}",
-            ({ IsOfAgent: true }, _) => $"The agent has the service, but cannot write it to the catalog. {remedy}",
+            ({ IsAgentSync: true }, _) => $"The agent has the service, but cannot write it to the catalog. {remedy}",
             ({ IsAnonymous: true }, _) => $"The request had no token. {remedy}",
             (_, { Nodes: [var node, ..], Services: [] }) => $"{token} belongs to the agent '{node}'. {remedy}",
             (_, { Services: [var otherService, ..] }) => $"{token} is for the service '{otherService}'. {remedy}",
-            (_, { Others: [_, ..] policiesAndRoles }) =>
+            (_, { PoliciesAndRoles: [_, ..] policiesAndRoles }) =>
                 $"{token} has only these policies and roles: {Phrases.List(policiesAndRoles)}. {remedy}",
             ({ Accessor: not null }, _) => $"{token} lacks this permission. {remedy}",
             _ => remedy,

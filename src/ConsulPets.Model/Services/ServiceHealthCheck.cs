@@ -3,11 +3,11 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Services;
 
 /// <summary>Answers which check of an instance, its proxy, or its node fails.</summary>
-internal static class HealthLink
+internal static class ServiceHealthCheck
 {
     public static CheckVerdict Run(ServiceView view)
     {
-        CatalogInstance[] instances = [.. view.Concerned(view.Instances)];
+        CatalogInstance[] instances = [.. view.FilterByRequestedPod(view.Instances)];
         if (instances.Length == 0)
         {
             return CheckVerdict.Skipped("No instance was found.");
@@ -16,11 +16,11 @@ internal static class HealthLink
         CheckVerdict?[] faults =
         [
             CheckInstances(view, instances, "instance"),
-            CheckInstances(view, [.. view.Concerned(view.Proxies ?? [])], "proxy instance"),
+            CheckInstances(view, [.. view.FilterByRequestedPod(view.Proxies ?? [])], "proxy instance"),
         ];
         bool hasChecks =
             view.Name == "consul"
-            || instances.All(static instance => instance.Checks.Any(static check => !check.IsOfNode));
+            || instances.All(static instance => instance.Checks.Any(static check => !check.IsNodeCheck));
         if (ServiceChecks.FindMostSevere(faults) is { } fault)
         {
             return fault;
@@ -34,7 +34,9 @@ internal static class HealthLink
     }
 
     /// <summary>Returns the check that explains most. A failed node makes the other checks meaningless.</summary>
-    public static (CatalogInstance? Instance, InstanceCheck? Check) Worst(IEnumerable<CatalogInstance> instances)
+    public static (CatalogInstance? Instance, InstanceCheck? Check) FindWorstCheck(
+        IEnumerable<CatalogInstance> instances
+    )
     {
         IEnumerable<(CatalogInstance, InstanceCheck)> failingChecks =
             from instance in instances
@@ -48,21 +50,21 @@ internal static class HealthLink
     private static int GetSeverity(InstanceCheck check) =>
         check switch
         {
-            { IsCritical: true, IsOfNode: true } => 3,
+            { IsCritical: true, IsNodeCheck: true } => 3,
             { IsCritical: true } => 2,
-            { IsOfNode: true } => 1,
+            { IsNodeCheck: true } => 1,
             _ => 0,
         };
 
     private static CheckVerdict? CheckInstances(ServiceView view, CatalogInstance[] instances, string noun)
     {
-        if (Worst(instances) is not ({ } instance, { } check))
+        if (FindWorstCheck(instances) is not ({ } instance, { } check))
         {
             return null;
         }
 
         int healthyCount = instances.Count(static candidate => !candidate.IsCritical);
-        string owner = check.IsOfNode ? $"the node '{instance.Node}'" : $"'{instance.Id}'";
+        string owner = check.IsNodeCheck ? $"the node '{instance.Node}'" : $"'{instance.Id}'";
         string output = string.IsNullOrWhiteSpace(check.Output) ? "." : $": {ServiceChecks.Quote(check.Output)}";
         string? remedy = check switch
         {
@@ -76,7 +78,8 @@ internal static class HealthLink
             _ => null,
         };
         ServicePod? unreadyPod = view.Pods.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance));
-        Suggestion fix = unreadyPod?.Describe() ?? view.ShowApi($"health/node/{Uri.EscapeDataString(instance.Node)}");
+        Suggestion fix = unreadyPod?.SuggestDescribe()
+            ?? view.SuggestApiCall($"health/node/{Uri.EscapeDataString(instance.Node)}");
         string[] affectedIds =
         [
             .. instances.Where(static candidate => !candidate.IsPassing).Select(static candidate => candidate.Id),

@@ -4,9 +4,9 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Services;
 
 /// <summary>Answers whether the service of -From is allowed to connect, and knows where to.</summary>
-internal static class SourceLinks
+internal static class SourceServiceChecks
 {
-    public static CheckVerdict Intentions(ServiceView view, ServiceSource source)
+    public static CheckVerdict CheckIntentions(ServiceView view, ServiceSource source)
     {
         if (source.Intentions is null && view.Settings is { HasMesh: false })
         {
@@ -35,7 +35,7 @@ internal static class SourceLinks
         IEnumerable<MeshResource> resources = view.Resources.Where(static resource =>
             resource.Kind == ResourceKind.Intentions
         );
-        CheckVerdict? syncFault = DiscoveryLink.Unsynced(resources);
+        CheckVerdict? syncFault = ServiceDiscoveryCheck.CheckResourceSync(resources);
         if (syncFault is null)
         {
             return verdict;
@@ -48,14 +48,14 @@ internal static class SourceLinks
         };
     }
 
-    public static CheckVerdict Upstream(ServiceView view, ServiceSource source)
+    public static CheckVerdict CheckUpstream(ServiceView view, ServiceSource source)
     {
         if (source.Peer is { } peer)
         {
-            return DiscoveryLink.Peering(view, peer, source.PeeringState) ?? CheckExport(view, source);
+            return ServiceDiscoveryCheck.CheckPeering(view, peer, source.PeeringState) ?? CheckExport(view, source);
         }
 
-        Suggestion testSource = view.TestService(source.Name);
+        Suggestion testSource = view.SuggestServiceTest(source.Name);
         return source switch
         {
             { Instances: null } or { Proxies: null } => CheckVerdict.Unknown(
@@ -90,7 +90,7 @@ internal static class SourceLinks
             false => CheckVerdict.Failed(
                 $"'{view.Name}' is not exported to the peer '{source.Peer}'. "
                     + "Add both to the config entry 'exported-services', or to its custom resource.",
-                view.ShowApi("config/exported-services")
+                view.SuggestApiCall("config/exported-services")
             ),
         };
 
@@ -127,7 +127,7 @@ internal static class SourceLinks
 
         if (proxies.All(static proxy => proxy.IsCritical))
         {
-            return CheckVerdict.Warning($"No proxy of '{source}' is healthy.", view.TestService(source.Name));
+            return CheckVerdict.Warning($"No proxy of '{source}' is healthy.", view.SuggestServiceTest(source.Name));
         }
 
         return CheckVerdict.Passed(
@@ -215,7 +215,7 @@ internal static class SourceLinks
         CheckVerdict CreateDenial(string reason) =>
             CheckVerdict.Failed(
                 $"{reason} If '{source}' needs access, allow it in the intentions of '{destination}'.",
-                view.ShowApi($"connect/intentions/match?by=destination&name={Uri.EscapeDataString(destination)}")
+                view.SuggestApiCall($"connect/intentions/match?by=destination&name={Uri.EscapeDataString(destination)}")
             );
     }
 }

@@ -4,7 +4,7 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Services;
 
 /// <summary>Answers whether each Pod has an instance, and each instance leads to a Pod.</summary>
-internal static class RegistrationLink
+internal static class ServiceRegistrationCheck
 {
     public static CheckVerdict Run(ServiceView view)
     {
@@ -13,7 +13,7 @@ internal static class RegistrationLink
             return CheckVerdict.Skipped($"'{view.Name}' needs no instance here, because its requests go elsewhere.");
         }
 
-        CatalogInstance[] instances = [.. view.Concerned(view.Instances)];
+        CatalogInstance[] instances = [.. view.FilterByRequestedPod(view.Instances)];
         const string PermissionAdvice =
             "Use -Token to specify a token with service:read for this service, and node:read for all nodes.";
         if (instances.Length == 0 && !view.IsComplete)
@@ -51,7 +51,7 @@ internal static class RegistrationLink
 
     private static CheckVerdict DescribeMissingService(ServiceView view)
     {
-        string? podSuffix = view.Asked is null ? null : $" for {view.Asked}";
+        string? podSuffix = view.RequestedPod is null ? null : $" for {view.RequestedPod}";
         string detail = $"The catalog has no service '{view.Name}'{podSuffix}.";
         if (view.Set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true }))
         {
@@ -63,10 +63,10 @@ internal static class RegistrationLink
 
         if (view.Pods.Any(static pod => pod.IsInjected))
         {
-            return CheckVerdict.Failed($"{detail} The injector has not registered its Pods.", view.TestMesh());
+            return CheckVerdict.Failed($"{detail} The injector has not registered its Pods.", view.SuggestMeshTest());
         }
 
-        IEnumerable<string> serviceNames = view.OtherNames.Where(static name =>
+        IEnumerable<string> serviceNames = view.CatalogNames.Where(static name =>
             !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal)
         );
         string spellingHint = Spelling.DidYouMean(view.Name, serviceNames);
@@ -80,7 +80,7 @@ internal static class RegistrationLink
                 + "An instance also ends with its agent, or by 'DeregisterCriticalServiceAfter'.";
         return CheckVerdict.Failed(
             detail + (spellingHint.Length > 0 ? spellingHint : advice),
-            view.ShowApi("catalog/services")
+            view.SuggestApiCall("catalog/services")
         );
     }
 
@@ -96,7 +96,7 @@ internal static class RegistrationLink
 
     private static CheckVerdict? CheckOrphans(ServiceView view)
     {
-        CatalogInstance[] orphans = [.. view.WithoutPod.OrderBy(GetReportOrder)];
+        CatalogInstance[] orphans = [.. view.OrphanedInstances.OrderBy(GetReportOrder)];
         if (orphans.Length == 0)
         {
             return null;
@@ -111,7 +111,7 @@ internal static class RegistrationLink
             return CheckVerdict.Warning(
                 $"The instance '{orphan.Id}' {effect}, but no Pod has its address {orphan.Address}.{othersNote} "
                     + $"Unless it runs outside this cluster, deregister it from the node '{orphan.Node}'.",
-                view.ShowInstances(),
+                view.SuggestListInstances(),
                 ids
             );
         }
@@ -184,7 +184,7 @@ internal static class RegistrationLink
                 $"has the address {instance.Address}, but {pod} has {pod.Address}. The injector has not updated it."
             ) with
             {
-                Fix = view.TestMesh(),
+                Fix = view.SuggestMeshTest(),
             };
         }
 
@@ -204,17 +204,17 @@ internal static class RegistrationLink
                 + "Register the port of the container."
         );
         bool isUnreachable = instance.Checks.Any(static check =>
-            check is { IsCritical: true, IsOfNode: false, Type: "http" or "tcp" or "grpc" }
+            check is { IsCritical: true, IsNodeCheck: false, Type: "http" or "tcp" or "grpc" }
         );
         return isUnreachable ? portFault : portFault with { Result = CheckResult.Warning };
 
         CheckVerdict CreateFailure(string text) =>
-            CheckVerdict.Failed($"The instance '{instance.Id}' {text}", view.ShowInstances(), instance.Id);
+            CheckVerdict.Failed($"The instance '{instance.Id}' {text}", view.SuggestListInstances(), instance.Id);
     }
 
     private static CheckVerdict? CheckUnregisteredPods(ServiceView view)
     {
-        ServicePod[] pods = [.. view.Unregistered.Where(pod => pod.IsReady || view.Asked is not null)];
+        ServicePod[] pods = [.. view.UnregisteredPods.Where(pod => pod.IsReady || view.RequestedPod is not null)];
         if (pods.Length == 0)
         {
             return null;
@@ -224,7 +224,7 @@ internal static class RegistrationLink
         string detail = $"'{view.Name}' has no instance for {Phrases.List(names)}.";
         if (pods[0].IsInjected)
         {
-            return CheckVerdict.Failed($"{detail} The injector must register each Pod.", view.TestMesh(), names);
+            return CheckVerdict.Failed($"{detail} The injector must register each Pod.", view.SuggestMeshTest(), names);
         }
 
         // These are the default IDs of Consul and of Spring Cloud.
@@ -235,7 +235,7 @@ internal static class RegistrationLink
             ? "Check that each Pod registers its own address, with an ID that no other Pod uses."
             : $"Pods that register the same ID '{defaultIdInstance.Id}' on the node '{defaultIdInstance.Node}' "
                 + "overwrite each other. Add the name of the Pod to the ID.";
-        return CheckVerdict.Failed($"{detail} {remedy}", view.ShowInstances(), names);
+        return CheckVerdict.Failed($"{detail} {remedy}", view.SuggestListInstances(), names);
     }
 
     private static CheckVerdict? CheckDuplicates(ServiceView view, CatalogInstance[] instances)
@@ -253,7 +253,7 @@ internal static class RegistrationLink
         return CheckVerdict.Warning(
             $"The instance '{copies.Key.Id}' is registered on {Phrases.List(nodes)}. A deregistration or a "
                 + "TTL update reaches only one of these servers. Let the application always use the same agent.",
-            view.ShowInstances(),
+            view.SuggestListInstances(),
             copies.Key.Id
         );
     }
