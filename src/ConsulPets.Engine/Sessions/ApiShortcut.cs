@@ -18,13 +18,13 @@ internal sealed class ApiShortcut(
     );
     private (AgentConnection Agent, Task<ConsulApiResponse> Response)? earlyRequest;
 
-    public Action<string>? OnEarly { get; init; }
+    public Action<string>? OnEarlyRequest { get; init; }
 
     /// <summary>Starts a read, or sends a write to a server that was found a moment ago.</summary>
     /// <returns>
     /// The response to a write. Null if the caller must find the server, and then call <see cref="SendAsync"/>.
     /// </returns>
-    public async Task<ConsulApiResponse?> TryAsync()
+    public async Task<ConsulApiResponse?> TrySendEarlyAsync()
     {
         if (memory.Server is not ({ CanBeReused: true } agent, var foundAt))
         {
@@ -37,7 +37,7 @@ internal sealed class ApiShortcut(
         }
 
         memory.Server = null;
-        OnEarly?.Invoke($"{request} to {agent.Name}, which answered the last request");
+        OnEarlyRequest?.Invoke($"{request} to {agent.Name}, which answered the last request");
         earlyRequest = (agent, send(new ConsulClient(agent), cancellation.Token));
         try
         {

@@ -22,7 +22,7 @@ internal sealed class CommandMemory
     public (AgentConnection Agent, long Found)? Server { get; set; }
 
     /// <param name="key">Everything that decides where the command sends requests, and with which credentials.</param>
-    public static CommandMemory Of(object key)
+    public static CommandMemory GetOrCreate(object key)
     {
         if (Entries.Count > MaxEntries)
         {

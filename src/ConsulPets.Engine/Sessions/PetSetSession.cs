@@ -75,7 +75,7 @@ internal sealed class PetSetSession : IDisposable
         request.OpenAsync(cancellationToken);
 
     /// <summary>Returns whether the session is with a set of this name, which can be recreated.</summary>
-    public bool IsWith(KubernetesConnection connection, string namespaceName, string name) =>
+    public bool IsConnectedTo(KubernetesConnection connection, string namespaceName, string name) =>
         connection.Server == Connection.Server
         && connection.Context == Connection.Context
         && namespaceName == Namespace
@@ -87,7 +87,7 @@ internal sealed class PetSetSession : IDisposable
     /// <param name="workload">
     /// The current set, which can have other credentials than when the session was opened.
     /// </param>
-    public AgentConnection To(
+    public AgentConnection ConnectTo(
         KubernetesApi api,
         ObservedWorkload workload,
         ObservedPod pod,
@@ -97,7 +97,7 @@ internal sealed class PetSetSession : IDisposable
     {
         if (!IsOpen)
         {
-            throw PetSetSessions.Closed(ToSession());
+            throw PetSetSessions.CreateClosedError(ToSession());
         }
 
         var credentials = new PetSetCredentials(api, workload);

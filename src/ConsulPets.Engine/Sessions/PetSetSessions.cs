@@ -10,7 +10,7 @@ internal static class PetSetSessions
     private static readonly List<PetSetSession> OpenSessions = [];
     private static int lastId;
 
-    public static IReadOnlyList<PetSetSession> Of(Guid owner)
+    public static IReadOnlyList<PetSetSession> List(Guid owner)
     {
         lock (Gate)
         {
@@ -18,7 +18,7 @@ internal static class PetSetSessions
         }
     }
 
-    public static PetSetSession? Latest(Guid owner)
+    public static PetSetSession? FindLatest(Guid owner)
     {
         lock (Gate)
         {
@@ -27,12 +27,17 @@ internal static class PetSetSessions
     }
 
     /// <summary>Returns the latest session of a runspace with a pet set.</summary>
-    public static PetSetSession? With(Guid owner, KubernetesConnection connection, string namespaceName, string name)
+    public static PetSetSession? FindForSet(
+        Guid owner,
+        KubernetesConnection connection,
+        string namespaceName,
+        string name
+    )
     {
         lock (Gate)
         {
             return OpenSessions.FindLast(session =>
-                session.Owner == owner && session.IsWith(connection, namespaceName, name)
+                session.Owner == owner && session.IsConnectedTo(connection, namespaceName, name)
             );
         }
     }
@@ -42,11 +47,11 @@ internal static class PetSetSessions
     {
         lock (Gate)
         {
-            return OpenSessions.Find(candidate => candidate.Id == session.Id) ?? throw Closed(session);
+            return OpenSessions.Find(candidate => candidate.Id == session.Id) ?? throw CreateClosedError(session);
         }
     }
 
-    public static ConsulPetsException Closed(ConsulSession session) =>
+    public static ConsulPetsException CreateClosedError(ConsulSession session) =>
         new(
             ErrorId.SessionClosed,
             FormattableString.Invariant($"Session {session.Id} with '{session.Namespace}/{session.PetSet}' is closed."),

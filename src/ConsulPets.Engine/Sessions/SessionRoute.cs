@@ -25,7 +25,7 @@ internal sealed class SessionRoute(
     > credentials = new();
 
     /// <summary>Returns whether a namespace must not receive the default token.</summary>
-    public Func<string, bool> IsOnlyFound { get; init; } = static _ => false;
+    public Func<string, bool> IsUntrustedNamespace { get; init; } = static _ => false;
 
     public string? FindTokenProblem(ObservedWorkload workload) =>
         credentials.GetValueOrDefault((workload.Uid, workload.Credentials))?.SecretProblem;
@@ -34,11 +34,11 @@ internal sealed class SessionRoute(
         token is null
         && FindSession(workload) is null
         && ConsulAddress.HasTokenInEnvironment
-        && IsOnlyFound(workload.Namespace);
+        && IsUntrustedNamespace(workload.Namespace);
 
     public AgentConnection Connect(ObservedWorkload workload, ObservedPod pod)
     {
-        if (session is not null && !session.IsWith(api.Connection, workload.Namespace, workload.Name))
+        if (session is not null && !session.IsConnectedTo(api.Connection, workload.Namespace, workload.Name))
         {
             throw new ConsulPetsException(
                 ErrorId.SessionMismatch,
@@ -54,11 +54,11 @@ internal sealed class SessionRoute(
 
         if (FindSession(workload) is { } activeSession)
         {
-            return activeSession.To(api, workload, pod, token, skipVerification);
+            return activeSession.ConnectTo(api, workload, pod, token, skipVerification);
         }
 
         string? aclToken = token;
-        if (aclToken is null && !IsOnlyFound(workload.Namespace))
+        if (aclToken is null && !IsUntrustedNamespace(workload.Namespace))
         {
             aclToken = defaultToken;
         }
@@ -72,5 +72,5 @@ internal sealed class SessionRoute(
     }
 
     private PetSetSession? FindSession(ObservedWorkload workload) =>
-        session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name);
+        session ?? PetSetSessions.FindForSet(owner, api.Connection, workload.Namespace, workload.Name);
 }

@@ -69,7 +69,7 @@ public abstract class ClusterCompleter : IArgumentCompleter
             return scope;
         }
 
-        PetSetSession? session = PetSetSessions.Latest(Runspace.DefaultRunspace.InstanceId);
+        PetSetSession? session = PetSetSessions.FindLatest(Runspace.DefaultRunspace.InstanceId);
         if (session is null)
         {
             return scope;

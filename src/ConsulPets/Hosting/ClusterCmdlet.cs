@@ -140,7 +140,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 
         bool hasLocation =
             !string.IsNullOrEmpty(Namespace) || !string.IsNullOrEmpty(Context) || !string.IsNullOrEmpty(KubeConfig);
-        return hasLocation ? null : PetSetSessions.Latest(RunspaceId)?.ToSession();
+        return hasLocation ? null : PetSetSessions.FindLatest(RunspaceId)?.ToSession();
     }
 
     /// <summary>Connects to the cluster.</summary>
@@ -177,7 +177,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 SkipCertificateCheck
             )
             {
-                IsOnlyFound = name => IsOnlyFound(connection, name),
+                IsUntrustedNamespace = name => IsOnlyFound(connection, name),
             },
         };
         var checker = new PetSetChecker(cluster);

@@ -127,7 +127,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     {
         KubernetesConnection connection = cluster.Api.Connection;
         string namespaceName = NamespaceOf(cluster, OrSession(reference));
-        string sessions = string.Join(',', PetSetSessions.Of(RunspaceId).Select(static session => session.Id));
+        string sessions = string.Join(',', PetSetSessions.List(RunspaceId).Select(static session => session.Id));
         object credentials = (
             SpecifiedToken(),
             TokenText(),
@@ -136,7 +136,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             sessions,
             (bool)SkipCertificateCheck
         );
-        return CommandMemory.Of(
+        return CommandMemory.GetOrCreate(
             (RunspaceId, GetType(), connection, namespaceName, OrSession(reference)?.Name, credentials)
         );
     }

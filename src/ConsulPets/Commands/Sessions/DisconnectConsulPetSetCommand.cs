@@ -47,7 +47,10 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
     {
         if (All || PetSet is not null)
         {
-            return [.. PetSetSessions.Of(RunspaceId).Where(IsSelected).Select(static session => session.Id).Reverse()];
+            return
+            [
+                .. PetSetSessions.List(RunspaceId).Where(IsSelected).Select(static session => session.Id).Reverse(),
+            ];
         }
 
         if (Session is not null)
@@ -55,7 +58,7 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
             return [.. Session.Select(static session => session.Id)];
         }
 
-        return PetSetSessions.Latest(RunspaceId) is { } latestSession ? [latestSession.Id] : [];
+        return PetSetSessions.FindLatest(RunspaceId) is { } latestSession ? [latestSession.Id] : [];
     }
 
     private bool IsSelected(PetSetSession session)

@@ -17,7 +17,7 @@ public sealed class GetConsulSessionCommand : AsyncCmdlet
 
     protected override async Task ProcessAsync()
     {
-        IReadOnlyList<PetSetSession> sessions = PetSetSessions.Of(RunspaceId);
+        IReadOnlyList<PetSetSession> sessions = PetSetSessions.List(RunspaceId);
         IEnumerable<PetSetSession> selectedSessions = sessions.Where(session => Id is null || Id.Contains(session.Id));
         await WriteAllAsync(selectedSessions.Select(static session => session.ToSession()));
         if (Id is null)

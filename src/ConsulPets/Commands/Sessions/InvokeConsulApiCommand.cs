@@ -84,10 +84,10 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         bool canSendEarly = await CanSendEarlyAsync();
         using ApiShortcut? currentShortcut =
             isSimpleRequest && canSendEarly
-                ? new ApiShortcut(cache, request, SendAsync, StopToken) { OnEarly = Detail }
+                ? new ApiShortcut(cache, request, SendAsync, StopToken) { OnEarlyRequest = Detail }
                 : null;
         shortcut = currentShortcut;
-        ConsulApiResponse? response = shortcut is null ? null : await shortcut.TryAsync();
+        ConsulApiResponse? response = shortcut is null ? null : await shortcut.TrySendEarlyAsync();
         if (response is not null)
         {
             await WriteResponseAsync(response);
