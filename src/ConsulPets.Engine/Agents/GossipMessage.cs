@@ -106,7 +106,7 @@ internal static class GossipMessage
     {
         PackedReader reader = CreateBodyReader(message);
         byte[] data = [];
-        reader.Fields(field => field == "Buf" ? data = reader.Bytes(MaxMessageBytes) : null);
+        reader.ReadFields(field => field == "Buf" ? data = reader.ReadBytes(MaxMessageBytes) : null);
         return Lzw.Decompress(data, MaxMessageBytes);
     }
 
@@ -114,7 +114,7 @@ internal static class GossipMessage
     {
         PackedReader reader = CreateBodyReader(message);
         long count = 0;
-        reader.Fields(field => field == "Nodes" ? count = reader.Number() : null);
+        reader.ReadFields(field => field == "Nodes" ? count = reader.ReadNumber() : null);
         var members = new List<ObservedMember>();
         while (members.Count < count)
         {
@@ -131,14 +131,14 @@ internal static class GossipMessage
         byte[] metadata = [];
         long port = 0;
         long state = 0;
-        reader.Fields(field =>
+        reader.ReadFields(field =>
             field switch
             {
-                "Name" => name = reader.Text(),
-                "Addr" => address = reader.Bytes(MaxFieldBytes),
-                "Port" => port = reader.Number(),
-                "Meta" => metadata = reader.Bytes(MaxFieldBytes),
-                "State" => state = reader.Number(),
+                "Name" => name = reader.ReadText(),
+                "Addr" => address = reader.ReadBytes(MaxFieldBytes),
+                "Port" => port = reader.ReadNumber(),
+                "Meta" => metadata = reader.ReadBytes(MaxFieldBytes),
+                "State" => state = reader.ReadNumber(),
                 _ => null,
             }
         );
@@ -149,7 +149,7 @@ internal static class GossipMessage
 
         var tags = new Dictionary<string, string>();
         PackedReader tagReader = CreateBodyReader(metadata);
-        tagReader.Fields(tag => tags[tag] = tagReader.Text());
+        tagReader.ReadFields(tag => tags[tag] = tagReader.ReadText());
         var host = new IPAddress(address);
         host = host.IsIPv4MappedToIPv6 ? host.MapToIPv4() : host;
         ConsulMemberStatus status = state <= SuspectState ? ConsulMemberStatus.Alive : ConsulMemberStatus.Failed;
@@ -159,7 +159,7 @@ internal static class GossipMessage
     private static PackedReader CreateBodyReader(byte[] message)
     {
         var reader = new PackedReader(new MemoryStream(message), MaxFieldBytes, CancellationToken.None);
-        reader.Byte();
+        reader.ReadByte();
         return reader;
     }
 }

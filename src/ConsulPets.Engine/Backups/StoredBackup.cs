@@ -70,7 +70,7 @@ internal sealed class StoredBackup(ClusterConnection cluster, ConsulBackup backu
         string path = $"{snapshotPath}.yaml";
         if (File.Exists(path) && await File.ReadAllTextAsync(path, cancellationToken) != text)
         {
-            path = SnapshotFile.Beside(path, DateTime.UtcNow);
+            path = SnapshotFile.GetTimestampedPath(path, DateTime.UtcNow);
         }
 
         await ManifestFile.WriteAsync(path, text, createsFolder: false, isSecret: false, cancellationToken);

@@ -33,7 +33,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
     /// <summary>What the user must do so that the written entries last.</summary>
     public IEnumerable<string> ResultNotes => GetResourceNotes(completedWrites);
 
-    public IEnumerable<ConsulPetsException> Errors => EntryRestoreRules.Errors(items, target.Workload.FullName);
+    public IEnumerable<ConsulPetsException> Errors => EntryRestoreRules.CreateErrors(items, target.Workload.FullName);
 
     /// <summary>Compares the entries with those of the set, and writes nothing.</summary>
     public async Task PlanAsync(CancellationToken cancellationToken)
@@ -48,17 +48,22 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
             (consul, _) => consul.ReadDatacentersAsync(cancellationToken),
             cancellationToken
         );
-        EntryRestoreRules.Refusal(target.Workload.Name, datacenter, primaryDatacenter)?.Throw(target.Workload.FullName);
+        EntryRestoreRules
+            .CheckPrimaryDatacenter(target.Workload.Name, datacenter, primaryDatacenter)
+            ?.Throw(target.Workload.FullName);
         Dictionary<SavedEntry, EntryPlan> plansByEntry = await CompareAsync(entries.Selected, cancellationToken);
         EntryPlan[] plans = [.. plansByEntry.Values];
         writes.AddRange(plans.SelectMany(static plan => plan.Writes));
         TrafficRule rule = await ReadRuleAsync(cancellationToken);
-        Dictionary<EntryWrite, string> unsafeWrites = rule.NeverSafe(writes);
+        Dictionary<EntryWrite, string> unsafeWrites = rule.FindUnsafeWrites(writes);
         writes.RemoveAll(unsafeWrites.ContainsKey);
         var skippedItems = unsafeWrites.Keys.SelectMany(static write => write.Items).ToHashSet();
         Report(plans.SelectMany(static plan => plan.Items).Where(item => !skippedItems.Contains(item)));
         Report(unsafeWrites);
-        ResourceKind[] kinds = [.. writes.Select(static write => write.Owned?.Kind).OfType<ResourceKind>().Distinct()];
+        ResourceKind[] kinds =
+        [
+            .. writes.Select(static write => write.ManagedEntry?.Kind).OfType<ResourceKind>().Distinct(),
+        ];
         if (kinds.Length > 0)
         {
             await ReadResourcesAsync(kinds, cancellationToken);
@@ -69,11 +74,13 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
     {
         // A client can have deleted an intention that denies while the prompt was open.
         TrafficRule rule = await ReadRuleAsync(cancellationToken);
-        MeshAccess access = rule.Before;
+        MeshAccess access = rule.InitialAccess;
         List<EntryWrite> pendingWrites = [];
         Dictionary<EntryWrite, string> unsafeWrites = [];
         Dictionary<EntryWrite, string?> failedWrites = [];
-        foreach (EntryWrite[] stage in EntryRestoreRules.Stages(writes).Where(static stage => stage.Length > 0))
+        foreach (
+            EntryWrite[] stage in EntryRestoreRules.SplitIntoStages(writes).Where(static stage => stage.Length > 0)
+        )
         {
             target.Cluster.OnWaiting?.Invoke("writing config entries and intentions");
             pendingWrites.AddRange(stage);
@@ -92,7 +99,9 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         foreach ((EntryWrite write, string? rejection) in failedWrites)
         {
             Report(
-                write.Items.Select(item => EntryRestoreRules.AfterFailure(item, currentPlans[write.Saved], rejection))
+                write.Items.Select(item =>
+                    EntryRestoreRules.ClassifyFailure(item, currentPlans[write.Saved], rejection)
+                )
             );
         }
 
@@ -105,7 +114,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
             {
                 failedWrites.Remove(write);
                 unsafeWrites.Remove(write);
-                if (rule.OpenedBy(write, access) is { } traffic)
+                if (rule.FindOpenedTraffic(write, access) is { } traffic)
                 {
                     unsafeWrites[write] = traffic;
                     retries.Add(write);
@@ -118,7 +127,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                 );
                 if (answer.IsWritten)
                 {
-                    access = access.After(write);
+                    access = access.Apply(write);
                     completedWrites.Add(write);
                     Report(write.Items.Select(static item => item with { State = KeyState.Restored }));
                 }
@@ -153,13 +162,13 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                 : answer;
         }
 
-        if (write.Replaced is not { } previousIntention)
+        if (write.ReplacedSource is not { } previousIntention)
         {
             return await consul.WriteIntentionAsync(write.Body, id: null, cancellationToken);
         }
 
         // This API has no check-and-set. A read just before the write is the closest to it.
-        string id = IntentionJson.IdOf(previousIntention);
+        string id = IntentionJson.GetLegacyId(previousIntention);
         JsonObject? record = await consul.FindIntentionAsync(id, cancellationToken);
         if (record is null || !IntentionJson.IsUnchanged(record, previousIntention, write.Saved.Name))
         {
@@ -185,7 +194,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
             // Consul stores one entry for names that differ only in case.
             ILookup<string, JsonObject> entriesByName = liveEntries.ToLookup(
-                static entry => entry.Text("Name"),
+                static entry => entry.GetString("Name"),
                 StringComparer.OrdinalIgnoreCase
             );
             foreach (SavedEntry entry in kind)
@@ -196,7 +205,12 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                 {
                     Writes =
                     [
-                        .. plan.Writes.Select(write => write with { Owned = OwnedEntries.After(write, liveEntry) }),
+                        .. plan.Writes.Select(write =>
+                            write with
+                            {
+                                ManagedEntry = OwnedEntries.FindManagedEntry(write, liveEntry),
+                            }
+                        ),
                     ],
                 };
             }
@@ -256,7 +270,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         return (
             IntentionJson
                 .ToEntries(records)
-                .Where(entry => allNamespaces || IntentionJson.ScopeOf(entry) == KeyScope.Default),
+                .Where(entry => allNamespaces || IntentionJson.GetScope(entry) == KeyScope.Default),
             false
         );
     }
@@ -284,15 +298,15 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         lacksMesh
             ? []
             : entryWrites
-                .Select(static write => write.Owned)
+                .Select(static write => write.ManagedEntry)
                 .OfType<MeshEntry>()
-                .SelectMany(entry => OwnedEntries.Notes(entry, resources, target.Workload));
+                .SelectMany(entry => OwnedEntries.GetNotes(entry, resources, target.Workload));
 
     private void Report(Dictionary<EntryWrite, string> unsafeWrites) =>
         Report(
             unsafeWrites.SelectMany(
                 static write => write.Key.Items,
-                static (write, item) => TrafficRule.Withheld(item, write.Value)
+                static (write, item) => TrafficRule.MarkWithheld(item, write.Value)
             )
         );
 

@@ -56,7 +56,7 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
                 || plannedKey.Hash != ComputeHash(key)
             )
             {
-                throw keys.Invalid("it was changed while the command ran");
+                throw keys.CreateInvalidError("it was changed while the command ran");
             }
 
             bool shouldCreate = creates && plannedKey.State == KeyState.New;
@@ -88,7 +88,7 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
             Dictionary<string, KeyEntry> liveKeys = await ReadAsync([.. writes], cancellationToken);
             foreach (KeyEntry key in writes.ToArray())
             {
-                if (KeyRestoreRules.AfterRejection(key, liveKeys.GetValueOrDefault(key.Name)) is { } state)
+                if (KeyRestoreRules.ClassifyRejection(key, liveKeys.GetValueOrDefault(key.Name)) is { } state)
                 {
                     Report(state, key);
                     writes.Remove(key);
@@ -135,7 +135,7 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
         {
             if (
                 batch.Length > 1
-                && ReadSize.EstimateKeys(batch.Length, KeyEntry.MaxTransactionBytes).Memory > target.Spare
+                && ReadSize.EstimateKeys(batch.Length, KeyEntry.MaxTransactionBytes).Memory > target.FreeMemory
             )
             {
                 return null;

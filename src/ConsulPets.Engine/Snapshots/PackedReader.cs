@@ -27,18 +27,18 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     public bool HasMore => bufferPosition < bufferLength || TryFillBuffer();
 
     /// <summary>Returns a byte that is not part of a value.</summary>
-    public byte Byte() => HasMore ? buffer[bufferPosition++] : throw new EndOfStreamException();
+    public byte ReadByte() => HasMore ? buffer[bufferPosition++] : throw new EndOfStreamException();
 
     public void Skip() => ConsumeBody(ReadHeader(), []);
 
     /// <summary>Returns a number that is not negative.</summary>
-    public long Number() => ConsumeBody(ReadHeader(), []).Value;
+    public long ReadNumber() => ConsumeBody(ReadHeader(), []).Value;
 
     /// <summary>Returns a name or another short text, up to 1 KiB.</summary>
-    public string Text() => Encoding.UTF8.GetString(Bytes(limit: 1024));
+    public string ReadText() => Encoding.UTF8.GetString(ReadBytes(limit: 1024));
 
     /// <summary>Returns the start of a text or of binary data.</summary>
-    public byte[] Bytes(int limit)
+    public byte[] ReadBytes(int limit)
     {
         Header header = ReadHeader();
         byte[] bytes = new byte[Math.Min(header.ByteCount, limit)];
@@ -50,13 +50,13 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// Returns the reader for the next value: this one, or another one if the value was encoded once more as binary
     /// data.
     /// </summary>
-    public PackedReader Unwrapped(int limit) =>
-        IsBytes(Peek()) ? new PackedReader(new MemoryStream(Bytes(limit)), 4096, cancellationToken) : this;
+    public PackedReader Unwrap(int limit) =>
+        IsBytes(Peek()) ? new PackedReader(new MemoryStream(ReadBytes(limit)), 4096, cancellationToken) : this;
 
     /// <summary>
     /// Passes the name of each field of a map to a function, which reads its value or returns null to skip it.
     /// </summary>
-    public PackedReader Fields(Func<string, object?> read)
+    public PackedReader ReadFields(Func<string, object?> read)
     {
         Header header = ReadHeader();
         if (!header.IsMap)
@@ -67,7 +67,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
 
         for (long items = header.ItemCount; items > 0; items -= 2)
         {
-            if (read(Text()) is null)
+            if (read(ReadText()) is null)
             {
                 Skip();
             }
@@ -77,7 +77,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     }
 
     /// <summary>Calls a function for each item of a list, which reads the item.</summary>
-    public PackedReader Items(Action read)
+    public PackedReader ReadItems(Action read)
     {
         Header header = ReadHeader();
         if (header.IsMap)
@@ -99,7 +99,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// Returns a number that changes with the value. Consul writes maps in any order, and each version adds fields. So
     /// the order of fields does not count, and an empty value gives zero, like a missing one.
     /// </summary>
-    public ulong Fingerprint(int depth = 0)
+    public ulong ReadFingerprint(int depth = 0)
     {
         Header header = ReadHeader();
         if (depth == MaxFingerprintDepth)
@@ -111,13 +111,13 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         ulong result = (ulong)header.Value + (ulong)header.Constant;
         for (long bytes = header.ByteCount; bytes > 0; bytes--)
         {
-            result = Mix(result, Byte());
+            result = Mix(result, ReadByte());
         }
 
         for (long items = header.ItemCount; items > 0; items -= header.IsMap ? 2 : 1)
         {
-            ulong item = Fingerprint(depth + 1);
-            result = header.IsMap ? result + OfField(item, Fingerprint(depth + 1)) : Mix(result, item);
+            ulong item = ReadFingerprint(depth + 1);
+            result = header.IsMap ? result + HashField(item, ReadFingerprint(depth + 1)) : Mix(result, item);
         }
 
         return result;
@@ -128,7 +128,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// numbers.
     /// </summary>
     /// <exception cref="InvalidDataException">The value is nested too deeply.</exception>
-    public JsonNode? Json(int depth = 0)
+    public JsonNode? ReadJson(int depth = 0)
     {
         if (depth >= MaxJsonDepth)
         {
@@ -138,7 +138,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         byte code = Peek();
         if (IsBytes(code))
         {
-            byte[] bytes = Bytes(MaxJsonTextBytes);
+            byte[] bytes = ReadBytes(MaxJsonTextBytes);
             return Utf8.IsValid(bytes)
                 ? Encoding.UTF8.GetString(bytes)
                 : new JsonArray([.. bytes.Select(static number => (JsonNode)number)]);
@@ -154,10 +154,10 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         JsonNode result = header.IsMap ? new JsonObject() : new JsonArray();
         for (long items = header.ItemCount; items > 0; items -= header.IsMap ? 2 : 1)
         {
-            JsonNode? item = Json(depth + 1);
+            JsonNode? item = ReadJson(depth + 1);
             if (header.IsMap)
             {
-                result[$"{item}"] = Json(depth + 1);
+                result[$"{item}"] = ReadJson(depth + 1);
             }
             else
             {
@@ -169,9 +169,9 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     }
 
     /// <summary>Returns what a field adds to the fingerprint of its map.</summary>
-    public static ulong OfField(ulong name, ulong value) => value == 0 ? 0 : Mix(Mix(0, name), value);
+    public static ulong HashField(ulong name, ulong value) => value == 0 ? 0 : Mix(Mix(0, name), value);
 
-    public static ulong OfText(string text) => text.Aggregate(0UL, static (result, letter) => Mix(result, letter));
+    public static ulong HashText(string text) => text.Aggregate(0UL, static (result, letter) => Mix(result, letter));
 
     private static ulong Mix(ulong result, ulong value)
     {
@@ -206,7 +206,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     }
 
     private Header ReadHeader() =>
-        Byte() switch
+        ReadByte() switch
         {
             < 0x80 and var code => new(Value: code),
             < 0x90 and var code => new(ItemCount: 2 * (code - 0x80), IsMap: true),
@@ -257,7 +257,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         }
     }
 
-    private long ReadUnsigned(int bytes) => bytes == 0 ? 0 : (ReadUnsigned(bytes - 1) << 8) | Byte();
+    private long ReadUnsigned(int bytes) => bytes == 0 ? 0 : (ReadUnsigned(bytes - 1) << 8) | ReadByte();
 
     private bool TryFillBuffer()
     {

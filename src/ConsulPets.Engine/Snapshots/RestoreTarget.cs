@@ -21,10 +21,10 @@ internal sealed class RestoreTarget(
     public ObservedWorkload Workload => workload;
 
     /// <summary>The snapshot from before the first write. Null if nothing is overwritten.</summary>
-    public ConsulSnapshot? Previous { get; private set; }
+    public ConsulSnapshot? PreviousSnapshot { get; private set; }
 
     /// <summary>The memory that the leader has for a request of <see cref="ReadAsync"/>.</summary>
-    public long Spare => leaderAccess.Reader.GetFreeMemory(leaderAccess.Leader);
+    public long FreeMemory => leaderAccess.Reader.GetFreeMemory(leaderAccess.Leader);
 
     /// <summary>Checks that the set accepts the restore.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken) =>
@@ -40,7 +40,7 @@ internal sealed class RestoreTarget(
                 if (overwrites)
                 {
                     var saver = new SnapshotSaver(cluster, workload, stale: false);
-                    Previous = await SendAsync(
+                    PreviousSnapshot = await SendAsync(
                         (_, _) => saver.SaveAsync(request.PreviousPath, overwrites: false, leaseToken),
                         leaseToken
                     );
@@ -105,7 +105,7 @@ internal sealed class RestoreTarget(
             static attempt => WaitRules.IsTransientRefusal(ConsulPreconditions.Check(attempt), attempt),
             cancellationToken
         );
-        KeyRestoreRules.Refusal(request, scope, observation)?.Throw(workload.FullName);
+        KeyRestoreRules.CheckCanRestore(request, scope, observation)?.Throw(workload.FullName);
         leaderAccess = (
             new LargeReader(cluster, observation) { WaitsForMemory = true },
             ReadOrder.PreferLeader(observation)

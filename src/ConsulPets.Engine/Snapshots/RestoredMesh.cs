@@ -27,7 +27,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
 
     /// <summary>Returns the lines for the result.</summary>
     /// <param name="restoredSet">The set after the restore.</param>
-    public Task<IReadOnlyList<string>> ResultAsync(
+    public Task<IReadOnlyList<string>> DescribeResultAsync(
         PetSetObservation restoredSet,
         CancellationToken cancellationToken
     ) => ReadWithTimeoutAsync(timeoutToken => ReadResultAsync(restoredSet, timeoutToken), cancellationToken);
@@ -76,7 +76,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
             snapshotTime is not null && creationTime is not null && snapshotTime.Value < creationTime.Value;
         bool snapshotLacksToken = isRead ? !savedMesh.HasToken : isOlderThanSet;
         bool losesToken = token is not null && snapshotLacksToken;
-        string[] notes = losesToken ? [MeshRestoreRules.LostToken(isRead)] : [];
+        string[] notes = losesToken ? [MeshRestoreRules.DescribeLostToken(isRead)] : [];
         if (currentMesh.Pods.Count == 0)
         {
             return [.. notes, .. GetNotesWithoutPods(currentMesh)];
@@ -94,7 +94,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
             predictedMesh = currentMesh with
             {
                 Tokens = savedMesh.Tokens,
-                RegisteredPods = [.. savedMesh.Registered],
+                RegisteredPods = [.. savedMesh.RegisteredPods],
                 Entries = savedMesh.Entries,
                 BrokenAuthMethods = brokenLogins,
             };
@@ -103,8 +103,8 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         {
             predictedMesh = MeshRestoreRules.Predict(currentMesh, snapshotTime);
         }
-        unlistedNotes = [.. MeshRestoreRules.Unlisted(currentMesh, predictedMesh)];
-        return [.. notes, .. MeshRestoreRules.Plan(predictedMesh), .. unlistedNotes];
+        unlistedNotes = [.. MeshRestoreRules.DescribeUnlistedPods(currentMesh, predictedMesh)];
+        return [.. notes, .. MeshRestoreRules.DescribePlan(predictedMesh), .. unlistedNotes];
     }
 
     private async Task<IReadOnlyList<string>> ReadResultAsync(
@@ -122,8 +122,8 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
 
         return
         [
-            .. MeshRestoreRules.Result(MeshFaults.Evaluate(view), set.Workload),
-            .. unlistedNotes ?? MeshRestoreRules.Unlisted(view, view),
+            .. MeshRestoreRules.DescribeResult(MeshFaults.Evaluate(view), set.Workload),
+            .. unlistedNotes ?? MeshRestoreRules.DescribeUnlistedPods(view, view),
         ];
     }
 
@@ -136,7 +136,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
 
         public List<LoginToken> Tokens { get; } = [];
 
-        public HashSet<NamedPod> Registered { get; } = [];
+        public HashSet<NamedPod> RegisteredPods { get; } = [];
 
         public List<MeshEntry> Entries { get; } = [];
 
@@ -168,15 +168,15 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
                     break;
                 case SnapshotRecordType.Register:
                     JsonElement service = default;
-                    reader.Fields(name => name == "Service" ? service = ReadFields(reader, "Meta") : null);
+                    reader.ReadFields(name => name == "Service" ? service = ReadFields(reader, "Meta") : null);
                     if (CatalogEntries.ParseInstance(service).Pod is { } pod)
                     {
-                        Registered.Add(pod);
+                        RegisteredPods.Add(pod);
                     }
                     break;
                 case SnapshotRecordType.ConfigEntry:
-                    JsonObject json = SnapshotEntries.Decode(reader.Bytes(RecordFields.LargestEntry));
-                    if (ResourceKind.FindByEntryKind(json.Text("Kind")) is { } kind)
+                    JsonObject json = SnapshotEntries.Decode(reader.ReadBytes(RecordFields.MaxEntryBytes));
+                    if (ResourceKind.FindByEntryKind(json.GetString("Kind")) is { } kind)
                     {
                         Entries.Add(new MeshEntry(kind, EntryJson.Compact(json)));
                     }
@@ -193,14 +193,14 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         private static JsonElement ReadFields(PackedReader reader, params string[] names)
         {
             var fields = new JsonObject();
-            reader.Fields(name =>
+            reader.ReadFields(name =>
             {
                 if (!names.Contains(name))
                 {
                     return null;
                 }
 
-                fields[name] = reader.Json() ?? new JsonObject();
+                fields[name] = reader.ReadJson() ?? new JsonObject();
                 return fields;
             });
             return JsonSerializer.SerializeToElement(fields);

@@ -9,14 +9,17 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
     private string[] previousAccessors = [];
 
     /// <summary>Remembers the management tokens of the previous data.</summary>
-    public async Task ReadBeforeAsync(ConsulClient leader, CancellationToken cancellationToken) =>
+    public async Task RememberTokensAsync(ConsulClient leader, CancellationToken cancellationToken) =>
         previousAccessors = await ListManagementAccessorsAsync(leader, cancellationToken);
 
     /// <summary>
     /// Returns lines about the management tokens that have come back, and about a Secret whose token is no longer
     /// valid.
     /// </summary>
-    public async Task<IReadOnlyList<string>> NotesAsync(ConsulClient leader, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> DescribeChangesAsync(
+        ConsulClient leader,
+        CancellationToken cancellationToken
+    )
     {
         string[] currentAccessors = await ListManagementAccessorsAsync(leader, cancellationToken);
         if (currentAccessors.Length == 0)

@@ -39,15 +39,15 @@ internal static class SnapshotFile
     /// <summary>
     /// Returns the path for a new snapshot. In an existing folder, the file gets the name and the time.
     /// </summary>
-    public static string PathFor(string path, string name) =>
-        Directory.Exists(path) ? Beside(Path.Combine(path, $"{name}.snap"), DateTime.UtcNow) : path;
+    public static string ResolvePath(string path, string name) =>
+        Directory.Exists(path) ? GetTimestampedPath(Path.Combine(path, $"{name}.snap"), DateTime.UtcNow) : path;
 
     /// <summary>Returns a path that no file has, with a time before its extension.</summary>
-    public static string Beside(string path, DateTime utc)
+    public static string GetTimestampedPath(string path, DateTime utc)
     {
         string time = utc.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         string candidatePath = $"{Path.ChangeExtension(path, null)}-{time}{Path.GetExtension(path)}";
-        return File.Exists(candidatePath) ? Beside(path, utc.AddSeconds(1)) : candidatePath;
+        return File.Exists(candidatePath) ? GetTimestampedPath(path, utc.AddSeconds(1)) : candidatePath;
     }
 
     /// <summary>

@@ -79,7 +79,7 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
         }
     }
 
-    public ConsulPetsException NotFound(KeyPattern pattern) =>
+    public ConsulPetsException CreateNotFoundError(KeyPattern pattern) =>
         new(
             ErrorId.SnapshotKeyNotFound,
             $"No key in '{name}' matches '{pattern.Text}'.",
@@ -87,8 +87,8 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
             pattern.Text
         );
 
-    public ConsulPetsException Invalid(string problem) =>
-        RestoreRules.Invalid($"Cannot read the keys of '{name}': {problem}.").ToException(name);
+    public ConsulPetsException CreateInvalidError(string problem) =>
+        RestoreRules.RefuseInvalidFile($"Cannot read the keys of '{name}': {problem}.").ToException(name);
 
     private async Task<SnapshotContent> ReadAsync(Func<KeyEntry, Task> onKey, CancellationToken cancellationToken)
     {
@@ -104,7 +104,7 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
             CheckLimits(key);
             return onKey(key);
         });
-        return content.Problem is { } problem ? throw Invalid(problem) : content;
+        return content.Problem is { } problem ? throw CreateInvalidError(problem) : content;
     }
 
     private bool IsSelected(KeyEntry key) =>
@@ -129,7 +129,7 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     private static KeyEntry Parse(PackedReader reader)
     {
         var key = new KeyEntry(string.Empty, []);
-        reader.Fields(field =>
+        reader.ReadFields(field =>
         {
             KeyEntry? updatedKey = TryReadField(reader, field, key);
             key = updatedKey ?? key;
@@ -144,18 +144,18 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
         switch (field)
         {
             case "Key":
-                byte[] nameBytes = reader.Bytes(MaxNameBytes + 1);
+                byte[] nameBytes = reader.ReadBytes(MaxNameBytes + 1);
                 return key with { Name = StoredName.Decode(nameBytes), HasBinaryName = !Utf8.IsValid(nameBytes) };
             case "Value":
-                return key with { Value = reader.Bytes(MaxValueBytes + 1) };
+                return key with { Value = reader.ReadBytes(MaxValueBytes + 1) };
             case "Flags":
-                return key with { Flags = (ulong)reader.Number() };
+                return key with { Flags = (ulong)reader.ReadNumber() };
             case "ModifyIndex":
-                return key with { Index = reader.Number() };
+                return key with { Index = reader.ReadNumber() };
             case "Session":
-                return key with { IsLocked = reader.Text().Length > 0 };
+                return key with { IsLocked = reader.ReadText().Length > 0 };
             case "Namespace":
-                string namespaceName = reader.Text();
+                string namespaceName = reader.ReadText();
                 return namespaceName.Length == 0
                     ? key
                     : key with
@@ -163,7 +163,7 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
                         Scope = key.Scope with { Namespace = namespaceName },
                     };
             case "Partition":
-                string partition = reader.Text();
+                string partition = reader.ReadText();
                 return partition.Length == 0 ? key : key with { Scope = key.Scope with { Partition = partition } };
             default:
                 return null;

@@ -211,7 +211,7 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         reader.Skip();
         while (reader.HasMore)
         {
-            byte type = reader.Byte();
+            byte type = reader.ReadByte();
             if (type >= 128)
             {
                 throw new InvalidDataException("a record has no type");
@@ -230,7 +230,7 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             }
             else if (type == SnapshotRecordType.MeshCAConfiguration)
             {
-                reader.Fields(name => name == "Provider" ? caProvider = reader.Text() : null);
+                reader.ReadFields(name => name == "Provider" ? caProvider = reader.ReadText() : null);
             }
             else if (type == SnapshotRecordType.ConfigEntry)
             {
@@ -248,11 +248,11 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
     private void AddEntryKind(PackedReader reader, CancellationToken cancellationToken)
     {
         // The value is encoded twice, and starts with the kind.
-        byte[] entryStart = reader.Bytes(BlockBytes);
+        byte[] entryStart = reader.ReadBytes(BlockBytes);
         if (entryStart.Length > 0 && entryKinds.Count < MaxNames)
         {
             var entryReader = new PackedReader(new MemoryStream(entryStart), BlockBytes, cancellationToken);
-            entryKinds.Add(entryReader.Text());
+            entryKinds.Add(entryReader.ReadText());
         }
     }
 
@@ -288,9 +288,9 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             switch (path)
             {
                 case "" or "/Service" or "/Service/Meta":
-                    return reader.Fields(name => ReadField($"{path}/{name}"));
+                    return reader.ReadFields(name => ReadField($"{path}/{name}"));
                 case "/PeerName" or "/Datacenter" or "/Node" or "/Service/Service" or "/Service/Meta/version":
-                    fields[path] = reader.Text();
+                    fields[path] = reader.ReadText();
                     return fields;
                 default:
                     return null;

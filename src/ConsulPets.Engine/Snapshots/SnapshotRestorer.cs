@@ -8,23 +8,23 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     : PlannedChange<RestoreStep, RestoreObservation>(cluster, workload, "The restore of")
 {
     private readonly RestoredTokens tokens = new(cluster, workload);
-    private RestoreProgress progress = new() { Known = FindRestoreState(workload) };
+    private RestoreProgress progress = new() { KnownState = FindRestoreState(workload) };
 
     /// <summary>Receives the records that are missing after the restore.</summary>
     public Action<string>? OnMissing { get; init; }
 
     /// <summary>The snapshot of the data from before the restore. Null if an earlier run saved it.</summary>
-    public ConsulSnapshot? Previous { get; private set; }
+    public ConsulSnapshot? PreviousSnapshot { get; private set; }
 
     /// <inheritdoc cref="RestoreProgress.Outcome"/>
     public string Outcome =>
-        progress.IsEndingOther(request) ? $"The data was not replaced with '{request.File}'." : progress.Outcome;
+        progress.IsEndingOtherRestore(request) ? $"The data was not replaced with '{request.File}'." : progress.Outcome;
 
     /// <summary>What the user must know about the tokens of the restored data.</summary>
     public IReadOnlyList<string> TokenNotes { get; private set; } = [];
 
     /// <summary>The set when the restore was finished.</summary>
-    public PetSetObservation? Restored { get; private set; }
+    public PetSetObservation? RestoredSet { get; private set; }
 
     /// <summary>Checks whether the set can restore the snapshot.</summary>
     /// <returns>The set, and the interrupted restore that the command ends first; null for none.</returns>
@@ -76,7 +76,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     protected override Decision<RestoreStep> Decide(RestoreObservation observation)
     {
         Decision<RestoreStep> decision = RestorePlanner.Decide(request, progress, observation);
-        progress = progress.Before(observation, decision);
+        progress = progress.WithDecision(observation, decision);
         return decision;
     }
 
@@ -97,7 +97,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             progress = progress with { Failure = exception.Message };
         }
 
-        progress = progress with { Written = progress.Written.Add(step) };
+        progress = progress with { ExecutedSteps = progress.ExecutedSteps.Add(step) };
         return StepResult.Written;
     }
 
@@ -111,12 +111,12 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 await TestAsync(cancellationToken);
                 break;
             case RestoreStep.Save:
-                Previous = await new SnapshotSaver(Cluster, Workload, stale: false).SaveAsync(
+                PreviousSnapshot = await new SnapshotSaver(Cluster, Workload, stale: false).SaveAsync(
                     request.PreviousPath,
                     overwrites: false,
                     cancellationToken
                 );
-                await tokens.ReadBeforeAsync(leader, cancellationToken);
+                await tokens.RememberTokensAsync(leader, cancellationToken);
                 break;
             case RestoreStep.Record:
                 await leader.PutKeyAsync(RestoreState.Marker, request.Run, cancellationToken);
@@ -124,7 +124,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 {
                     Run = request.Run,
                     File = request.File,
-                    Snapshot = RestoreState.IdOf(request.Snapshot),
+                    Snapshot = RestoreState.GetSnapshotId(request.Snapshot),
                     Checksum = request.Snapshot.Checksum,
                     Previous = $"{request.PreviousPath} on {Environment.MachineName}",
                 };
@@ -141,7 +141,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 break;
             case RestoreStep.Compare:
                 SnapshotContent data = await SnapshotTester.ReadAsync(leader, cancellationToken);
-                if (RestoreRules.Missing(request.Snapshot, data) is { Count: > 0 } missingRecords)
+                if (RestoreRules.DescribeMissingRecords(request.Snapshot, data) is { Count: > 0 } missingRecords)
                 {
                     OnMissing?.Invoke(string.Join(", ", missingRecords));
                 }
@@ -162,8 +162,8 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 await leader.ReplaceNodeAsync(catalog.OutdatedNode!, catalog.Server!, cancellationToken);
                 break;
             case RestoreStep.Finish:
-                Restored = set;
-                TokenNotes = await tokens.NotesAsync(leader, cancellationToken);
+                RestoredSet = set;
+                TokenNotes = await tokens.DescribeChangesAsync(leader, cancellationToken);
 
                 // The restored data can also contain a marker. This write succeeds only if a majority of the servers
                 // has the data.

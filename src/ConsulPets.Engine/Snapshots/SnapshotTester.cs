@@ -37,13 +37,13 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodUnreachable)
             {
-                string exitReason = await Server.GetEndAsync(exception, cancellationToken);
+                string exitReason = await Server.ReadExitReasonAsync(exception, cancellationToken);
                 return new SnapshotTest(null, $"the server crashed: {exitReason.TrimEnd('.')}");
             }
 
             cluster.OnWaiting?.Invoke("comparing the restored data with the snapshot");
             SnapshotContent restoredContent = await ReadAsync(agent, cancellationToken);
-            IReadOnlyList<string> missingRecords = RestoreRules.Missing(snapshot, restoredContent);
+            IReadOnlyList<string> missingRecords = RestoreRules.DescribeMissingRecords(snapshot, restoredContent);
             return new SnapshotTest(
                 restoredContent,
                 missingRecords.Count == 0

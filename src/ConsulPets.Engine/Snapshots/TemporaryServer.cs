@@ -56,7 +56,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
 
     /// <summary>Returns why the server has ended.</summary>
     /// <param name="failure">The error if it still runs.</param>
-    public async Task<string> GetEndAsync(ConsulPetsException failure, CancellationToken cancellationToken)
+    public async Task<string> ReadExitReasonAsync(ConsulPetsException failure, CancellationToken cancellationToken)
     {
         // Kubernetes notices the end of a container after a moment.
         JsonElement? pod = null;

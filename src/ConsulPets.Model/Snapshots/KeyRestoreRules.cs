@@ -42,7 +42,7 @@ internal static class KeyRestoreRules
     /// Returns what became of a write that Consul rejected. An earlier attempt can have succeeded without a response.
     /// </summary>
     /// <returns>Null if another key of the transaction was the reason.</returns>
-    public static KeyState? AfterRejection(KeyEntry write, KeyEntry? currentKey)
+    public static KeyState? ClassifyRejection(KeyEntry write, KeyEntry? currentKey)
     {
         if (currentKey is { IsRejected: true })
         {
@@ -62,7 +62,7 @@ internal static class KeyRestoreRules
     /// Returns each key from the pipeline once. Keys from several snapshots could have different values.
     /// </summary>
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
-    public static KeyEntry[] Distinct(IReadOnlyList<ConsulSnapshotKey> keys)
+    public static KeyEntry[] GetDistinctKeys(IReadOnlyList<ConsulSnapshotKey> keys)
     {
         int originCount = keys.DistinctBy(static key => (key.Origin.Path, key.Origin.Snapshot.Index, key.Entry.Scope))
             .Count();
@@ -90,7 +90,7 @@ internal static class KeyRestoreRules
         return servers.Length > 0 && servers.All(static server => server.IsEnterprise);
     }
 
-    public static PlanRefusal? Refusal(RestoreRequest request, KeyScope scope, PetSetObservation set)
+    public static PlanRefusal? CheckCanRestore(RestoreRequest request, KeyScope scope, PetSetObservation set)
     {
         if (ConsulPreconditions.Check(set) is { } refusal)
         {
@@ -117,7 +117,7 @@ internal static class KeyRestoreRules
             );
         }
 
-        PlanRefusal? datacenterRefusal = RestoreRules.OtherDatacenter(
+        PlanRefusal? datacenterRefusal = RestoreRules.CheckDatacenter(
             request.Snapshot,
             request.File,
             set,
@@ -136,12 +136,13 @@ internal static class KeyRestoreRules
     }
 
     /// <summary>Returns an error for each reason why keys were skipped.</summary>
-    public static IEnumerable<ConsulPetsException> Errors(KeyTally keys, string set) =>
+    public static IEnumerable<ConsulPetsException> CreateErrors(KeyTally keys, string set) =>
         SkipReasons
             .Where(skipReason => keys[skipReason.State] > 0)
             .Select(skipReason => new ConsulPetsException(
                 ErrorId.SnapshotKeyNotRestored,
-                $"Skipped {keys.CountOf(skipReason.State)} {skipReason.Reason}: {keys.NamesOf(skipReason.State)}.",
+                $"Skipped {keys.FormatCount(skipReason.State)} {skipReason.Reason}: "
+                    + $"{keys.FormatNames(skipReason.State)}.",
                 skipReason.Action,
                 set
             ));

@@ -34,9 +34,9 @@ internal sealed class KeyTally(string singular = "key", string plural = "keys")
     /// <summary>
     /// Returns the numbers of all items in a state, such as <c>2 keys and 1 intention</c>. Empty if there are none.
     /// </summary>
-    public static string CountOf(KeyState state, IEnumerable<KeyTally> tallies)
+    public static string FormatCount(KeyState state, IEnumerable<KeyTally> tallies)
     {
-        string[] parts = [.. tallies.Where(tally => tally[state] > 0).Select(tally => tally.CountOf(state))];
+        string[] parts = [.. tallies.Where(tally => tally[state] > 0).Select(tally => tally.FormatCount(state))];
         return parts.Length == 3 ? $"{parts[0]}, {parts[1]}, and {parts[2]}" : string.Join(" and ", parts);
     }
 
@@ -49,13 +49,17 @@ internal sealed class KeyTally(string singular = "key", string plural = "keys")
         }
     }
 
-    public string CountOf(KeyState state) => this[state] == 1 ? $"1 {singular}" : Invariant($"{this[state]} {plural}");
+    public string FormatCount(KeyState state) =>
+        this[state] == 1 ? $"1 {singular}" : Invariant($"{this[state]} {plural}");
 
-    public string NamesOf(KeyState state) =>
+    public string FormatNames(KeyState state) =>
         FormatList(names.Where(key => key.State == state).Select(static key => key.Name), this[state]);
 
     public override string ToString() =>
-        string.Join('\n', counts.Keys.Order().Select(state => $"  {state} ({CountOf(state)}): {NamesOf(state)}"));
+        string.Join(
+            '\n',
+            counts.Keys.Order().Select(state => $"  {state} ({FormatCount(state)}): {FormatNames(state)}")
+        );
 
     private static string FormatList(IEnumerable<string> shownNames, int count)
     {

@@ -35,7 +35,7 @@ internal static class MeshRestoreRules
     /// Returns the sentence about Pods that the account cannot list. Consul's data still shows which of them lose
     /// something.
     /// </summary>
-    public static IEnumerable<string> Unlisted(MeshView currentMesh, MeshView restoredMesh)
+    public static IEnumerable<string> DescribeUnlistedPods(MeshView currentMesh, MeshView restoredMesh)
     {
         HashSet<string> restoredIds = [.. (restoredMesh.Tokens ?? []).Select(static token => token.AccessorId)];
         IEnumerable<LoginToken> lostTokens = (currentMesh.Tokens ?? []).ExceptBy(restoredIds, static token =>
@@ -55,7 +55,7 @@ internal static class MeshRestoreRules
         }
     }
 
-    public static IEnumerable<string> Plan(MeshView restoredMesh)
+    public static IEnumerable<string> DescribePlan(MeshView restoredMesh)
     {
         var faults = MeshFaults.Evaluate(restoredMesh);
         return faults.HasFaults
@@ -69,7 +69,7 @@ internal static class MeshRestoreRules
     }
 
     /// <summary>Returns the lines of the result. Each command has a line of its own.</summary>
-    public static IEnumerable<string> Result(MeshFaults faults, ObservedWorkload set)
+    public static IEnumerable<string> DescribeResult(MeshFaults faults, ObservedWorkload set)
     {
         MeshView view = faults.View;
         bool withInjector =
@@ -123,7 +123,7 @@ internal static class MeshRestoreRules
 
     /// <summary>Returns the note for a snapshot without the token of the command.</summary>
     /// <param name="isCertain">False if only the age of a backup suggests that.</param>
-    public static string LostToken(bool isCertain)
+    public static string DescribeLostToken(bool isCertain)
     {
         string cause = isCertain
             ? "The snapshot lacks the token of this command."

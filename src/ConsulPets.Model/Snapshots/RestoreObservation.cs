@@ -54,13 +54,13 @@ internal sealed record RestoreProgress
     /// <summary>
     /// The unfinished restore when the user agreed to the plan, then the one of the last observation.
     /// </summary>
-    public RestoreState? Known { get; init; }
+    public RestoreState? KnownState { get; init; }
 
     /// <summary>The completed steps, and a restore that was sent.</summary>
-    public ImmutableHashSet<RestoreStep> Written { get; init; } = [];
+    public ImmutableHashSet<RestoreStep> ExecutedSteps { get; init; } = [];
 
     /// <summary>The last step that was tried. Its response can be lost.</summary>
-    public RestoreStep? Last { get; init; }
+    public RestoreStep? LastStep { get; init; }
 
     /// <summary>Why Consul did not confirm the restore.</summary>
     public string? Failure { get; init; }
@@ -75,11 +75,11 @@ internal sealed record RestoreProgress
     public string Outcome =>
         this switch
         {
-            { Last: RestoreStep.Record or RestoreStep.Cancel } =>
+            { LastStep: RestoreStep.Record or RestoreStep.Cancel } =>
                 "The data was not replaced. To clean up, run the command again.",
-            { IsConfirmed: true } or { Last: > RestoreStep.Restore } =>
+            { IsConfirmed: true } or { LastStep: > RestoreStep.Restore } =>
                 "The data was replaced. To finish the restore, run the command again.",
-            { Last: RestoreStep.Restore } or { Last: null, Known: not null } =>
+            { LastStep: RestoreStep.Restore } or { LastStep: null, KnownState: not null } =>
                 "The data may have been replaced. To find out and finish, run the command again.",
             _ => "The data was not replaced.",
         };
@@ -87,14 +87,14 @@ internal sealed record RestoreProgress
     /// <summary>
     /// Returns whether the run must end the interrupted restore of another snapshot before its own begins.
     /// </summary>
-    public bool IsEndingOther(RestoreRequest request) =>
-        Known is not null && Known.Run != request.Run && !Known.IsOf(request.Snapshot);
+    public bool IsEndingOtherRestore(RestoreRequest request) =>
+        KnownState is not null && KnownState.Run != request.Run && !KnownState.IsForSnapshot(request.Snapshot);
 
     /// <summary>
     /// Returns what the run knows before it carries out a decision. A refusal changes nothing, so a repeated decision
     /// is the same.
     /// </summary>
-    public RestoreProgress Before(RestoreObservation observation, Decision<RestoreStep> decision)
+    public RestoreProgress WithDecision(RestoreObservation observation, Decision<RestoreStep> decision)
     {
         if (decision.Refusal is not null)
         {
@@ -103,9 +103,10 @@ internal sealed record RestoreProgress
 
         return this with
         {
-            Known = observation.State,
-            Written = decision.Step is RestoreStep.Restore ? Written.Add(RestoreStep.Restore) : Written,
-            Last = decision.Step ?? Last,
+            KnownState = observation.State,
+            ExecutedSteps =
+                decision.Step is RestoreStep.Restore ? ExecutedSteps.Add(RestoreStep.Restore) : ExecutedSteps,
+            LastStep = decision.Step ?? LastStep,
             Waiting = StartOrContinueWait(decision.WaitReason, observation.Set.ObservedAt),
         };
     }

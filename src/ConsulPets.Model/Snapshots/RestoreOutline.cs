@@ -42,7 +42,7 @@ internal static class RestoreOutline
     /// <param name="isResuming">
     /// Whether that is the restore of this snapshot, so that the command only finishes it.
     /// </param>
-    public static IReadOnlyList<ConsulPetStep> Of(
+    public static IReadOnlyList<ConsulPetStep> GetSteps(
         PetSetObservation set,
         string file,
         string previousDataPath,

@@ -20,23 +20,23 @@ internal static class RestorePlanner
     {
         PetSetObservation set = observation.Set;
         RestoreState? state = observation.State;
-        bool isEndingOtherRestore = progress.IsEndingOther(request);
-        if (state is null && isEndingOtherRestore && progress.Last is RestoreStep.Finish or RestoreStep.Cancel)
+        bool isEndingOtherRestore = progress.IsEndingOtherRestore(request);
+        if (state is null && isEndingOtherRestore && progress.LastStep is RestoreStep.Finish or RestoreStep.Cancel)
         {
             return Begin(request, progress, observation);
         }
 
-        if (state is null && progress.Last == RestoreStep.Finish)
+        if (state is null && progress.LastStep == RestoreStep.Finish)
         {
             return new();
         }
 
-        if (state is null && progress.Last == RestoreStep.Cancel)
+        if (state is null && progress.LastStep == RestoreStep.Cancel)
         {
             return CreateNotRestoredRefusal(set.Workload, progress);
         }
 
-        bool isStateUnchanged = state is null ? progress.Known is null : state.Run == progress.Known?.Run;
+        bool isStateUnchanged = state is null ? progress.KnownState is null : state.Run == progress.KnownState?.Run;
         bool isFromThisRun = state is not null && state.Run == request.Run;
         if (!isStateUnchanged && !isFromThisRun)
         {
@@ -47,7 +47,7 @@ internal static class RestorePlanner
             );
         }
 
-        if (state is null || (isFromThisRun && !progress.Written.Contains(RestoreStep.Restore)))
+        if (state is null || (isFromThisRun && !progress.ExecutedSteps.Contains(RestoreStep.Restore)))
         {
             return Begin(request, progress, observation);
         }
@@ -55,7 +55,7 @@ internal static class RestorePlanner
         // The interrupted restore can be the reason why the servers are not healthy, so only the file is checked here.
         if (
             isEndingOtherRestore
-            && RestoreRules.FileRefusal(request.Snapshot, request.File, set, request.Force) is { } fileRefusal
+            && RestoreRules.CheckFile(request.Snapshot, request.File, set, request.Force) is { } fileRefusal
         )
         {
             return fileRefusal;
@@ -106,17 +106,17 @@ internal static class RestorePlanner
         RestoreObservation observation
     )
     {
-        if (RestoreRules.Refusal(request.Snapshot, request.File, observation.Set, request.Force) is { } refusal)
+        if (RestoreRules.CheckCanRestore(request.Snapshot, request.File, observation.Set, request.Force) is { } refusal)
         {
             return observation.State is null ? refusal : new Decision<RestoreStep>(WaitReason: refusal.Message);
         }
 
-        if (!request.SkipTest && !progress.Written.Contains(RestoreStep.Test))
+        if (!request.SkipTest && !progress.ExecutedSteps.Contains(RestoreStep.Test))
         {
             return RestoreStep.Test;
         }
 
-        if (!progress.Written.Contains(RestoreStep.Save))
+        if (!progress.ExecutedSteps.Contains(RestoreStep.Save))
         {
             return RestoreStep.Save;
         }
@@ -133,7 +133,7 @@ internal static class RestorePlanner
     )
     {
         PetSetObservation set = observation.Set;
-        if (!progress.Written.Contains(RestoreStep.Compare) && observation.State!.IsOf(request.Snapshot))
+        if (!progress.ExecutedSteps.Contains(RestoreStep.Compare) && observation.State!.IsForSnapshot(request.Snapshot))
         {
             return RestoreStep.Compare;
         }
@@ -170,7 +170,7 @@ internal static class RestorePlanner
     private static PlanRefusal CreateNotRestoredRefusal(ObservedWorkload workload, RestoreProgress progress)
     {
         string reason = progress.Failure?.TrimEnd('.')
-            ?? $"the command that restored '{progress.Known?.File}' was interrupted";
+            ?? $"the command that restored '{progress.KnownState?.File}' was interrupted";
         return new(
             ErrorId.SnapshotNotRestored,
             $"The snapshot was not restored, and '{workload.Name}' has its previous data: {reason}.",

@@ -9,11 +9,15 @@ internal static class RestoreRules
 {
     /// <param name="file">The name of the file, for messages.</param>
     /// <param name="force">Whether the snapshot can be from another datacenter.</param>
-    public static PlanRefusal? Refusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force) =>
-        FileRefusal(snapshot, file, set, force) ?? ConsulPreconditions.Check(set) ?? CheckStable(set);
+    public static PlanRefusal? CheckCanRestore(
+        SnapshotContent snapshot,
+        string file,
+        PetSetObservation set,
+        bool force
+    ) => CheckFile(snapshot, file, set, force) ?? ConsulPreconditions.Check(set) ?? CheckStable(set);
 
     /// <summary>Returns the refusal of a file that is damaged, or is not a snapshot.</summary>
-    public static PlanRefusal Invalid(string message) =>
+    public static PlanRefusal RefuseInvalidFile(string message) =>
         new(
             ErrorId.SnapshotInvalid,
             message,
@@ -23,11 +27,11 @@ internal static class RestoreRules
     /// <summary>
     /// Returns why the file cannot be restored. If Consul cannot be read, the file is not compared with the servers.
     /// </summary>
-    public static PlanRefusal? FileRefusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
+    public static PlanRefusal? CheckFile(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
     {
         if (snapshot.Problem is { } problem)
         {
-            return Invalid($"Cannot restore '{file}': {problem}.");
+            return RefuseInvalidFile($"Cannot restore '{file}': {problem}.");
         }
 
         if (ConsulPreconditions.Check(set) is not null)
@@ -35,25 +39,25 @@ internal static class RestoreRules
             return null;
         }
 
-        return CheckCompatible(snapshot, file, set) ?? OtherDatacenter(snapshot, file, set, force);
+        return CheckCompatible(snapshot, file, set) ?? CheckDatacenter(snapshot, file, set, force);
     }
 
     /// <summary>
     /// Returns how many records that users wrote are missing on a server, for example <c>KVS 3 of 5</c>.
     /// </summary>
-    public static IReadOnlyList<string> Missing(SnapshotContent snapshot, SnapshotContent server) =>
+    public static IReadOnlyList<string> DescribeMissingRecords(SnapshotContent snapshot, SnapshotContent server) =>
         [
             .. SnapshotRecordType
                 .WrittenByUsers.Where(type => server.Count(type) < snapshot.Count(type))
                 .Select(type =>
                     FormattableString.Invariant(
-                        $"{SnapshotRecordType.NameOf(type)} {server.Count(type)} of {snapshot.Count(type)}"
+                        $"{SnapshotRecordType.GetName(type)} {server.Count(type)} of {snapshot.Count(type)}"
                     )
                 ),
         ];
 
     /// <summary>Returns what a restore does to the locks of applications. Null if there are no sessions.</summary>
-    public static string? SessionNote(IReadOnlyList<ObservedSession> sessions) =>
+    public static string? DescribeSessionImpact(IReadOnlyList<ObservedSession> sessions) =>
         sessions.Count == 0
             ? null
             : $"Applications hold {ObservedSession.Describe(sessions)}. "
@@ -63,7 +67,7 @@ internal static class RestoreRules
     /// <summary>
     /// Returns what the user must know if the servers are newer than the snapshot. Null if they have its version.
     /// </summary>
-    public static string? VersionNote(SnapshotContent snapshot, PetSetObservation set)
+    public static string? DescribeVersionGap(SnapshotContent snapshot, PetSetObservation set)
     {
         Version? snapshotVersion = snapshot.ConsulVersion;
         ConsulBuild? serverBuild = ConsulBuild.Parse(GetOldestBuild(set));
@@ -110,7 +114,7 @@ internal static class RestoreRules
             );
         }
 
-        string[] unreadableTypes = snapshot.UnreadableFor(ConsulBuild.Parse(build)!);
+        string[] unreadableTypes = snapshot.GetUnreadableTypes(ConsulBuild.Parse(build)!);
         if (unreadableTypes.Length == 0)
         {
             return null;
@@ -128,7 +132,7 @@ internal static class RestoreRules
         );
     }
 
-    public static PlanRefusal? OtherDatacenter(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
+    public static PlanRefusal? CheckDatacenter(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
     {
         string? datacenter = set.Consul!.Members.FirstOrDefault(static member => member.IsServer)?.Datacenter;
         if (force || snapshot.Datacenter is null || snapshot.Datacenter == datacenter)

@@ -20,7 +20,7 @@ internal sealed record RestoreState
     /// <summary>The name of the snapshot file.</summary>
     public required string File { get; init; }
 
-    /// <summary>Identifies the snapshot (<see cref="IdOf"/>).</summary>
+    /// <summary>Identifies the snapshot (<see cref="GetSnapshotId"/>).</summary>
     public required string Snapshot { get; init; }
 
     /// <summary>Where the previous data was saved, as <c>path on computer</c>.</summary>
@@ -33,8 +33,10 @@ internal sealed record RestoreState
     public string? Checksum { get; init; }
 
     /// <summary>Returns whether this is the restore of a snapshot, whatever the name of its file is.</summary>
-    public bool IsOf(SnapshotContent snapshot) =>
-        snapshot.Problem is null && Snapshot == IdOf(snapshot) && (Checksum is null || Checksum == snapshot.Checksum);
+    public bool IsForSnapshot(SnapshotContent snapshot) =>
+        snapshot.Problem is null
+        && Snapshot == GetSnapshotId(snapshot)
+        && (Checksum is null || Checksum == snapshot.Checksum);
 
     /// <summary>
     /// Returns the path of the previous data, and its computer only if that is not the specified one.
@@ -53,7 +55,7 @@ internal sealed record RestoreState
         return savingComputer == computer ? path : $"{path} on the computer '{savingComputer}'";
     }
 
-    public static string IdOf(SnapshotContent snapshot) =>
+    public static string GetSnapshotId(SnapshotContent snapshot) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"{snapshot.Term}-{snapshot.Index}-{snapshot.Time?.ToUnixTimeMilliseconds()}"

@@ -43,12 +43,12 @@ internal sealed record SnapshotContent
     public int Count(byte type) => Records.GetValueOrDefault(type);
 
     /// <summary>Returns the names of the record types on which a server would crash.</summary>
-    public string[] UnreadableFor(ConsulBuild build)
+    public string[] GetUnreadableTypes(ConsulBuild build)
     {
         IEnumerable<string> recordTypes = Records
             .Keys.Order()
             .Where(type => !ConsulVersions.CanRead(build, type) && !IsReadableCommunityRecord(build, type))
-            .Select(SnapshotRecordType.NameOf);
+            .Select(SnapshotRecordType.GetName);
         IEnumerable<string> newerEntryKinds = ConsulVersions
             .Entries.Where(row => row.Series > build.Series && !IsFromSameOrOlderSeries(build))
             .SelectMany(static row => row.Kinds);
@@ -75,7 +75,7 @@ internal sealed record SnapshotContent
             Records = Records
                 .OrderBy(static pair => pair.Key)
                 .ToDictionary(
-                    static pair => SnapshotRecordType.NameOf(pair.Key),
+                    static pair => SnapshotRecordType.GetName(pair.Key),
                     static pair => pair.Value,
                     SnapshotRecordType.NameComparer
                 ),

@@ -82,7 +82,7 @@ internal static class SnapshotRecordType
             static name => StringComparer.Ordinal.GetHashCode(ToCurrentName(name)!)
         );
 
-    public static string NameOf(byte type) =>
+    public static string GetName(byte type) =>
         Names.TryGetValue(type, out string? name) ? name : FormattableString.Invariant($"Unknown({type})");
 
     private static string? ToCurrentName(string? name) =>

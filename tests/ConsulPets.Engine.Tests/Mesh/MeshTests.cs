@@ -133,7 +133,7 @@ public class MeshTests : RecordedMeshTest
                 + ".*status.* web .*\nFind-StalePet.*\nTest-ConsulPetSet",
             string.Join(
                 '\n',
-                MeshRestoreRules.Result(
+                MeshRestoreRules.DescribeResult(
                     await FaultsAsync(),
                     await Lab.WorkloadAsync() with
                     {
@@ -149,7 +149,9 @@ public class MeshTests : RecordedMeshTest
     public async Task Plan_for_a_backup_names_the_Pods_that_started_after_it()
     {
         MeshView view = (await FaultsAsync()).View;
-        Assert.Empty(MeshRestoreRules.Plan(MeshRestoreRules.Predict(view, view.Pods.Max(static pod => pod.Started))));
+        Assert.Empty(
+            MeshRestoreRules.DescribePlan(MeshRestoreRules.Predict(view, view.Pods.Max(static pod => pod.Started)))
+        );
         MeshView after = MeshRestoreRules.Predict(view, view.Injectors.Single().Started!.Value.AddSeconds(-1));
         Assert.Equal(
             ["chart/consul-connect-injector", "chart-app/edge", "chart-app/web"],
@@ -203,7 +205,11 @@ public class MeshTests : RecordedMeshTest
         string Notes(string kind, IReadOnlyList<MeshResource>? known) =>
             string.Join(
                 ' ',
-                OwnedEntries.Notes(new(ResourceKind.FindByEntryKind(kind)!, Entry(kind, "db").AsObject()), known, set)
+                OwnedEntries.GetNotes(
+                    new(ResourceKind.FindByEntryKind(kind)!, Entry(kind, "db").AsObject()),
+                    known,
+                    set
+                )
             );
     }
 
@@ -269,7 +275,7 @@ public class MeshTests : RecordedMeshTest
     {
         MeshView view = (await FaultsAsync()).View with { BrokenAuthMethods = ["method"] };
         ObservedWorkload set = await Lab.WorkloadAsync() with { Release = release, IsRolledOut = isRolledOut };
-        Assert.Matches(expected, string.Join(' ', MeshRestoreRules.Result(MeshFaults.Evaluate(view), set)));
+        Assert.Matches(expected, string.Join(' ', MeshRestoreRules.DescribeResult(MeshFaults.Evaluate(view), set)));
     }
 
     [Fact]
@@ -278,7 +284,7 @@ public class MeshTests : RecordedMeshTest
         var entry = new MeshEntry(ResourceKind.Intentions, new JsonObject { ["Name"] = "Billing_API" });
         Assert.Contains(
             "billing-api",
-            string.Concat(OwnedEntries.Notes(entry, [], await Lab.WorkloadAsync())),
+            string.Concat(OwnedEntries.GetNotes(entry, [], await Lab.WorkloadAsync())),
             StringComparison.Ordinal
         );
     }
@@ -291,7 +297,7 @@ public class MeshTests : RecordedMeshTest
         Assert.IsType<Suggestion.Restart>((await AssertAsync("Failed", @"from before a restore: consul-1\.")).Fix);
         Assert.Matches(
             "\nRestart-ConsulPetSet consul",
-            string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync()))
+            string.Join('\n', MeshRestoreRules.DescribeResult(await FaultsAsync(), await Lab.WorkloadAsync()))
         );
     }
 
@@ -306,11 +312,11 @@ public class MeshTests : RecordedMeshTest
                 TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" },
             },
         };
-        Assert.Empty(await new RestoredMesh(Lab.Cluster, set).ResultAsync(set, Token));
+        Assert.Empty(await new RestoredMesh(Lab.Cluster, set).DescribeResultAsync(set, Token));
         Answer(".*/pods", 500, "broken");
         Assert.Matches(
             "effect on a service mesh is unknown",
-            Assert.Single(await new RestoredMesh(Lab.Cluster, set).ResultAsync(set, Token))
+            Assert.Single(await new RestoredMesh(Lab.Cluster, set).DescribeResultAsync(set, Token))
         );
     }
 

@@ -106,5 +106,5 @@ public class SnapshotItemsTests
     }
 
     private static ulong Fingerprint(string hex) =>
-        new PackedReader(new MemoryStream(Convert.FromHexString(hex)), 16, CancellationToken.None).Fingerprint();
+        new PackedReader(new MemoryStream(Convert.FromHexString(hex)), 16, CancellationToken.None).ReadFingerprint();
 }

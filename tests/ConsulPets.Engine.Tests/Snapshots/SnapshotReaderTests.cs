@@ -35,7 +35,7 @@ public sealed class SnapshotReaderTests
                 ", ",
                 content
                     .Records.OrderBy(static pair => pair.Key)
-                    .Select(static pair => $"{SnapshotRecordType.NameOf(pair.Key)} {pair.Value}")
+                    .Select(static pair => $"{SnapshotRecordType.GetName(pair.Key)} {pair.Value}")
             )
         );
     }

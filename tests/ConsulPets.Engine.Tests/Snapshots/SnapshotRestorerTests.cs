@@ -50,7 +50,7 @@ public sealed class SnapshotRestorerTests
         );
         set.AssertFinished(requests: 1);
         Assert.Equal(2, (int)set.Lab.Set.Consul.Autopilot["MinQuorum"]!);
-        Assert.True(File.Exists(restorer.Previous!.Path));
+        Assert.True(File.Exists(restorer.PreviousSnapshot!.Path));
     }
 
     [Fact]
@@ -149,7 +149,7 @@ public sealed class SnapshotRestorerTests
         SnapshotRestorer restorer = await set.RestoreAsync(written.Add, Other);
 
         Assert.Equal([isSent ? RestoreStep.Finish : RestoreStep.Cancel, .. WholeRestore], written);
-        Assert.True(File.Exists(restorer.Previous!.Path));
+        Assert.True(File.Exists(restorer.PreviousSnapshot!.Path));
         set.AssertFinished(requests: isSent ? 2 : 1);
     }
 
@@ -180,7 +180,9 @@ public sealed class SnapshotRestorerTests
     )
     {
         await using RestorableSet set = await RestorableSet.StartAsync();
-        string id = hasSameId ? RestoreState.IdOf(await SnapshotFile.ReadAsync(Recorded, Token)) : "2-41-1766536000000";
+        string id = hasSameId
+            ? RestoreState.GetSnapshotId(await SnapshotFile.ReadAsync(Recorded, Token))
+            : "2-41-1766536000000";
         set.Lab.Set.Cluster.Change("default", "statefulsets", "consul", workload =>
             workload["metadata"]!["annotations"] = new JsonObject
             {

@@ -66,7 +66,7 @@ internal sealed partial class SuggestionHistory
             Run = string.Create(CultureInfo.InvariantCulture, $"restore-{++runs}"),
         };
         RestoreObservation observation = ObserveRestore();
-        var progress = new RestoreProgress { Known = observation.State };
+        var progress = new RestoreProgress { KnownState = observation.State };
         if (Planner(request, progress, observation).Refusal is { } refusal)
         {
             HandleRefusal(request, progress, refusal);
@@ -75,7 +75,7 @@ internal sealed partial class SuggestionHistory
 
         // Another command can run while the user reads the plan.
         string confirmedRun =
-            observation.State is { } state && state.Snapshot == RestoreState.IdOf(file.Content)
+            observation.State is { } state && state.Snapshot == RestoreState.GetSnapshotId(file.Content)
                 ? state.Run
                 : request.Run;
         string action = confirmedRun == request.Run ? $"restore {request.File}" : $"finish {confirmedRun}";
@@ -110,7 +110,7 @@ internal sealed partial class SuggestionHistory
                 return;
             }
 
-            progress = progress.Before(observation, decision);
+            progress = progress.WithDecision(observation, decision);
             if (decision.Step is { } step)
             {
                 if (step == RestoreStep.Save)
@@ -122,7 +122,7 @@ internal sealed partial class SuggestionHistory
                 Restores.Add(step.ToString());
                 if (TryExecuteStep(step, request, observation, file, backup, confirmedRun))
                 {
-                    progress = progress with { Written = progress.Written.Add(step) };
+                    progress = progress with { ExecutedSteps = progress.ExecutedSteps.Add(step) };
                 }
 
                 if (random.Percent(3))
@@ -158,7 +158,7 @@ internal sealed partial class SuggestionHistory
         pastSuggestions.AddRange(refusal.Suggestions);
         if (refusal.ErrorId == ErrorId.SnapshotNotRestored)
         {
-            string run = progress.Known!.Run;
+            string run = progress.KnownState!.Run;
             Require(
                 store.Data.RestoredBy != run,
                 $"the command reports that {run} is not restored, and the data is replaced"
@@ -190,7 +190,7 @@ internal sealed partial class SuggestionHistory
                 {
                     Run = request.Run,
                     File = request.File,
-                    Snapshot = RestoreState.IdOf(file.Content),
+                    Snapshot = RestoreState.GetSnapshotId(file.Content),
                     Previous = request.PreviousPath,
                 };
                 return true;

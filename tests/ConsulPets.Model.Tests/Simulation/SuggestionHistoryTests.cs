@@ -103,7 +103,7 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
                     request,
                     progress with
                     {
-                        Known = observation.State,
+                        KnownState = observation.State,
                     },
                     observation
                 ),
@@ -115,14 +115,14 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
                     progress,
                     observation
                 ),
-                "a missing response is a success" when progress.Written.Contains(RestoreStep.Restore) =>
+                "a missing response is a success" when progress.ExecutedSteps.Contains(RestoreStep.Restore) =>
                     RestorePlanner.Decide(request, progress, observation with { Marker = null }),
                 _ => RestorePlanner.Decide(request, progress, observation),
             };
         static RestoreProgress WithWrittenStep(RestoreProgress progress, RestoreStep step) =>
             progress with
             {
-                Written = progress.Written.Add(step),
+                ExecutedSteps = progress.ExecutedSteps.Add(step),
             };
         ulong[] failingSeeds = Run(ListUnusedVolumes, DecideWithFault, stopAtFirst: true).Broken;
         Assert.NotEmpty(failingSeeds);

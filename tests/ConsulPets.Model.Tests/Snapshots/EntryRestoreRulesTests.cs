@@ -65,7 +65,7 @@ public sealed class EntryRestoreRulesTests
         Assert.Empty(plan.Writes);
         Assert.Contains(
             "'JWT'",
-            Assert.Single(EntryRestoreRules.Errors(plan.Items, "consul")).Message,
+            Assert.Single(EntryRestoreRules.CreateErrors(plan.Items, "consul")).Message,
             StringComparison.Ordinal
         );
     }
@@ -82,7 +82,7 @@ public sealed class EntryRestoreRulesTests
         );
         Assert.Equal(
             ["a", "*"],
-            EntryRestoreRules.Stages(plan.Writes)[0].Select(static write => write.Body.Text("SourceName"))
+            EntryRestoreRules.SplitIntoStages(plan.Writes)[0].Select(static write => write.Body.GetString("SourceName"))
         );
         Assert.Equal(
             ["east/b -> db", "c -> db"],
@@ -109,7 +109,7 @@ public sealed class EntryRestoreRulesTests
         Assert.Equal(
             KeyState.Restored,
             EntryRestoreRules
-                .AfterFailure(planned, EntryRestoreRules.Plan(saved, saved.Entry, isKindKnown: true), null)
+                .ClassifyFailure(planned, EntryRestoreRules.Plan(saved, saved.Entry, isKindKnown: true), null)
                 .State
         );
     }
@@ -119,7 +119,7 @@ public sealed class EntryRestoreRulesTests
         Assert.Equal(
             [false, false, true],
             ((string?[])[null, "dc2", "dc1"]).Select(static primary =>
-                EntryRestoreRules.Refusal("consul", "dc2", primary) is not null
+                EntryRestoreRules.CheckPrimaryDatacenter("consul", "dc2", primary) is not null
             )
         );
 

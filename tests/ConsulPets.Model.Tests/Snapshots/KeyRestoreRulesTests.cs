@@ -30,5 +30,5 @@ public sealed class KeyRestoreRulesTests
 
     [Fact]
     public void Write_whose_response_was_lost_is_not_a_conflict() =>
-        Assert.Equal(KeyState.Restored, KeyRestoreRules.AfterRejection(new("a", [1]), new("a", [1]) { Index = 5 }));
+        Assert.Equal(KeyState.Restored, KeyRestoreRules.ClassifyRejection(new("a", [1]), new("a", [1]) { Index = 5 }));
 }

@@ -35,7 +35,7 @@ public class RestoreOutcomeTests
     ) =>
         Assert.StartsWith(
             $"The data {expected}",
-            new RestoreProgress { Last = last, IsConfirmed = isConfirmed }.Outcome,
+            new RestoreProgress { LastStep = last, IsConfirmed = isConfirmed }.Outcome,
             StringComparison.Ordinal
         );
 
@@ -50,11 +50,11 @@ public class RestoreOutcomeTests
         var observation = new RestoreObservation { Set = set, State = State };
         var progress = new RestoreProgress
         {
-            Known = State,
-            Written = [RestoreStep.Restore],
+            KnownState = State,
+            ExecutedSteps = [RestoreStep.Restore],
             IsConfirmed = true,
         };
-        progress = progress.Before(observation, RestorePlanner.Decide(Request, progress, observation));
+        progress = progress.WithDecision(observation, RestorePlanner.Decide(Request, progress, observation));
 
         PlanRefusal refusal = RestorePlanner
             .Decide(
@@ -95,7 +95,7 @@ public class RestoreOutcomeTests
         };
         Assert.Matches(
             expected,
-            RestoreRules.VersionNote(new() { ConsulVersion = Version.Parse(saved) }, set) ?? string.Empty
+            RestoreRules.DescribeVersionGap(new() { ConsulVersion = Version.Parse(saved) }, set) ?? string.Empty
         );
     }
 }

@@ -72,7 +72,7 @@ public class RestoreRulesTests
         Assert.Equal(
             refusal,
             RestoreRules
-                .Refusal(snapshot, "a.snap", set, force: what.EndsWith("force", StringComparison.Ordinal))
+                .CheckCanRestore(snapshot, "a.snap", set, force: what.EndsWith("force", StringComparison.Ordinal))
                 ?.ErrorId
         );
     }
@@ -92,7 +92,7 @@ public class RestoreRulesTests
     ) =>
         Assert.Equal(
             isReadable,
-            (With(type) with { ConsulVersion = new(writer) }).UnreadableFor(new(new Version(reader))).Length == 0
+            (With(type) with { ConsulVersion = new(writer) }).GetUnreadableTypes(new(new Version(reader))).Length == 0
         );
 
     [Theory]
@@ -109,7 +109,7 @@ public class RestoreRulesTests
         Assert.Equal(
             isReadable,
             (Good with { ConsulVersion = new(writer), EntryKinds = [kind] })
-                .UnreadableFor(new(new Version(reader)))
+                .GetUnreadableTypes(new(new Version(reader)))
                 .Length == 0
         );
 
@@ -122,7 +122,7 @@ public class RestoreRulesTests
         };
         Assert.Equal(
             ["KVS 3 of 5"],
-            RestoreRules.Missing(
+            RestoreRules.DescribeMissingRecords(
                 expected,
                 expected with
                 {
@@ -131,7 +131,7 @@ public class RestoreRulesTests
             )
         );
         Assert.Empty(
-            RestoreRules.Missing(
+            RestoreRules.DescribeMissingRecords(
                 expected,
                 expected with
                 {

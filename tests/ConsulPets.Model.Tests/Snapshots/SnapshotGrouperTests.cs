@@ -55,7 +55,7 @@ public class SnapshotGrouperTests
         Assert.Single(Groups(string.Empty, $"{new string('/', 1_000_000)}=1", byGrowth: false));
 
     private static IReadOnlyList<ConsulSnapshotGroup> Groups(string older, string newer, bool byGrowth) =>
-        SnapshotGrouper.Of(SnapshotItem.Pair(Items(older), Items(newer)), byGrowth);
+        SnapshotGrouper.CreateGroups(SnapshotItem.Pair(Items(older), Items(newer)), byGrowth);
 
     private static IEnumerable<SnapshotItem> Items(string keys) =>
         from key in keys.Split(' ', StringSplitOptions.RemoveEmptyEntries)

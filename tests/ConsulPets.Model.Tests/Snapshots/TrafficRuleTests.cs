@@ -49,8 +49,8 @@ public sealed class TrafficRuleTests
             .. saved.Select(static entry => new EntryWrite(new(entry, new HashSet<string>()), entry, []) { Index = 0 }),
         ];
 
-        Assert.EndsWith("db'", Assert.Single(rule.NeverSafe([writes[0]])).Value, StringComparison.Ordinal);
-        Assert.Empty(rule.NeverSafe(writes));
+        Assert.EndsWith("db'", Assert.Single(rule.FindUnsafeWrites([writes[0]])).Value, StringComparison.Ordinal);
+        Assert.Empty(rule.FindUnsafeWrites(writes));
     }
 
     [Theory]
@@ -73,9 +73,9 @@ public sealed class TrafficRuleTests
                 MeshAccess.Empty.With(Entries(before)),
                 byDefault
             );
-            Assert.Empty(rule.NeverSafe(Writes(static _ => true)));
+            Assert.Empty(rule.FindUnsafeWrites(Writes(static _ => true)));
 
-            (Intentions now, MeshAccess access) = (before, rule.Before);
+            (Intentions now, MeshAccess access) = (before, rule.InitialAccess);
             foreach (EntryWrite write in Writes(_ => random.Next(4) > 0).OrderBy(_ => random.Next()))
             {
                 Intentions after = new(now);
@@ -88,20 +88,21 @@ public sealed class TrafficRuleTests
                     && !Allows(saved, request, byDefault)
                     && !Allows(before, request, byDefault)
                 );
-                bool isWithheld = rule.OpenedBy(write, access) is not null;
+                bool isWithheld = rule.FindOpenedTraffic(write, access) is not null;
 
                 // The rule does not look into permissions, so only with those can it withhold a harmless write.
                 Assert.True(isWithheld == opens || (isWithheld && hasPermissions), $"seed {seed}: {write.Body}");
                 prevented += opens ? 1 : 0;
                 if (!isWithheld && random.Next(4) > 0)
                 {
-                    (now, access) = (after, access.After(write));
+                    (now, access) = (after, access.Apply(write));
                 }
             }
 
             IEnumerable<EntryWrite> Writes(Func<string, bool> isSelected) =>
                 from entry in Entries(saved)
-                let current = Entries(before).FirstOrDefault(candidate => candidate.Text("Name") == entry.Text("Name"))
+                let current = Entries(before)
+                    .FirstOrDefault(candidate => candidate.GetString("Name") == entry.GetString("Name"))
                 from write in EntryRestoreRules
                     .Plan(new(entry, saved.Keys.Select(NameOf).Where(isSelected).ToHashSet()), current, !hasIds)
                     .Writes

@@ -121,13 +121,13 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
             // A path that ends with a separator is a folder itself.
             string? requestedFolder = IsRequested ? Path.GetDirectoryName(Destination) : null;
             Directory.CreateDirectory(requestedFolder ?? Destination);
-            string file = SnapshotFile.PathFor(
+            string file = SnapshotFile.ResolvePath(
                 Destination,
                 $"{workload.Namespace}-{workload.Name}-{change.From.Number}"
             );
             if (File.Exists(file) && !isUpgrade)
             {
-                file = SnapshotFile.Beside(file, DateTime.UtcNow);
+                file = SnapshotFile.GetTimestampedPath(file, DateTime.UtcNow);
             }
 
             if (File.Exists(file) && await IsSnapshotOfSetAsync(change, file, cancellationToken))
@@ -212,9 +212,9 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
     // A script expects the newest data at its path. The earlier file moves only when the new one is complete.
     private async Task ReplaceAsync(VersionChange change, string path, CancellationToken cancellationToken)
     {
-        string temporaryPath = SnapshotFile.Beside(path, DateTime.UtcNow);
+        string temporaryPath = SnapshotFile.GetTimestampedPath(path, DateTime.UtcNow);
         await WriteAsync(change, temporaryPath, cancellationToken);
-        string archivePath = SnapshotFile.Beside(path, File.GetLastWriteTimeUtc(path));
+        string archivePath = SnapshotFile.GetTimestampedPath(path, File.GetLastWriteTimeUtc(path));
         File.Move(path, archivePath);
         File.Move(temporaryPath, path);
         lastSave = lastSave!.Value with { Path = path };

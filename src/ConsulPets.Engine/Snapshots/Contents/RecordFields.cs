@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Snapshots;
 /// </summary>
 internal sealed class RecordFields
 {
-    public const int LargestEntry = 8 * 1024 * 1024;
+    public const int MaxEntryBytes = 8 * 1024 * 1024;
 
     private const int MaxNameBytes = 4 * 1024 * 1024;
 
@@ -18,7 +18,7 @@ internal sealed class RecordFields
     public ulong Fingerprint { get; private set; }
 
     /// <summary>The service or the check in a record of the catalog. Null for a node.</summary>
-    public (string Field, RecordFields Fields)? Registered { get; private set; }
+    public (string Field, RecordFields Fields)? Registration { get; private set; }
 
     /// <summary>The sources of a config entry with intentions.</summary>
     public List<RecordFields> Sources { get; } = [];
@@ -35,30 +35,30 @@ internal sealed class RecordFields
 
     public string this[string field] => texts.GetValueOrDefault(field, string.Empty);
 
-    /// <param name="withContent">Whether to compute the fingerprint, which takes time.</param>
-    public static RecordFields Read(byte type, PackedReader reader, bool withContent) =>
+    /// <param name="withFingerprint">Whether to compute the fingerprint, which takes time.</param>
+    public static RecordFields Read(byte type, PackedReader reader, bool withFingerprint) =>
         type == SnapshotRecordType.ConfigEntry
-            ? OfEntry(reader.Bytes(LargestEntry), withContent)
+            ? ParseEntry(reader.ReadBytes(MaxEntryBytes), withFingerprint)
             : new RecordFields().ReadMap(
                 reader,
-                withContent,
+                withFingerprint,
                 isCatalog: type == SnapshotRecordType.Register,
                 isIntention: type == SnapshotRecordType.Intention
             );
 
-    public static RecordFields OfEntry(byte[] bytes, bool withContent)
+    public static RecordFields ParseEntry(byte[] bytes, bool withFingerprint)
     {
         var record = new RecordFields();
-        record.texts["Kind"] = SnapshotEntries.Open(bytes, reader =>
-            record.ReadMap(reader, withContent, hasSources: true)
+        record.texts["Kind"] = SnapshotEntries.ReadEntry(bytes, reader =>
+            record.ReadMap(reader, withFingerprint, hasSources: true)
         );
-        if (withContent && record["Kind"] != IntentionJson.Kind)
+        if (withFingerprint && record["Kind"] != IntentionJson.Kind)
         {
             try
             {
                 // Some empty values of a config entry have an effect, such as a subset without a filter.
-                JsonObject entry = EntryJson.Writable(SnapshotEntries.Decode(bytes));
-                record.Fingerprint = PackedReader.OfText(EntryJson.Compact(entry).ToJsonString());
+                JsonObject entry = EntryJson.WithoutComputedFields(SnapshotEntries.Decode(bytes));
+                record.Fingerprint = PackedReader.HashText(EntryJson.Compact(entry).ToJsonString());
             }
             catch (InvalidDataException)
             {
@@ -77,7 +77,7 @@ internal sealed class RecordFields
         bool isIntention = false
     )
     {
-        reader.Fields(field =>
+        reader.ReadFields(field =>
         {
             switch (field)
             {
@@ -85,11 +85,11 @@ internal sealed class RecordFields
                     RecordFields nestedFields = new RecordFields().ReadMap(reader, withFingerprint);
                     if (nestedFields.texts.Count > 0)
                     {
-                        Registered = (field, nestedFields);
+                        Registration = (field, nestedFields);
                     }
                     return this;
                 case "Sources" when hasSources:
-                    return reader.Items(() =>
+                    return reader.ReadItems(() =>
                         Sources.Add(new RecordFields().ReadMap(reader, withFingerprint, isIntention: true))
                     );
                 case "Key"
@@ -101,13 +101,16 @@ internal sealed class RecordFields
                 or "AuthMethod"
                 or "Description":
                 case "SourceName" or "DestinationName" or "Peer" or "Partition" or "Namespace":
-                    string text = StoredName.Decode(reader.Bytes(MaxNameBytes));
+                    string text = StoredName.Decode(reader.ReadBytes(MaxNameBytes));
                     texts[field] = text;
 
                     // An older version of Consul has no field for the default scope.
                     if (withFingerprint && text != "default")
                     {
-                        Fingerprint += PackedReader.OfField(PackedReader.OfText(field), PackedReader.OfText(text));
+                        Fingerprint += PackedReader.HashField(
+                            PackedReader.HashText(field),
+                            PackedReader.HashText(text)
+                        );
                     }
                     return this;
 
@@ -134,7 +137,7 @@ internal sealed class RecordFields
                         return null;
                     }
 
-                    Fingerprint += PackedReader.OfField(PackedReader.OfText(field), reader.Fingerprint());
+                    Fingerprint += PackedReader.HashField(PackedReader.HashText(field), reader.ReadFingerprint());
                     return this;
             }
         });

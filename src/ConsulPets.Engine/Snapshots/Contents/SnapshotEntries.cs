@@ -33,12 +33,12 @@ internal static class SnapshotEntries
         );
         foreach (JsonObject entry in IntentionJson.ToEntries(selectedRecords))
         {
-            string destination = entry.Text("Name");
+            string destination = entry.GetString("Name");
             if (!destinations.Contains(destination))
             {
                 HashSet<string> names = IntentionJson
-                    .Sources(entry)
-                    .Select(source => IntentionJson.NameOf("", source.Text("Name"), destination))
+                    .GetSources(entry)
+                    .Select(source => IntentionJson.FormatName("", source.GetString("Name"), destination))
                     .ToHashSet();
                 entries.Add(new SavedEntry(entry, names));
             }
@@ -46,7 +46,7 @@ internal static class SnapshotEntries
         access = access.With(
             IntentionJson
                 .ToEntries(legacyIntentions)
-                .Where(entry => !access.HasIntentions(MeshAccess.DestinationOf(entry)))
+                .Where(entry => !access.HasIntentions(MeshAccess.GetDestination(entry)))
         );
         return (content, new SavedEntries(entries, access));
 
@@ -54,11 +54,11 @@ internal static class SnapshotEntries
         {
             if (type == SnapshotRecordType.ConfigEntry)
             {
-                byte[] record = reader.Bytes(RecordFields.LargestEntry);
-                var fields = RecordFields.OfEntry(record, withContent: false);
+                byte[] record = reader.ReadBytes(RecordFields.MaxEntryBytes);
+                var fields = RecordFields.ParseEntry(record, withFingerprint: false);
                 HashSet<string> selectedNames =
                 [
-                    .. from item in SnapshotItems.Compared(type, fields)
+                    .. from item in SnapshotItems.CreateComparisonItems(type, fields)
                     where item.KeyScope == scope && requestedItems.Contains((item.Kind, item.Name))
                     select item.Name,
                 ];
@@ -69,7 +69,7 @@ internal static class SnapshotEntries
                 if (MeshAccess.Kinds.Contains(fields["Kind"]))
                 {
                     JsonObject entry = Decode(record);
-                    if (IntentionJson.ScopeOf(entry).Partition == scope.Partition)
+                    if (IntentionJson.GetScope(entry).Partition == scope.Partition)
                     {
                         access = access.With(entry);
                     }
@@ -79,14 +79,14 @@ internal static class SnapshotEntries
             {
                 reader.Skip();
             }
-            else if (reader.Json() is JsonObject record)
+            else if (reader.ReadJson() is JsonObject record)
             {
                 legacyIntentions.Add(record);
             }
         }
 
         static string GetIntentionName(JsonObject record) =>
-            IntentionJson.NameOf("", record.Text("SourceName"), record.Text("DestinationName"));
+            IntentionJson.FormatName("", record.GetString("SourceName"), record.GetString("DestinationName"));
     }
 
     /// <summary>Returns the config entry in a record, with its kind, which some kinds do not store.</summary>
@@ -94,19 +94,19 @@ internal static class SnapshotEntries
     public static JsonObject Decode(byte[] record)
     {
         JsonObject entry = [];
-        string kind = Open(record, reader => entry = reader.Json() as JsonObject ?? []);
+        string kind = ReadEntry(record, reader => entry = reader.ReadJson() as JsonObject ?? []);
         entry["Kind"] = kind;
         return entry;
     }
 
     /// <summary>Passes the entry in a record to a function that reads it, and returns its kind.</summary>
-    public static string Open(byte[] record, Func<PackedReader, object> read)
+    public static string ReadEntry(byte[] record, Func<PackedReader, object> read)
     {
         // The value is encoded twice: the kind, and a request with the entry. An entry of the kind proxy-defaults is
         // encoded a third time.
         var request = new PackedReader(new MemoryStream(record), 4096, CancellationToken.None);
-        string kind = request.Text();
-        request.Fields(field => field == "Entry" ? read(request.Unwrapped(record.Length)) : null);
+        string kind = request.ReadText();
+        request.ReadFields(field => field == "Entry" ? read(request.Unwrap(record.Length)) : null);
         return kind;
     }
 }

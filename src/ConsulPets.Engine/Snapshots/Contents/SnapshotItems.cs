@@ -30,7 +30,7 @@ internal static class SnapshotItems
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: ReadRecord);
         if (content.Problem is { } problem)
         {
-            throw RestoreRules.Invalid($"Cannot read '{name}': {problem}.").ToException(name);
+            throw RestoreRules.RefuseInvalidFile($"Cannot read '{name}': {problem}.").ToException(name);
         }
 
         return content;
@@ -38,12 +38,12 @@ internal static class SnapshotItems
         // As in "consul snapshot inspect", the first record includes the header.
         void ReadRecord(byte type, PackedReader reader)
         {
-            RecordFields record = RecordFields.Read(type, reader, withContent: forComparing);
+            RecordFields record = RecordFields.Read(type, reader, withFingerprint: forComparing);
             long size = reader.Position - position;
             position = reader.Position;
             if (forComparing)
             {
-                foreach (SnapshotItem item in Compared(type, record))
+                foreach (SnapshotItem item in CreateComparisonItems(type, record))
                 {
                     add(item);
                 }
@@ -63,7 +63,7 @@ internal static class SnapshotItems
     }
 
     private static (string Kind, string Name) GetGroup(byte type, RecordFields record) =>
-        (type, record.Registered) switch
+        (type, record.Registration) switch
         {
             (SnapshotRecordType.Key, _) => (SnapshotItem.Key, record["Key"]),
             (SnapshotRecordType.Register, ("Service", var service)) => ("Service", service["Service"]),
@@ -79,24 +79,24 @@ internal static class SnapshotItems
             (SnapshotRecordType.ConfigEntry, _) => (SnapshotItem.ConfigEntry, record["Kind"]),
             (SnapshotRecordType.Policy, _) => ("Policy", string.Empty),
             (SnapshotRecordType.Role, _) => ("Role", string.Empty),
-            _ => (SnapshotRecordType.NameOf(type), string.Empty),
+            _ => (SnapshotRecordType.GetName(type), string.Empty),
         };
 
-    public static IEnumerable<SnapshotItem> Compared(byte type, RecordFields record)
+    public static IEnumerable<SnapshotItem> CreateComparisonItems(byte type, RecordFields record)
     {
         switch (type)
         {
             case SnapshotRecordType.Key:
                 return [CreateItem(SnapshotItem.Key, record["Key"], record)];
-            case SnapshotRecordType.Register when record.Registered is ("Service", var service):
-                ulong fingerprint = PackedReader.OfField(PackedReader.OfText(record["Node"]), service.Fingerprint);
+            case SnapshotRecordType.Register when record.Registration is ("Service", var service):
+                ulong fingerprint = PackedReader.HashField(PackedReader.HashText(record["Node"]), service.Fingerprint);
                 return [CreateItem("Service", service["Service"], service) with { Fingerprint = fingerprint }];
             case SnapshotRecordType.ConfigEntry when record["Kind"] == IntentionJson.Kind:
                 return record.Sources.Select(source => CreateIntentionItem(record, source));
             case SnapshotRecordType.ConfigEntry:
                 return [CreateEntryItem(record)];
             case SnapshotRecordType.Intention:
-                string name = IntentionJson.NameOf("", record["SourceName"], record["DestinationName"]);
+                string name = IntentionJson.FormatName("", record["SourceName"], record["DestinationName"]);
                 return [CreateItem(SnapshotItem.Intention, name, record)];
             case SnapshotRecordType.Policy:
                 return [CreateItem("Policy", record["Name"], record)];
@@ -111,7 +111,7 @@ internal static class SnapshotItems
 
     private static SnapshotItem CreateIntentionItem(RecordFields entry, RecordFields source)
     {
-        string name = IntentionJson.NameOf(source["Peer"], source["Name"], entry["Name"]);
+        string name = IntentionJson.FormatName(source["Peer"], source["Name"], entry["Name"]);
         ulong fingerprint = entry.Fingerprint + source.Fingerprint;
         return CreateItem(SnapshotItem.Intention, name, entry) with { Fingerprint = fingerprint };
     }

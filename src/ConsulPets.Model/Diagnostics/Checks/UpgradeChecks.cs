@@ -195,7 +195,7 @@ internal static class UpgradeChecks
 
         // The new version wrote this data, although its catalog can still list only the old servers.
         SnapshotContent upgradedData = restoredData with { ConsulVersion = dryRun.Change.To?.Number };
-        string[] types = upgradedData.UnreadableFor(dryRun.Change.From);
+        string[] types = upgradedData.GetUnreadableTypes(dryRun.Change.From);
         if (types.Length == 0)
         {
             return null;

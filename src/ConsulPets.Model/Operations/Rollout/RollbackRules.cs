@@ -65,7 +65,7 @@ internal static class RollbackRules
             $"Keep the newer version, or start {change.To} with empty volumes and restore a snapshot from "
             + $"before the upgrade. The restore deletes all changes since that snapshot.{snapshotHint} The "
             + $"steps are in {Runbook}.";
-        if (data.Content?.UnreadableFor(GetEffectiveBuild(change.To!, data)) is [_, ..] records)
+        if (data.Content?.GetUnreadableTypes(GetEffectiveBuild(change.To!, data)) is [_, ..] records)
         {
             return new PlanRefusal(
                 ErrorId.DataNotReadable,

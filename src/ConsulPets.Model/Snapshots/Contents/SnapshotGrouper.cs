@@ -9,7 +9,7 @@ namespace ConsulPets.Snapshots;
 internal sealed class SnapshotGrouper(bool byGrowth)
 {
     /// <summary>Ends the name of the group with everything in a prefix that has no group of its own.</summary>
-    public const string Rest = "(other)";
+    public const string RemainderSuffix = "(other)";
 
     private const int MaxGroupsPerKind = 50;
     private const int MaxGroupsPerPrefix = 10;
@@ -22,7 +22,7 @@ internal sealed class SnapshotGrouper(bool byGrowth)
     /// <summary>
     /// Returns the groups, with the largest or the fastest growing first. Each record is in exactly one.
     /// </summary>
-    public static IReadOnlyList<ConsulSnapshotGroup> Of(IEnumerable<ItemPair> items, bool byGrowth)
+    public static IReadOnlyList<ConsulSnapshotGroup> CreateGroups(IEnumerable<ItemPair> items, bool byGrowth)
     {
         var grouper = new SnapshotGrouper(byGrowth);
         foreach (ItemPair item in items)
@@ -99,12 +99,12 @@ internal sealed class SnapshotGrouper(bool byGrowth)
         var prefixGroup = new Group(kind, prefix.Name, prefix.Older, prefix.Newer);
         if (openPrefixes.Count == 0)
         {
-            finishedGroups.AddRange(prefix.Parts(prefixGroup, MaxGroupsPerKind));
+            finishedGroups.AddRange(prefix.Split(prefixGroup, MaxGroupsPerKind));
             return;
         }
 
-        IReadOnlyList<Group> parts = prefix.HasMainChild
-            ? prefix.Parts(prefixGroup, MaxGroupsPerPrefix)
+        IReadOnlyList<Group> parts = prefix.HasDominantChild
+            ? prefix.Split(prefixGroup, MaxGroupsPerPrefix)
             : [prefixGroup];
         openPrefixes.Peek().Add(prefixGroup, parts, GetWeight(prefixGroup), CurrentGroupLimit);
     }
@@ -126,7 +126,7 @@ internal sealed class SnapshotGrouper(bool byGrowth)
 
         public ItemSum Newer { get; private set; }
 
-        public bool HasMainChild =>
+        public bool HasDominantChild =>
             totalGrowth > 0 ? 2 * largestWeight.Growth > totalGrowth : 2 * largestWeight.Size > Newer.Size;
 
         /// <param name="parts">The groups of the child.</param>
@@ -148,7 +148,7 @@ internal sealed class SnapshotGrouper(bool byGrowth)
         }
 
         /// <summary>Returns the largest groups of the children, and one for the rest.</summary>
-        public IReadOnlyList<Group> Parts(Group prefixGroup, int maxGroups)
+        public IReadOnlyList<Group> Split(Group prefixGroup, int maxGroups)
         {
             if (children.Count == 1)
             {
@@ -172,7 +172,7 @@ internal sealed class SnapshotGrouper(bool byGrowth)
             );
             return olderRemainder.Count + newerRemainder.Count == 0
                 ? parts
-                : [.. parts, new(prefixGroup.Kind, $"{name}{Rest}", olderRemainder, newerRemainder)];
+                : [.. parts, new(prefixGroup.Kind, $"{name}{RemainderSuffix}", olderRemainder, newerRemainder)];
         }
     }
 }

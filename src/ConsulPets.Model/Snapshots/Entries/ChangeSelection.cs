@@ -4,7 +4,7 @@ namespace ConsulPets.Snapshots;
 internal static class ChangeSelection
 {
     /// <summary>Returns why a result is skipped. Null if it is restored.</summary>
-    public static string? SkipReason(ConsulSnapshotChange change, bool includesEntries) =>
+    public static string? FindSkipReason(ConsulSnapshotChange change, bool includesEntries) =>
         change switch
         {
             { Change: SnapshotChange.Added } => "Added after the snapshot, and never deleted",
@@ -17,14 +17,14 @@ internal static class ChangeSelection
             _ => includesEntries ? null : "Restored only with -IncludeConfigEntry",
         };
 
-    public static string Describe(IReadOnlyList<(string Reason, ConsulSnapshotChange Change)> skippedChanges)
+    public static string DescribeSkipped(IReadOnlyList<(string Reason, ConsulSnapshotChange Change)> skippedChanges)
     {
         string heading = $"Skipped {Phrases.Count(skippedChanges.Count, "item")}:";
         IEnumerable<string> lines = skippedChanges
-            .GroupBy(static item => item.Reason, static item => NameOf(item.Change))
+            .GroupBy(static item => item.Reason, static item => FormatName(item.Change))
             .Select(static names => $"{names.Key}: {KeyTally.List([.. names])}");
         return string.Join("\n  ", lines.Prepend(heading));
     }
 
-    public static string NameOf(ConsulSnapshotChange change) => $"{change.Kind} '{new KeyEntry(change.Name, [])}'";
+    public static string FormatName(ConsulSnapshotChange change) => $"{change.Kind} '{new KeyEntry(change.Name, [])}'";
 }

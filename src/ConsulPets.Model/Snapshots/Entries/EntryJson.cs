@@ -51,7 +51,7 @@ internal static class EntryJson
         "MutualTLSMode",
     ];
 
-    public static string Text(this JsonNode? node, string field) =>
+    public static string GetString(this JsonNode? node, string field) =>
         node?[field] is JsonValue value && value.TryGetValue(out string? text) ? text : string.Empty;
 
     /// <summary>Returns a copy without some fields.</summary>
@@ -62,8 +62,8 @@ internal static class EntryJson
         );
 
     /// <summary>Returns the part of an entry that a user writes.</summary>
-    public static JsonObject Writable(JsonObject entry) =>
-        entry.Without(entry.Text("Kind") == "proxy-defaults" ? [.. ComputedFields, "Protocol"] : ComputedFields);
+    public static JsonObject WithoutComputedFields(JsonObject entry) =>
+        entry.Without(entry.GetString("Kind") == "proxy-defaults" ? [.. ComputedFields, "Protocol"] : ComputedFields);
 
     /// <summary>
     /// Returns a copy with sorted fields, and without those that have no effect. Each version of Consul adds such

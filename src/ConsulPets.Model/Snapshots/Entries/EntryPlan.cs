@@ -9,9 +9,9 @@ namespace ConsulPets.Snapshots;
 /// </summary>
 internal sealed record SavedEntry(JsonObject Entry, IReadOnlySet<string> Selected)
 {
-    public string Kind => Entry.Text("Kind");
+    public string Kind => Entry.GetString("Kind");
 
-    public string Name => Entry.Text("Name");
+    public string Name => Entry.GetString("Name");
 }
 
 /// <summary>The selected entries of a snapshot, and the traffic that the whole snapshot allows.</summary>
@@ -38,13 +38,13 @@ internal sealed record EntryWrite(SavedEntry Saved, JsonObject Body, IReadOnlyLi
     public long? Index { get; init; }
 
     /// <summary>The source whose intention is overwritten by its ID.</summary>
-    public JsonObject? Replaced { get; init; }
+    public JsonObject? ReplacedSource { get; init; }
 
     /// <summary>An effect that the prompt must name.</summary>
     public string? Note { get; init; }
 
     /// <summary>The entry after the write, if it comes from a custom resource.</summary>
-    public MeshEntry? Owned { get; init; }
+    public MeshEntry? ManagedEntry { get; init; }
 }
 
 internal sealed record EntryPlan(IReadOnlyList<EntryItem> Items, IReadOnlyList<EntryWrite> Writes);

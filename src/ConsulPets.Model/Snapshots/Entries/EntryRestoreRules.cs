@@ -31,12 +31,12 @@ internal static class EntryRestoreRules
             return IntentionRestoreRules.Plan(savedEntry, currentEntry, isKindKnown);
         }
 
-        JsonObject body = EntryJson.Writable(savedEntry.Entry);
-        JsonObject? currentBody = currentEntry is null ? null : EntryJson.Writable(currentEntry);
-        var item = new EntryItem(SnapshotItem.ConfigEntry, savedEntry.Selected.Single(), StateOf(body, currentBody));
+        JsonObject body = EntryJson.WithoutComputedFields(savedEntry.Entry);
+        JsonObject? currentBody = currentEntry is null ? null : EntryJson.WithoutComputedFields(currentEntry);
+        var item = new EntryItem(SnapshotItem.ConfigEntry, savedEntry.Selected.Single(), Compare(body, currentBody));
         if (!isKindKnown)
         {
-            return new EntryPlan([TooNew(item)], Writes: []);
+            return new EntryPlan([MarkUnsupported(item)], Writes: []);
         }
 
         if (!item.Differs)
@@ -44,7 +44,7 @@ internal static class EntryRestoreRules
             return new EntryPlan([item], Writes: []);
         }
 
-        var write = new EntryWrite(savedEntry, body, [item]) { Index = IndexOf(currentEntry) };
+        var write = new EntryWrite(savedEntry, body, [item]) { Index = GetModifyIndex(currentEntry) };
         return new EntryPlan([item], [write]);
     }
 
@@ -53,7 +53,7 @@ internal static class EntryRestoreRules
     /// rejected writes while others succeed: a protocol goes back to TCP only after the routes that need HTTP. New
     /// routes wait for the second stage, because a route between two services prevents any change of their protocols.
     /// </summary>
-    public static EntryWrite[][] Stages(IEnumerable<EntryWrite> writes)
+    public static EntryWrite[][] SplitIntoStages(IEnumerable<EntryWrite> writes)
     {
         // Intentions that deny come first, so that TrafficRule withholds fewer writes in the first pass.
         EntryWrite[] sortedWrites =
@@ -70,13 +70,13 @@ internal static class EntryRestoreRules
 
         static bool DependsOnProtocol(string kind, JsonObject body) =>
             kind == IntentionJson.Kind
-                ? IntentionJson.Sources(body).Any(IntentionJson.NeedsHttp)
+                ? IntentionJson.GetSources(body).Any(IntentionJson.NeedsHttp)
                 : GetKindRank(kind) > GetKindRank("service-defaults");
 
         static int GetActionRank(EntryWrite write) => Denies(write.Body) ? 0 : 1;
 
         static bool Denies(JsonObject body) =>
-            IntentionJson.Sources(body).Append(body).Any(static source => source.Text("Action") == "deny");
+            IntentionJson.GetSources(body).Append(body).Any(static source => source.GetString("Action") == "deny");
     }
 
     /// <summary>
@@ -84,7 +84,7 @@ internal static class EntryRestoreRules
     /// </summary>
     /// <param name="currentPlan">The plan for the data after the write.</param>
     /// <param name="rejection">Consul's message. Null if check-and-set failed.</param>
-    public static EntryItem AfterFailure(EntryItem plannedItem, EntryPlan currentPlan, string? rejection)
+    public static EntryItem ClassifyFailure(EntryItem plannedItem, EntryPlan currentPlan, string? rejection)
     {
         KeyState state = currentPlan.Items.First(item => item.Name == plannedItem.Name).State;
         if (state == KeyState.Same)
@@ -118,7 +118,7 @@ internal static class EntryRestoreRules
     /// A secondary datacenter has a copy with its own indexes, and forwards each write to the primary, so check-and-set
     /// cannot work.
     /// </summary>
-    public static PlanRefusal? Refusal(string set, string? datacenter, string? primary) =>
+    public static PlanRefusal? CheckPrimaryDatacenter(string set, string? datacenter, string? primary) =>
         primary is null || primary == datacenter
             ? null
             : new PlanRefusal(
@@ -130,7 +130,7 @@ internal static class EntryRestoreRules
             );
 
     /// <summary>Returns an error for each reason why items were skipped.</summary>
-    public static IEnumerable<ConsulPetsException> Errors(IEnumerable<EntryItem> items, string set)
+    public static IEnumerable<ConsulPetsException> CreateErrors(IEnumerable<EntryItem> items, string set)
     {
         IEnumerable<EntryItem> skippedItems = items.Where(static item => item.Problem is not null);
         foreach (var group in skippedItems.GroupBy(static item => item.Problem!.Value))
@@ -146,7 +146,7 @@ internal static class EntryRestoreRules
         }
     }
 
-    public static KeyState StateOf(JsonObject savedEntry, JsonObject? currentEntry)
+    public static KeyState Compare(JsonObject savedEntry, JsonObject? currentEntry)
     {
         if (currentEntry is null)
         {
@@ -156,9 +156,9 @@ internal static class EntryRestoreRules
         return EntryJson.HasSameContent(savedEntry, currentEntry) ? KeyState.Same : KeyState.Changed;
     }
 
-    public static long IndexOf(JsonObject? entry) => (long?)entry?["ModifyIndex"] ?? 0;
+    public static long GetModifyIndex(JsonObject? entry) => (long?)entry?["ModifyIndex"] ?? 0;
 
-    public static EntryItem TooNew(EntryItem item) =>
+    public static EntryItem MarkUnsupported(EntryItem item) =>
         item with
         {
             State = KeyState.Unsupported,

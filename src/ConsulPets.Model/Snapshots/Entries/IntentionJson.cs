@@ -11,42 +11,42 @@ internal static class IntentionJson
 {
     public const string Kind = "service-intentions";
 
-    public static string NameOf(string peer, string source, string destination) =>
+    public static string FormatName(string peer, string source, string destination) =>
         $"{peer}/{source} -> {destination}".TrimStart('/');
 
-    public static JsonObject[] Sources(JsonObject? entry) =>
+    public static JsonObject[] GetSources(JsonObject? entry) =>
         [.. (entry?["Sources"] as JsonArray ?? []).OfType<JsonObject>()];
 
-    public static string IdOf(JsonObject source) => source.Text("LegacyID");
+    public static string GetLegacyId(JsonObject source) => source.GetString("LegacyID");
 
     public static bool NeedsHttp(JsonObject source) => source["Permissions"] is JsonArray { Count: > 0 };
 
-    public static JsonObject JwtOf(JsonObject entry) =>
+    public static JsonObject GetJwtRequirement(JsonObject entry) =>
         EntryJson.Compact(new JsonObject { ["JWT"] = entry["JWT"]?.DeepClone() });
 
     /// <summary>Returns a source without the fields that Consul computes.</summary>
-    public static JsonObject Writable(JsonObject source) =>
+    public static JsonObject WithoutComputedFields(JsonObject source) =>
         source.Without("Precedence", "LegacyID", "LegacyCreateTime", "LegacyUpdateTime");
 
     /// <summary>Returns the fields that identify a source within its entry.</summary>
-    public static (string Name, string Peer, string Group, KeyScope Scope) IdentityOf(JsonObject source) =>
-        (source.Text("Name"), source.Text("Peer"), source.Text("SamenessGroup"), ScopeOf(source));
+    public static (string Name, string Peer, string Group, KeyScope Scope) GetIdentity(JsonObject source) =>
+        (source.GetString("Name"), source.GetString("Peer"), source.GetString("SamenessGroup"), GetScope(source));
 
-    public static KeyScope ScopeOf(JsonObject item) =>
+    public static KeyScope GetScope(JsonObject item) =>
         new(
-            item.Text("Partition") is [_, ..] partition ? partition : "default",
-            item.Text("Namespace") is [_, ..] namespaceName ? namespaceName : "default"
+            item.GetString("Partition") is [_, ..] partition ? partition : "default",
+            item.GetString("Namespace") is [_, ..] namespaceName ? namespaceName : "default"
         );
 
     /// <summary>Whether a record of Consul 1.8 can express the source.</summary>
-    public static bool FitsRecord(JsonObject source) =>
-        !NeedsHttp(source) && IdentityOf(source) == (source.Text("Name"), "", "", KeyScope.Default);
+    public static bool FitsLegacyRecord(JsonObject source) =>
+        !NeedsHttp(source) && GetIdentity(source) == (source.GetString("Name"), "", "", KeyScope.Default);
 
     /// <summary>Returns the records of Consul 1.8 as config entries.</summary>
     public static IEnumerable<JsonObject> ToEntries(IEnumerable<JsonObject> records)
     {
         var destinations = records.GroupBy(static record =>
-            (Name: record.Text("DestinationName"), Namespace: FindNamespace(record, "DestinationNS"))
+            (Name: record.GetString("DestinationName"), Namespace: FindNamespace(record, "DestinationNS"))
         );
         foreach (var destination in destinations)
         {
@@ -64,11 +64,11 @@ internal static class IntentionJson
     public static JsonObject ToRecord(JsonObject source, string destination) =>
         new()
         {
-            ["SourceName"] = source.Text("Name"),
+            ["SourceName"] = source.GetString("Name"),
             ["DestinationName"] = destination,
-            ["SourceType"] = source.Text("Type"),
-            ["Action"] = source.Text("Action"),
-            ["Description"] = source.Text("Description"),
+            ["SourceType"] = source.GetString("Type"),
+            ["Action"] = source.GetString("Action"),
+            ["Description"] = source.GetString("Description"),
             ["Meta"] = source["LegacyMeta"]?.DeepClone(),
         };
 
@@ -76,25 +76,25 @@ internal static class IntentionJson
     public static bool IsUnchanged(JsonObject record, JsonObject source, string destination) =>
         EntryJson.HasSameContent(
             ToRecord(source, destination),
-            ToRecord(ToSource(record), record.Text("DestinationName"))
+            ToRecord(ToSource(record), record.GetString("DestinationName"))
         );
 
     private static JsonObject ToSource(JsonObject record) =>
         new()
         {
-            ["Name"] = record.Text("SourceName"),
+            ["Name"] = record.GetString("SourceName"),
             ["Namespace"] = FindNamespace(record, "SourceNS"),
-            ["Type"] = record.Text("SourceType"),
-            ["Action"] = record.Text("Action"),
-            ["Description"] = record.Text("Description"),
-            ["LegacyID"] = record.Text("ID"),
+            ["Type"] = record.GetString("SourceType"),
+            ["Action"] = record.GetString("Action"),
+            ["Description"] = record.GetString("Description"),
+            ["LegacyID"] = record.GetString("ID"),
             ["LegacyMeta"] = record["Meta"]?.DeepClone(),
         };
 
     // Only Consul Enterprise accepts a namespace in a config entry.
     private static string? FindNamespace(JsonObject record, string field)
     {
-        string namespaceName = record.Text(field);
+        string namespaceName = record.GetString(field);
         return namespaceName is "" or "default" ? null : namespaceName;
     }
 }

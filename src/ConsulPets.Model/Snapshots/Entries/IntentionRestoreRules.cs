@@ -14,15 +14,18 @@ internal static class IntentionRestoreRules
     {
         JsonObject[] selectedSources =
         [
-            .. Sources(savedEntry.Entry)
+            .. GetSources(savedEntry.Entry)
                 .Where(source => savedEntry.Selected.Contains(GetIntentionName(savedEntry, source))),
         ];
-        var identities = selectedSources.Select(IdentityOf).ToHashSet();
+        var identities = selectedSources.Select(GetIdentity).ToHashSet();
         JsonObject[] otherSources =
         [
-            .. Sources(currentEntry).Where(source => !identities.Contains(IdentityOf(source))),
+            .. GetSources(currentEntry).Where(source => !identities.Contains(GetIdentity(source))),
         ];
-        if (otherSources.Length > 0 && !EntryJson.HasSameContent(JwtOf(savedEntry.Entry), JwtOf(currentEntry!)))
+        if (
+            otherSources.Length > 0
+            && !EntryJson.HasSameContent(GetJwtRequirement(savedEntry.Entry), GetJwtRequirement(currentEntry!))
+        )
         {
             (string, string) problem = (
                 $"the field 'JWT' of '{Kind}/{savedEntry.Name}' differs from the snapshot, "
@@ -44,7 +47,7 @@ internal static class IntentionRestoreRules
 
         // A write of the config entry would remove the IDs of all its intentions, which clients such as Terraform
         // remember.
-        bool keepsIds = Sources(currentEntry).All(HasId) && (otherSources.Length > 0 || selectedSources.All(HasId));
+        bool keepsIds = GetSources(currentEntry).All(HasId) && (otherSources.Length > 0 || selectedSources.All(HasId));
         bool writesById = !hasEntries || (keepsIds && selectedSources.All(source => CanUseId(savedEntry, source)));
         return writesById
             ? PlanWritesById(savedEntry, currentEntry, selectedSources)
@@ -59,23 +62,23 @@ internal static class IntentionRestoreRules
     {
         List<EntryItem> items = [];
         List<EntryWrite> writes = [];
-        var currentSources = Sources(currentEntry).ToLookup(IdentityOf);
+        var currentSources = GetSources(currentEntry).ToLookup(GetIdentity);
         foreach (JsonObject source in selectedSources)
         {
-            JsonObject? currentSource = currentSources[IdentityOf(source)].FirstOrDefault();
+            JsonObject? currentSource = currentSources[GetIdentity(source)].FirstOrDefault();
             JsonObject record = ToRecord(source, savedEntry.Name);
             JsonObject? currentRecord = currentSource is null ? null : ToRecord(currentSource, savedEntry.Name);
-            EntryItem item = CreateItem(savedEntry, source, EntryRestoreRules.StateOf(record, currentRecord));
+            EntryItem item = CreateItem(savedEntry, source, EntryRestoreRules.Compare(record, currentRecord));
             if (!CanUseId(savedEntry, source))
             {
-                items.Add(EntryRestoreRules.TooNew(item));
+                items.Add(EntryRestoreRules.MarkUnsupported(item));
                 continue;
             }
 
             items.Add(item);
             if (item.Differs)
             {
-                writes.Add(new EntryWrite(savedEntry, record, [item]) { Replaced = currentSource });
+                writes.Add(new EntryWrite(savedEntry, record, [item]) { ReplacedSource = currentSource });
             }
         }
 
@@ -91,32 +94,33 @@ internal static class IntentionRestoreRules
     {
         // The fields beside the sources belong to all intentions of the service.
         JsonObject body = EntryJson
-            .Writable(otherSources.Length > 0 ? currentEntry! : savedEntry.Entry)
+            .WithoutComputedFields(otherSources.Length > 0 ? currentEntry! : savedEntry.Entry)
             .Without("Sources");
         bool areSharedFieldsSame =
-            currentEntry is null || EntryJson.HasSameContent(body, EntryJson.Writable(currentEntry).Without("Sources"));
+            currentEntry is null
+            || EntryJson.HasSameContent(body, EntryJson.WithoutComputedFields(currentEntry).Without("Sources"));
 
         // Consul rejects the metadata of a single intention in a config entry. For the other intentions, that rejection
         // prevents a loss.
         JsonObject[] restoredSources =
         [
-            .. selectedSources.Select(static source => Writable(source).Without("LegacyMeta")),
+            .. selectedSources.Select(static source => WithoutComputedFields(source).Without("LegacyMeta")),
         ];
-        var savedPositions = Sources(savedEntry.Entry)
+        var savedPositions = GetSources(savedEntry.Entry)
             .Select(static (source, index) => (source, index))
-            .ToLookup(static entry => IdentityOf(entry.source), static entry => entry.index);
+            .ToLookup(static entry => GetIdentity(entry.source), static entry => entry.index);
         body["Sources"] = new JsonArray([
             .. restoredSources
-                .Concat(otherSources.Select(Writable))
-                .OrderBy(source => savedPositions[IdentityOf(source)].FirstOrDefault(int.MaxValue)),
+                .Concat(otherSources.Select(WithoutComputedFields))
+                .OrderBy(source => savedPositions[GetIdentity(source)].FirstOrDefault(int.MaxValue)),
         ]);
 
-        var currentSources = Sources(currentEntry).ToLookup(IdentityOf, Writable);
+        var currentSources = GetSources(currentEntry).ToLookup(GetIdentity, WithoutComputedFields);
         List<EntryItem> items = [];
         foreach (JsonObject source in restoredSources)
         {
-            JsonObject? currentSource = currentSources[IdentityOf(source)].FirstOrDefault();
-            KeyState state = EntryRestoreRules.StateOf(source, currentSource);
+            JsonObject? currentSource = currentSources[GetIdentity(source)].FirstOrDefault();
+            KeyState state = EntryRestoreRules.Compare(source, currentSource);
             if (state == KeyState.Same && !areSharedFieldsSame)
             {
                 state = KeyState.Changed;
@@ -125,10 +129,10 @@ internal static class IntentionRestoreRules
             items.Add(CreateItem(savedEntry, source, state));
         }
 
-        bool dropsIds = Sources(currentEntry).Concat(selectedSources).Any(HasId);
+        bool dropsIds = GetSources(currentEntry).Concat(selectedSources).Any(HasId);
         var write = new EntryWrite(savedEntry, body, [.. items.Where(static item => item.Differs)])
         {
-            Index = EntryRestoreRules.IndexOf(currentEntry),
+            Index = EntryRestoreRules.GetModifyIndex(currentEntry),
             Note = dropsIds
                 ? $"The intentions of '{savedEntry.Name}' become a config entry, "
                     + "in which they have no IDs and no metadata of their own."
@@ -137,13 +141,15 @@ internal static class IntentionRestoreRules
         return new(items, write.Items.Count > 0 ? [write] : []);
     }
 
-    private static bool HasId(JsonObject source) => IdOf(source).Length > 0;
+    private static bool HasId(JsonObject source) => GetLegacyId(source).Length > 0;
 
     private static bool CanUseId(SavedEntry savedEntry, JsonObject source) =>
-        FitsRecord(source) && ScopeOf(savedEntry.Entry) == KeyScope.Default && JwtOf(savedEntry.Entry).Count == 0;
+        FitsLegacyRecord(source)
+        && GetScope(savedEntry.Entry) == KeyScope.Default
+        && GetJwtRequirement(savedEntry.Entry).Count == 0;
 
     private static string GetIntentionName(SavedEntry savedEntry, JsonObject source) =>
-        NameOf(source.Text("Peer"), source.Text("Name"), savedEntry.Name);
+        FormatName(source.GetString("Peer"), source.GetString("Name"), savedEntry.Name);
 
     private static EntryItem CreateItem(SavedEntry savedEntry, JsonObject source, KeyState state) =>
         new(SnapshotItem.Intention, GetIntentionName(savedEntry, source), state);

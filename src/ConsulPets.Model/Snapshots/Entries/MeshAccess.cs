@@ -18,7 +18,8 @@ internal sealed record MeshName(
     public static readonly MeshName All = new(Any, Any);
 
     /// <summary>Returns the names that match this one, from the highest precedence to the lowest.</summary>
-    public MeshName[] Patterns() => [this, this with { Name = Any }, this with { Namespace = Any, Name = Any }];
+    public MeshName[] GetMatchingPatterns() =>
+        [this, this with { Name = Any }, this with { Namespace = Any, Name = Any }];
 
     public override string ToString() => Namespace is "default" or Any ? Name : $"{Namespace}/{Name}";
 }
@@ -32,7 +33,7 @@ internal sealed record IntentionEffect(string Action, string? Permissions = null
     public static readonly IntentionEffect Deny = new("deny");
 
     /// <summary>Returns whether it is certain that the other effect allows each request that this one allows.</summary>
-    public bool IsWithin(IntentionEffect other) => this == Deny || other == Allow || this == other;
+    public bool IsSubsetOf(IntentionEffect other) => this == Deny || other == Allow || this == other;
 }
 
 /// <summary>
@@ -55,27 +56,27 @@ internal sealed record MeshAccess
         ImmutableDictionary<MeshName, ServiceDefaults>.Empty;
 
     /// <summary>Returns the services to which an entry applies. Consul ignores the case of an entry's name.</summary>
-    public static MeshName DestinationOf(JsonObject entry) =>
-        entry.Text("Kind") == ProxyDefaults
+    public static MeshName GetDestination(JsonObject entry) =>
+        entry.GetString("Kind") == ProxyDefaults
             ? MeshName.All
-            : new(IntentionJson.ScopeOf(entry).Namespace, entry.Text("Name").ToLowerInvariant());
+            : new(IntentionJson.GetScope(entry).Namespace, entry.GetString("Name").ToLowerInvariant());
 
     public MeshAccess With(IEnumerable<JsonObject> entries) =>
         entries.Aggregate(this, static (access, entry) => access.With(entry));
 
     // A restore removes no source, so a config entry and a single intention both add to the sources of their
     // destination.
-    public MeshAccess After(EntryWrite write) =>
+    public MeshAccess Apply(EntryWrite write) =>
         write.Index is null ? With(IntentionJson.ToEntries([write.Body])) : With(write.Body);
 
     public MeshAccess With(JsonObject entry)
     {
-        string kind = entry.Text("Kind");
-        MeshName destination = DestinationOf(entry);
+        string kind = entry.GetString("Kind");
+        MeshName destination = GetDestination(entry);
         if (kind == IntentionJson.Kind)
         {
             var sources = IntentionJson
-                .Sources(entry)
+                .GetSources(entry)
                 .Select(source => KeyValuePair.Create(GetSourceName(source), GetEffect(source, entry)));
             return this with
             {
@@ -88,25 +89,25 @@ internal sealed record MeshAccess
             return this;
         }
 
-        string protocol = kind == ProxyDefaults ? entry["Config"].Text("protocol") : entry.Text("Protocol");
-        var defaults = new ServiceDefaults(protocol.ToLowerInvariant(), entry.Text("MutualTLSMode"));
+        string protocol = kind == ProxyDefaults ? entry["Config"].GetString("protocol") : entry.GetString("Protocol");
+        var defaults = new ServiceDefaults(protocol.ToLowerInvariant(), entry.GetString("MutualTLSMode"));
         return this with { Defaults = Defaults.SetItem(destination, defaults) };
     }
 
     public bool HasIntentions(MeshName destination) => Intentions.ContainsKey(destination);
 
-    public IEnumerable<MeshName> SourcesOf(MeshName destination) =>
-        destination.Patterns().SelectMany(pattern => GetIntentions(pattern).Keys);
+    public IEnumerable<MeshName> GetSources(MeshName destination) =>
+        destination.GetMatchingPatterns().SelectMany(pattern => GetIntentions(pattern).Keys);
 
     /// <summary>
     /// Returns the effect of the intention with the highest precedence. Null if the default policy decides.
     /// </summary>
-    public IntentionEffect? Decide(MeshName source, MeshName destination)
+    public IntentionEffect? FindEffect(MeshName source, MeshName destination)
     {
         IntentionEffect? effect = destination
-            .Patterns()
+            .GetMatchingPatterns()
             .Select(GetIntentions)
-            .SelectMany(sources => source.Patterns().Select(pattern => sources.GetValueOrDefault(pattern)))
+            .SelectMany(sources => source.GetMatchingPatterns().Select(pattern => sources.GetValueOrDefault(pattern)))
             .FirstOrDefault(static match => match is not null);
 
         // Without HTTP, Consul rejects permissions, but accepts a JWT requirement and ignores it.
@@ -129,7 +130,7 @@ internal sealed record MeshAccess
 
     private string? FindSetting(MeshName destination, Func<ServiceDefaults, string> field) =>
         destination
-            .Patterns()
+            .GetMatchingPatterns()
             .Where(Defaults.ContainsKey)
             .Select(name => field(Defaults[name]))
             .FirstOrDefault(static value => value.Length > 0);
@@ -139,15 +140,15 @@ internal sealed record MeshAccess
 
     private static MeshName GetSourceName(JsonObject source)
     {
-        (string name, string peer, string group, KeyScope scope) = IntentionJson.IdentityOf(source);
+        (string name, string peer, string group, KeyScope scope) = IntentionJson.GetIdentity(source);
         return new(scope.Namespace, name, (peer, group, scope.Partition));
     }
 
     private static IntentionEffect GetEffect(JsonObject source, JsonObject entry) =>
         new(
-            source.Text("Action"),
+            source.GetString("Action"),
             EntryJson.Compact(source)["Permissions"]?.ToJsonString(),
-            IntentionJson.JwtOf(entry)["JWT"]?.ToJsonString()
+            IntentionJson.GetJwtRequirement(entry)["JWT"]?.ToJsonString()
         );
 
     private sealed record ServiceDefaults(string Protocol, string TlsMode);

@@ -26,7 +26,7 @@ internal static class OwnedEntries
     /// <summary>
     /// Returns the entry after a write. Null unless the injector has written the saved entry or the current one.
     /// </summary>
-    public static MeshEntry? After(EntryWrite write, JsonObject? current)
+    public static MeshEntry? FindManagedEntry(EntryWrite write, JsonObject? current)
     {
         if (write.Index is null || ResourceKind.FindByEntryKind(write.Saved.Kind) is not { } kind)
         {
@@ -43,7 +43,7 @@ internal static class OwnedEntries
     /// Returns the lines for the plan and the result. None if the resource already describes the entry.
     /// </summary>
     /// <param name="resources">Null if the account cannot list them.</param>
-    public static IEnumerable<string> Notes(
+    public static IEnumerable<string> GetNotes(
         MeshEntry entry,
         IReadOnlyList<MeshResource>? resources,
         ObservedWorkload set
@@ -66,7 +66,7 @@ internal static class OwnedEntries
             _ => $"The resource {resource} owns '{entry.Id}', and its next sync undoes the restore.",
         };
         JsonObject spec = ResourceSpec.FromEntry(entry);
-        bool isEnterprise = entry.Json.Text("Namespace").Length > 0;
+        bool isEnterprise = entry.Json.GetString("Namespace").Length > 0;
         if (!entry.Kind.HasSameFields || isEnterprise || HasSensitiveField(spec))
         {
             string showCommand = set.Scope.FormatCommand(

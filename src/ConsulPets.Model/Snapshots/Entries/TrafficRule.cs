@@ -3,9 +3,9 @@ namespace ConsulPets.Snapshots;
 /// <summary>
 /// Finds the writes that would allow traffic that was denied both in the snapshot and before the restore.
 /// </summary>
-/// <param name="Saved">The whole snapshot, including the items that the user did not select.</param>
+/// <param name="SnapshotAccess">The whole snapshot, including the items that the user did not select.</param>
 /// <param name="AllowsByDefault">Whether traffic that matches no intention is known to be allowed.</param>
-internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool AllowsByDefault)
+internal sealed record TrafficRule(MeshAccess SnapshotAccess, MeshAccess InitialAccess, bool AllowsByDefault)
 {
     public static bool AppliesTo(EntryWrite write) => MeshAccess.Kinds.Contains(write.Saved.Kind);
 
@@ -13,22 +13,22 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
     /// Returns an example of the traffic that a write would open, for a message. Null if the write is safe now.
     /// </summary>
     /// <param name="currentAccess">The state after the writes that have succeeded.</param>
-    public string? OpenedBy(EntryWrite write, MeshAccess currentAccess)
+    public string? FindOpenedTraffic(EntryWrite write, MeshAccess currentAccess)
     {
         if (!AppliesTo(write))
         {
             return null;
         }
 
-        MeshName writtenDestination = MeshAccess.DestinationOf(write.Saved.Entry);
+        MeshName writtenDestination = MeshAccess.GetDestination(write.Saved.Entry);
         IEnumerable<MeshName> destinations =
             writtenDestination.Name == MeshName.Any
-                ? Saved.Destinations.Union(Before.Destinations)
+                ? SnapshotAccess.Destinations.Union(InitialAccess.Destinations)
                 : [writtenDestination];
-        MeshAccess accessAfterWrite = currentAccess.After(write);
+        MeshAccess accessAfterWrite = currentAccess.Apply(write);
 
         // One intention with an exact source affects no other source, and a destination can have thousands.
-        MeshName[] sources = [.. MeshAccess.Empty.After(write).SourcesOf(writtenDestination).Distinct()];
+        MeshName[] sources = [.. MeshAccess.Empty.Apply(write).GetSources(writtenDestination).Distinct()];
         MeshName? onlySource = sources.Length == 1 && sources[0].Name != MeshName.Any ? sources[0] : null;
         return destinations
             .SelectMany(destination => DescribeOpenedTraffic(accessAfterWrite, destination, onlySource))
@@ -38,9 +38,9 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
     /// <summary>
     /// Returns the writes that stay unsafe even if Consul accepts all others, each with the traffic that it would open.
     /// </summary>
-    public Dictionary<EntryWrite, string> NeverSafe(IEnumerable<EntryWrite> writes)
+    public Dictionary<EntryWrite, string> FindUnsafeWrites(IEnumerable<EntryWrite> writes)
     {
-        MeshAccess currentAccess = Before;
+        MeshAccess currentAccess = InitialAccess;
         List<EntryWrite> pendingWrites = [.. writes];
         bool madeProgress = true;
         while (madeProgress)
@@ -48,19 +48,19 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
             madeProgress = false;
             foreach (EntryWrite write in pendingWrites.ToArray())
             {
-                if (OpenedBy(write, currentAccess) is null)
+                if (FindOpenedTraffic(write, currentAccess) is null)
                 {
-                    currentAccess = currentAccess.After(write);
+                    currentAccess = currentAccess.Apply(write);
                     pendingWrites.Remove(write);
                     madeProgress = true;
                 }
             }
         }
 
-        return pendingWrites.ToDictionary(static write => write, write => OpenedBy(write, currentAccess)!);
+        return pendingWrites.ToDictionary(static write => write, write => FindOpenedTraffic(write, currentAccess)!);
     }
 
-    public static EntryItem Withheld(EntryItem item, string traffic) =>
+    public static EntryItem MarkWithheld(EntryItem item, string traffic) =>
         item with
         {
             State = KeyState.Withheld,
@@ -80,26 +80,27 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
     {
         if (
             accessAfterWrite.IsPermissive(destination)
-            && !Saved.IsPermissive(destination)
-            && !Before.IsPermissive(destination)
+            && !SnapshotAccess.IsPermissive(destination)
+            && !InitialAccess.IsPermissive(destination)
         )
         {
             yield return $"traffic without mutual TLS to '{destination}'";
         }
 
         IEnumerable<MeshName> sources = onlySource is null
-            ? Saved.SourcesOf(destination).Union(Before.SourcesOf(destination))
+            ? SnapshotAccess.GetSources(destination).Union(InitialAccess.GetSources(destination))
             : [onlySource];
         foreach (MeshName source in sources)
         {
             IntentionEffect effect = GetEffect(accessAfterWrite);
-            if (!effect.IsWithin(GetEffect(Saved)) && !effect.IsWithin(GetEffect(Before)))
+            if (!effect.IsSubsetOf(GetEffect(SnapshotAccess)) && !effect.IsSubsetOf(GetEffect(InitialAccess)))
             {
-                yield return $"traffic '{IntentionJson.NameOf(source.Origin.Peer, $"{source}", $"{destination}")}'";
+                yield return $"traffic '{IntentionJson.FormatName(source.Origin.Peer, $"{source}", $"{destination}")}'";
             }
 
             IntentionEffect GetEffect(MeshAccess access) =>
-                access.Decide(source, destination) ?? (AllowsByDefault ? IntentionEffect.Allow : IntentionEffect.Deny);
+                access.FindEffect(source, destination)
+                ?? (AllowsByDefault ? IntentionEffect.Allow : IntentionEffect.Deny);
         }
     }
 }

@@ -56,7 +56,7 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
         );
         foreach (KeyPattern pattern in unmatchedPatterns.Where(static pattern => !pattern.HasWildcard))
         {
-            await WriteErrorAsync(keys.NotFound(pattern));
+            await WriteErrorAsync(keys.CreateNotFoundError(pattern));
         }
     }
 }

@@ -54,7 +54,7 @@ public sealed class MeasureConsulSnapshotCommand : SnapshotSourceCmdlet
 
         ShowProgress("Measuring the snapshot", "grouping the records");
         IEnumerable<ItemPair> items = SnapshotItem.Pair(olderItems.Read(StopToken), newerItems.Read(StopToken));
-        await WriteAllAsync(SnapshotGrouper.Of(items, byGrowth: baseline is not null).Select(WithView));
+        await WriteAllAsync(SnapshotGrouper.CreateGroups(items, byGrowth: baseline is not null).Select(WithView));
     }
 
     private PSObject WithView(ConsulSnapshotGroup group)

@@ -19,7 +19,7 @@ public sealed partial class RestoreConsulSnapshotCommand
 
     private void CollectChange(ConsulSnapshotChange change)
     {
-        if (ChangeSelection.SkipReason(change, IncludeConfigEntry) is { } reason)
+        if (ChangeSelection.FindSkipReason(change, IncludeConfigEntry) is { } reason)
         {
             skippedChanges.Add((reason, change));
         }
@@ -34,8 +34,8 @@ public sealed partial class RestoreConsulSnapshotCommand
     {
         if (skippedChanges.Count > 0)
         {
-            skippedChanges.ForEach(item => Detail($"Skipped: {ChangeSelection.NameOf(item.Change)}"));
-            await NotifyAsync(ChangeSelection.Describe(skippedChanges));
+            skippedChanges.ForEach(item => Detail($"Skipped: {ChangeSelection.FormatName(item.Change)}"));
+            await NotifyAsync(ChangeSelection.DescribeSkipped(skippedChanges));
         }
 
         if (changes.Count == 0)
@@ -86,7 +86,7 @@ public sealed partial class RestoreConsulSnapshotCommand
                 || snapshot.Index != sources.Index
             )
             {
-                throw keys.Invalid(secondRead.Problem ?? "it was replaced after the comparison");
+                throw keys.CreateInvalidError(secondRead.Problem ?? "it was replaced after the comparison");
             }
 
             if (keyChanges.Count == 0)

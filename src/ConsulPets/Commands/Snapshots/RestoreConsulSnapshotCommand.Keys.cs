@@ -50,7 +50,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         KeyOrigin origin = pipedKeys[0].Origin;
 
         RefuseKeyParameters(origin.Path);
-        var keys = new SnapshotKeys(origin.Path, KeyRestoreRules.Distinct(pipedKeys));
+        var keys = new SnapshotKeys(origin.Path, KeyRestoreRules.GetDistinctKeys(pipedKeys));
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenTargetAsync(
             origin.Backup is { } backup ? (backup.PetSet, backup) : null
         );
@@ -150,7 +150,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         (SnapshotContent snapshot, IReadOnlyList<KeyPattern> unmatchedPatterns) = await keys.VerifyAsync(StopToken);
         if (unmatchedPatterns.Count > 0)
         {
-            throw keys.NotFound(unmatchedPatterns[0]);
+            throw keys.CreateNotFoundError(unmatchedPatterns[0]);
         }
 
         await RestoreItemsAsync(
@@ -192,8 +192,8 @@ public sealed partial class RestoreConsulSnapshotCommand
         ];
         string subject = savedEntries.Selected.Count == 0 ? "Keys" : "Items";
         await NotifyAsync($"{subject} in {source}, compared with {workload.FullName}:\n{string.Join('\n', lines)}");
-        string missingItems = KeyTally.CountOf(KeyState.New, tallies);
-        string changedItems = KeyTally.CountOf(KeyState.Changed, tallies);
+        string missingItems = KeyTally.FormatCount(KeyState.New, tallies);
+        string changedItems = KeyTally.FormatCount(KeyState.Changed, tallies);
         if (changedItems.Length > 0)
         {
             RequireNewFile(request.PreviousPath);
@@ -222,7 +222,7 @@ public sealed partial class RestoreConsulSnapshotCommand
             await NotifyAsync(line);
         }
 
-        IEnumerable<ConsulPetsException> keyErrors = KeyRestoreRules.Errors(keys.Tally, workload.FullName);
+        IEnumerable<ConsulPetsException> keyErrors = KeyRestoreRules.CreateErrors(keys.Tally, workload.FullName);
         foreach (ConsulPetsException error in keyErrors.Concat(entries.Errors))
         {
             if (await OnPipelineThreadAsync(IsWhatIf))
@@ -261,17 +261,17 @@ public sealed partial class RestoreConsulSnapshotCommand
             Notify(DescribeResult());
         }
 
-        if (PassThru && target.Previous is { } previousSnapshot)
+        if (PassThru && target.PreviousSnapshot is { } previousSnapshot)
         {
             await WriteAsync(previousSnapshot);
         }
 
         string DescribeResult()
         {
-            string? previousDataNote = target.Previous is { } snapshot
+            string? previousDataNote = target.PreviousSnapshot is { } snapshot
                 ? $" The previous data is in {snapshot.Path}"
                 : null;
-            string counts = KeyTally.CountOf(KeyState.Restored, tallies);
+            string counts = KeyTally.FormatCount(KeyState.Restored, tallies);
             string restoredItems = counts.Length > 0 ? counts : "nothing";
             return $"Restored {restoredItems} into {target.Workload.FullName}.{previousDataNote}";
         }

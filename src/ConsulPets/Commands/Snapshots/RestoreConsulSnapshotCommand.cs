@@ -96,7 +96,9 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         bool isResuming = false;
         if (interruptedRestore is not null)
         {
-            isResuming = Backup is null ? interruptedRestore.IsOf(snapshot) : interruptedRestore.File == Backup.Name;
+            isResuming = Backup is null
+                ? interruptedRestore.IsForSnapshot(snapshot)
+                : interruptedRestore.File == Backup.Name;
         }
         if (!await ConfirmRestoreAsync(cluster, set, request, interruptedRestore, isResuming))
         {
@@ -105,7 +107,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 
         DescribeStop = () =>
         {
-            var progress = new RestoreProgress { Known = isResuming ? interruptedRestore : null };
+            var progress = new RestoreProgress { KnownState = isResuming ? interruptedRestore : null };
             return $"Restoring {target}: stopped. {progress.Outcome}";
         };
         if (Backup is null)
@@ -126,7 +128,8 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 
                 // The prompt knew only the name of the backup. If the content leads to another plan, the user must
                 // agree to that plan.
-                bool isSameSnapshot = interruptedRestore is not null && interruptedRestore.IsOf(localRequest.Snapshot);
+                bool isSameSnapshot =
+                    interruptedRestore is not null && interruptedRestore.IsForSnapshot(localRequest.Snapshot);
                 if (
                     isSameSnapshot == isResuming
                     || await ConfirmRestoreAsync(cluster, set, localRequest, interruptedRestore, isSameSnapshot)
@@ -165,7 +168,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 
         string plan = TableText.Plan(
             headline,
-            RestoreOutline.Of(set, request.File, request.PreviousPath, SkipTest, interruptedRestore, isResuming)
+            RestoreOutline.GetSteps(set, request.File, request.PreviousPath, SkipTest, interruptedRestore, isResuming)
         );
         if (Backup?.Series is { } series)
         {
@@ -177,15 +180,15 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         IReadOnlyList<string> meshNotes = isResuming ? [] : await mesh.PlanAsync(request, StopToken);
         string?[] notes =
         [
-            RestoreRules.VersionNote(request.Snapshot, set),
-            RestoreRules.SessionNote(sessions),
+            RestoreRules.DescribeVersionGap(request.Snapshot, set),
+            RestoreRules.DescribeSessionImpact(sessions),
             .. meshNotes,
         ];
         return await ConfirmAsync(plan, question, notes.OfType<string>(), []);
     }
 
     private async Task<string> ResolvePreviousPathAsync(ObservedWorkload workload) =>
-        SnapshotFile.PathFor(await ResolvePathAsync(PreviousPath), $"{workload.Name}-previous");
+        SnapshotFile.ResolvePath(await ResolvePathAsync(PreviousPath), $"{workload.Name}-previous");
 
     private static void RequireNewFile(string previousPath)
     {
@@ -236,7 +239,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     {
         ObservedWorkload workload = set.Workload;
         string target = workload.FullName;
-        bool isResuming = interruptedRestore is not null && interruptedRestore.IsOf(request.Snapshot);
+        bool isResuming = interruptedRestore is not null && interruptedRestore.IsForSnapshot(request.Snapshot);
         if (interruptedRestore is not null && !isResuming)
         {
             string earlierLocation = interruptedRestore.DescribePrevious(Environment.MachineName);
@@ -254,7 +257,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         DescribeStop = () =>
         {
             string message = $"Restoring {target}: stopped. {restorer.Outcome}";
-            return restorer.Previous is { } file ? $"{message} The previous data is in {file.Path}" : message;
+            return restorer.PreviousSnapshot is { } file ? $"{message} The previous data is in {file.Path}" : message;
         };
         try
         {
@@ -267,7 +270,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
             // Also after an error, the user must know where the data is.
             string? previousLocation = isResuming
                 ? interruptedRestore!.DescribePrevious(Environment.MachineName)
-                : restorer.Previous?.Path;
+                : restorer.PreviousSnapshot?.Path;
             if (previousLocation is not null && !StopToken.IsCancellationRequested)
             {
                 await NotifyAsync($"The previous data of {target} is in {previousLocation}");
@@ -283,7 +286,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         }
 
         DescribeStop = null;
-        string? versionNote = isResuming ? null : RestoreRules.VersionNote(request.Snapshot, set);
+        string? versionNote = isResuming ? null : RestoreRules.DescribeVersionGap(request.Snapshot, set);
         string? sessionNote = null;
         if (sessions.Count > 0)
         {
@@ -293,13 +296,13 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 
         string?[] sentences = [$"Restored '{request.File}' into {target}.", versionNote, sessionNote];
         await NotifyAsync(string.Join(' ', sentences.OfType<string>()));
-        IEnumerable<string> meshNotes = await mesh!.ResultAsync(restorer.Restored!, StopToken);
+        IEnumerable<string> meshNotes = await mesh!.DescribeResultAsync(restorer.RestoredSet!, StopToken);
         foreach (string line in restorer.TokenNotes.Concat(meshNotes))
         {
             await NotifyAsync(line);
         }
 
-        if (PassThru && restorer.Previous is { } previousSnapshot)
+        if (PassThru && restorer.PreviousSnapshot is { } previousSnapshot)
         {
             await WriteAsync(previousSnapshot);
         }

@@ -66,7 +66,7 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, PetSet);
         string target = workload.FullName;
         var saver = new SnapshotSaver(Show(cluster, $"Saving a snapshot of {target}"), workload, Stale);
-        path = SnapshotFile.PathFor(path, workload.Name);
+        path = SnapshotFile.ResolvePath(path, workload.Name);
         await SaveAsync($"a snapshot of {target}", path, () => saver.SaveAsync(path, Force, StopToken));
     }
 

@@ -119,7 +119,7 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
     {
         var types = snapshot.Records.Keys.Union(liveData?.Records.Keys ?? []).Order();
         return types.Select(type => new ConsulRecordCount(
-            SnapshotRecordType.NameOf(type),
+            SnapshotRecordType.GetName(type),
             snapshot.Count(type),
             restoredData?.Count(type),
             liveData?.Count(type)
