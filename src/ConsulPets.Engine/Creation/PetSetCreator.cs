@@ -101,7 +101,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
             {
                 // The Pods that prepare the volumes need the set's service account.
                 JsonElement template = JsonSerializer.SerializeToElement(item.Json["spec"]!["template"]);
-                await new VolumeAccepter(cluster).AcceptAsync(
+                await new DataAgeResetter(cluster).ResetAsync(
                     (string)item.Json["metadata"]!["namespace"]!,
                     template,
                     adoptedClaims,

@@ -116,7 +116,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
 
         if (scope.OrphanedPods)
         {
-            IReadOnlyList<JsonElement> pods = await volumes.OrphansAsync(claims, cancellationToken);
+            IReadOnlyList<JsonElement> pods = await volumes.ListOrphanedPodsAsync(claims, cancellationToken);
             targets.AddRange(
                 pods.Select(static pod => new RemovalTarget(KubernetesResource.Pods, pod.Name(), pod.Uid()))
             );

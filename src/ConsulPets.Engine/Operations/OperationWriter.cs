@@ -311,7 +311,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         IEnumerable<string> addedClaimUids = step.State!.AcceptedClaims.Except(observation.State!.AcceptedClaims);
         IEnumerable<ObservedClaim> claims = observation.Set.Claims.Where(claim => addedClaimUids.Contains(claim.Uid));
-        await new VolumeAccepter(cluster).AcceptAsync(
+        await new DataAgeResetter(cluster).ResetAsync(
             workload.Namespace,
             json.GetProperty("spec").GetProperty("template"),
             [.. claims.Select(static claim => claim.Name)],

@@ -50,7 +50,7 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
     )
     {
         IReadOnlyList<JsonElement> existingClaims = await claims.ListAsync(claimTemplates, cancellationToken);
-        IReadOnlyList<JsonElement> orphanedPods = await claims.OrphansAsync(
+        IReadOnlyList<JsonElement> orphanedPods = await claims.ListOrphanedPodsAsync(
             [.. existingClaims.Select(KubernetesJson.Name)],
             cancellationToken
         );

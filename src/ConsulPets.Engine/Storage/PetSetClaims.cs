@@ -34,7 +34,7 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
     /// <summary>
     /// Returns the set's Pods that have no controller, because their StatefulSet or DaemonSet was deleted without them.
     /// </summary>
-    public async Task<IReadOnlyList<JsonElement>> OrphansAsync(
+    public async Task<IReadOnlyList<JsonElement>> ListOrphanedPodsAsync(
         IReadOnlyList<string> claims,
         CancellationToken cancellationToken
     )

@@ -7,7 +7,7 @@ internal static class StorageOutline
     /// <param name="deferredServers">
     /// The servers whose volumes are replaced after an interrupted command is complete.
     /// </param>
-    public static IReadOnlyList<ConsulPetStep> Of(
+    public static IReadOnlyList<ConsulPetStep> GetSteps(
         string set,
         StorageSettings desired,
         StorageObservation observation,

@@ -113,7 +113,7 @@ internal static class StoragePlanner
     }
 
     /// <summary>Returns the servers whose volumes must be replaced.</summary>
-    public static IReadOnlyList<string> ToReplace(StorageSettings desired, IEnumerable<DataVolume> volumes) =>
+    public static IReadOnlyList<string> GetServersToReplace(StorageSettings desired, IEnumerable<DataVolume> volumes) =>
         [
             .. volumes
                 .Where(volume => !volume.Settings.Meets(desired) && !CanExpand(volume, desired))

@@ -61,6 +61,6 @@ public sealed class StorageUpdaterTests : FakeClusterTest
         );
         var updater = new StorageUpdater(Lab.Cluster, await Lab.WorkloadAsync(), size, storageClass);
         (StorageSettings wanted, StorageObservation observation, _) = await updater.PlanAsync(Token);
-        Assert.Equal(isReplaced, StoragePlanner.ToReplace(wanted, observation.Volumes).Contains("consul-1"));
+        Assert.Equal(isReplaced, StoragePlanner.GetServersToReplace(wanted, observation.Volumes).Contains("consul-1"));
     }
 }

@@ -64,7 +64,7 @@ public class StoragePlannerTests
     public void Volumes_are_replaced_if_they_cannot_be_expanded(int size, string? storageClass, string replaced)
     {
         DataVolume[] volumes = [Volume(0, 1), Volume(1, 1, storageClass: "other"), Volume(2, 3)];
-        IEnumerable<string> servers = StoragePlanner.ToReplace(new(size, storageClass), volumes);
+        IEnumerable<string> servers = StoragePlanner.GetServersToReplace(new(size, storageClass), volumes);
         Assert.Equal(replaced, string.Join(", ", servers));
     }
 }

@@ -39,7 +39,7 @@ internal sealed record VolumeReplacement(OperationRequest FirstReset, IReadOnlyL
         OperationObservation observation
     )
     {
-        IReadOnlyList<string> servers = StoragePlanner.ToReplace(desiredSettings, storage.Volumes);
+        IReadOnlyList<string> servers = StoragePlanner.GetServersToReplace(desiredSettings, storage.Volumes);
         IReadOnlyList<string>? unfinishedServers = observation.State is { Kind: OperationKind.Reset } state
             ? state.NamedServers
             : null;
@@ -93,7 +93,7 @@ internal sealed record VolumeReplacement(OperationRequest FirstReset, IReadOnlyL
         StorageObservation storage
     )
     {
-        IReadOnlyList<string> remainingServers = StoragePlanner.ToReplace(desiredSettings, storage.Volumes);
+        IReadOnlyList<string> remainingServers = StoragePlanner.GetServersToReplace(desiredSettings, storage.Volumes);
         string[] unconfirmedServers = [.. remainingServers.Except(Servers, StringComparer.OrdinalIgnoreCase)];
         string message =
             "The volumes changed after you confirmed. These servers also need an empty volume: "

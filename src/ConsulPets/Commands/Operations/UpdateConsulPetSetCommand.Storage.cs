@@ -50,7 +50,7 @@ public sealed partial class UpdateConsulPetSetCommand
         OperationRequest resetRequest = VolumeReplacement.CreateReset(
             new OperationRequest { Kind = OperationKind.Reset },
             StopAfter,
-            StoragePlanner.ToReplace(desiredStorage, storage.Volumes)
+            StoragePlanner.GetServersToReplace(desiredStorage, storage.Volumes)
         );
         RolloutPreparer preparer = Preparer(cluster, workload, Terms);
         PreparedRollout rollout = await preparer.PrepareAsync(workload, resetRequest, null, StopToken);
@@ -90,7 +90,7 @@ public sealed partial class UpdateConsulPetSetCommand
         }
         string steps = TableText.Plan(
             target,
-            StorageOutline.Of(workload.Name, desiredStorage, storage, resetPlan, plan.LaterServers)
+            StorageOutline.GetSteps(workload.Name, desiredStorage, storage, resetPlan, plan.LaterServers)
         );
         string[] risks = [.. pendingChange.GetWarnings(rollout.View), .. rollout.Findings.Risks, .. gitOpsWarnings];
         if (!await ConfirmAsync(steps, question, [.. pendingChange.Describe(), .. rollout.Findings.Notes], risks))

@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Storage;
 /// ran (hashicorp/consul, agent/consul/server_metadata.go). Without the file, the server starts and writes a new one.
 /// Older versions have no such file.
 /// </summary>
-internal sealed class VolumeAccepter(ClusterConnection cluster)
+internal sealed class DataAgeResetter(ClusterConnection cluster)
 {
     // The data can be in a folder of the volume.
     private const string Script =
@@ -15,7 +15,7 @@ internal sealed class VolumeAccepter(ClusterConnection cluster)
 
     /// <param name="template">The Pod template of the servers, whose image and node rules apply.</param>
     /// <param name="claims">The names of PersistentVolumeClaims. Those of servers that are ready are skipped.</param>
-    public async Task AcceptAsync(
+    public async Task ResetAsync(
         string namespaceName,
         JsonElement template,
         IReadOnlyCollection<string> claims,
