@@ -19,16 +19,19 @@ public abstract class ObjectCompleter : ClusterCompleter
             cancellationToken
         );
         var cluster = new ClusterConnection(new KubernetesApi(connection));
-        var target = new Place(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet);
+        var target = new CompletionTarget(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet);
         IEnumerable<string> names = await RequestAsync(target, cancellationToken);
         return [.. names];
     }
 
-    private protected abstract Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken);
+    private protected abstract Task<IEnumerable<string>> RequestAsync(
+        CompletionTarget target,
+        CancellationToken cancellationToken
+    );
 
-    private protected sealed record Place(ClusterConnection Cluster, string Namespace, string? PetSet)
+    private protected sealed record CompletionTarget(ClusterConnection Cluster, string Namespace, string? PetSet)
     {
-        public async Task<IEnumerable<string>> NamesAsync(
+        public async Task<IEnumerable<string>> ListNamesAsync(
             KubernetesResource resource,
             CancellationToken cancellationToken
         )
@@ -50,30 +53,30 @@ public abstract class ObjectCompleter : ClusterCompleter
 public sealed class NamespaceCompleter : ObjectCompleter
 {
     private protected override Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
-    ) => place.NamesAsync(KubernetesResource.Namespaces, cancellationToken);
+    ) => target.ListNamesAsync(KubernetesResource.Namespaces, cancellationToken);
 }
 
 /// <summary>Completes storage classes.</summary>
 public sealed class StorageClassCompleter : ObjectCompleter
 {
     private protected override Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
-    ) => place.NamesAsync(KubernetesResource.StorageClasses, cancellationToken);
+    ) => target.ListNamesAsync(KubernetesResource.StorageClasses, cancellationToken);
 }
 
 /// <summary>Completes pet sets.</summary>
 public sealed class PetSetCompleter : ObjectCompleter
 {
     private protected override async Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(
-            place.Namespace,
+        IReadOnlyList<ObservedWorkload> sets = await target.Cluster.Observer.FindWorkloadsAsync(
+            target.Namespace,
             null,
             cancellationToken
         );
@@ -85,26 +88,26 @@ public sealed class PetSetCompleter : ObjectCompleter
 public sealed class PetCompleter : ObjectCompleter
 {
     private protected override async Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
-    ) => await place.Cluster.Observer.ReadPodNamesAsync(place.Namespace, place.PetSet, cancellationToken);
+    ) => await target.Cluster.Observer.ReadPodNamesAsync(target.Namespace, target.PetSet, cancellationToken);
 }
 
 /// <summary>Completes the Raft IDs of peers that are not alive in gossip. Others cannot be removed.</summary>
 public sealed class LostPeerCompleter : ObjectCompleter
 {
     private protected override async Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(
-            place.Namespace,
-            place.PetSet,
+        IReadOnlyList<ObservedWorkload> sets = await target.Cluster.Observer.FindWorkloadsAsync(
+            target.Namespace,
+            target.PetSet,
             cancellationToken
         );
         PetSetObservation[] observations = await Task.WhenAll(
-            sets.Select(set => place.Cluster.Observer.ObserveAsync(set, default, cancellationToken))
+            sets.Select(set => target.Cluster.Observer.ObserveAsync(set, default, cancellationToken))
         );
         return observations
             .Select(static observation => observation.Consul)
@@ -126,30 +129,30 @@ public sealed class LostPeerCompleter : ObjectCompleter
 public sealed class ServiceAccountCompleter : ObjectCompleter
 {
     private protected override Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
-    ) => place.NamesAsync(KubernetesResource.ServiceAccounts, cancellationToken);
+    ) => target.ListNamesAsync(KubernetesResource.ServiceAccounts, cancellationToken);
 }
 
 /// <summary>Completes Kubernetes nodes.</summary>
 public sealed class NodeCompleter : ObjectCompleter
 {
     private protected override Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
-    ) => place.NamesAsync(KubernetesResource.Nodes, cancellationToken);
+    ) => target.ListNamesAsync(KubernetesResource.Nodes, cancellationToken);
 }
 
 /// <summary>Completes the images that servers in the namespace run, and the default image.</summary>
 public sealed class ImageCompleter : ObjectCompleter
 {
     private protected override async Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(
-            place.Namespace,
+        IReadOnlyList<ObservedWorkload> sets = await target.Cluster.Observer.FindWorkloadsAsync(
+            target.Namespace,
             null,
             cancellationToken
         );
@@ -161,13 +164,13 @@ public sealed class ImageCompleter : ObjectCompleter
 public sealed class RevisionCompleter : ObjectCompleter
 {
     private protected override async Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(
-            place.Namespace,
-            place.PetSet,
+        IReadOnlyList<ObservedWorkload> sets = await target.Cluster.Observer.FindWorkloadsAsync(
+            target.Namespace,
+            target.PetSet,
             cancellationToken
         );
         if (sets is not [var set])
@@ -175,7 +178,7 @@ public sealed class RevisionCompleter : ObjectCompleter
             return [];
         }
 
-        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(place.Cluster, set).ListAsync(
+        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(target.Cluster, set).ListAsync(
             [],
             cancellationToken
         );

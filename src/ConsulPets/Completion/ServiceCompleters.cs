@@ -10,16 +10,16 @@ namespace ConsulPets.Completion;
 public sealed class ServiceCompleter : ObjectCompleter
 {
     private protected override async Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
     )
     {
-        ClusterConnection cluster = place.Cluster with
+        ClusterConnection cluster = target.Cluster with
         {
-            Route = new SessionRoute(place.Cluster.Api, Guid.Empty, null, null, null),
+            Route = new SessionRoute(target.Cluster.Api, Guid.Empty, null, null, null),
         };
-        string namespaceName = place.Namespace;
-        string? setName = place.PetSet;
+        string namespaceName = target.Namespace;
+        string? setName = target.PetSet;
         if (setName?.Split('/') is [var namespacePart, var namePart])
         {
             namespaceName = namespacePart;
@@ -48,21 +48,21 @@ public sealed class ServiceCompleter : ObjectCompleter
 public sealed class PodCompleter : ObjectCompleter
 {
     private protected override async Task<IEnumerable<string>> RequestAsync(
-        Place place,
+        CompletionTarget target,
         CancellationToken cancellationToken
     )
     {
-        List<string>? allPods = await place.Cluster.TryAsync(
+        List<string>? allPods = await target.Cluster.TryAsync(
             "Pods",
             () => ListPodsAsync(null),
             ErrorId.KubernetesForbidden
         );
-        return allPods ?? await ListPodsAsync(place.Namespace);
+        return allPods ?? await ListPodsAsync(target.Namespace);
 
         async Task<List<string>> ListPodsAsync(string? namespaceName)
         {
             var names = new List<string>();
-            await place.Cluster.Api.ForEachAsync(
+            await target.Cluster.Api.ForEachAsync(
                 KubernetesResource.Pods,
                 namespaceName,
                 null,

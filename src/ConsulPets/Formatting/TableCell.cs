@@ -56,7 +56,7 @@ public static class TableCell
     public static string Rest(PSHost host, string text, int indent)
     {
         ArgumentNullException.ThrowIfNull(host);
-        return Wrap(text, Columns(host) - indent - 1);
+        return Wrap(text, GetWindowWidth(host) - indent - 1);
     }
 
     /// <summary>
@@ -76,7 +76,7 @@ public static class TableCell
     }
 
     /// <summary>Returns the width of the window; 0 or less if the host has none.</summary>
-    internal static int Columns(PSHost host)
+    internal static int GetWindowWidth(PSHost host)
     {
         try
         {

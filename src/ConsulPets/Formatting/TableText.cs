@@ -112,7 +112,7 @@ public static class TableText
     }
 
     /// <summary>Returns a plan as -WhatIf shows it, with one line for each step.</summary>
-    internal static string Plan(string headline, IReadOnlyList<ConsulPetStep> steps)
+    internal static string FormatPlan(string headline, IReadOnlyList<ConsulPetStep> steps)
     {
         IEnumerable<string> lines = steps.Select(FormatStep).Prepend(headline);
         return string.Join('\n', lines);
@@ -121,7 +121,7 @@ public static class TableText
     /// <summary>
     /// Wraps the lines of a plan between words. A command to paste and the quorum change of a step are never split.
     /// </summary>
-    internal static string Fit(string plan, int columns)
+    internal static string WrapPlan(string plan, int columns)
     {
         string[] lines = plan.Split('\n');
         List<string> wrappedLines = [.. WrapLine(lines[0], "What if: ".Length, columns)];

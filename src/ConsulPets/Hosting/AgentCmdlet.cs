@@ -37,7 +37,7 @@ public abstract class AgentCmdlet : PetSetCmdlet
             || Namespace is not null
             || Context is not null
             || KubeConfig is not null
-            || CurrentSession() is not null;
+            || FindCurrentSession() is not null;
         string? address = Address ?? (hasPetSet ? null : ConsulAddress.FromEnvironment());
         if (address is null)
         {
@@ -49,8 +49,8 @@ public abstract class AgentCmdlet : PetSetCmdlet
         await WarnAboutSkippedCheckAsync();
         ConsulTls tls = ConsulTls.FromEnvironment();
         tls = tls with { SkipVerification = tls.SkipVerification || SkipCertificateCheck };
-        var agent = new ConsulClient(AgentConnection.ForAddress(ConsulAddress.Parse(address, tls), TokenText()));
-        ObservedConsul consul = await ConsulObserver.AskAsync(agent, Questions(), StopToken);
+        var agent = new ConsulClient(AgentConnection.ForAddress(ConsulAddress.Parse(address, tls), FindToken()));
+        ObservedConsul consul = await ConsulObserver.AskAsync(agent, GetQuestions(), StopToken);
         await ProcessAsync(agent, consul, observation: null);
     }
 
@@ -65,7 +65,7 @@ public abstract class AgentCmdlet : PetSetCmdlet
         ReadEachPetSetAsync(cluster, PetSet, set => ProcessAsync(cluster, set));
 
     /// <summary>Returns what to ask Consul for.</summary>
-    private protected virtual ConsulReadOptions Questions() => default;
+    private protected virtual ConsulReadOptions GetQuestions() => default;
 
     /// <summary>Processes the answer of one agent. The observation is null for an address.</summary>
     private protected abstract Task ProcessAsync(
@@ -77,7 +77,7 @@ public abstract class AgentCmdlet : PetSetCmdlet
     /// <summary>Observes a pet set, and processes the answer of its agent.</summary>
     private protected async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set)
     {
-        PetSetObservation observation = await cluster.Observer.ObserveAsync(set, Questions(), StopToken);
+        PetSetObservation observation = await cluster.Observer.ObserveAsync(set, GetQuestions(), StopToken);
         await ProcessAsync(cluster.Agent(observation), observation.Consul!, observation);
     }
 }

@@ -132,7 +132,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     /// <summary>Writes a non-terminating error.</summary>
     protected Task WriteErrorAsync(ConsulPetsException exception) =>
-        OnPipelineThreadAsync(() => WriteError(ErrorRecords.Of(exception, Location)));
+        OnPipelineThreadAsync(() => WriteError(ErrorRecords.FromException(exception, Location)));
 
     /// <summary>Writes a warning.</summary>
     protected internal Task WarnAsync(string text) =>
@@ -163,8 +163,8 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     protected Task<bool> ConfirmAsync(string description, string question) =>
         PromptAsync(() =>
         {
-            int width = Math.Max(80, TableCell.Columns(Host));
-            string plan = TableText.Fit(PlainText.Sanitize(description), width);
+            int width = Math.Max(80, TableCell.GetWindowWidth(Host));
+            string plan = TableText.WrapPlan(PlainText.Sanitize(description), width);
             return ShouldProcess(plan, PlainText.Sanitize(question), MyInvocation.MyCommand.Name);
         });
 
@@ -380,15 +380,15 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            WriteError(ErrorRecords.Of(exception, Location));
+            WriteError(ErrorRecords.FromException(exception, Location));
         }
         catch (ConsulPetsException exception)
         {
-            ThrowTerminatingError(ErrorRecords.Of(exception, Location));
+            ThrowTerminatingError(ErrorRecords.FromException(exception, Location));
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
-            WriteError(ErrorRecords.Of(ErrorRecords.ConnectionLost(exception, ErrorTarget), Location));
+            WriteError(ErrorRecords.FromException(ErrorRecords.ConnectionLost(exception, ErrorTarget), Location));
         }
     }
 
@@ -397,7 +397,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     private void WriteCapturedInformation(string text, bool isLogged)
     {
-        ActionPreference preference = CommandStreams.InformationPreference(this);
+        ActionPreference preference = CommandStreams.GetInformationPreference(this);
         bool showsInformation = preference == ActionPreference.Continue;
         if (IsBound("InformationVariable") || (showsInformation && IsBound("InformationAction")))
         {

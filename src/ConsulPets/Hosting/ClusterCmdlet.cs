@@ -86,7 +86,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 "Specify a value, or omit the parameter.",
                 MyInvocation.MyCommand.Name
             );
-            Terminate(ErrorRecords.Of(exception, Location));
+            Terminate(ErrorRecords.FromException(exception, Location));
         }
     }
 
@@ -96,8 +96,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected bool WasSpecified(string parameter) => commandLineParameters.Contains(parameter);
 
     /// <summary>Returns the Consul token to use without a session, or null.</summary>
-    private protected string? TokenText() =>
-        SpecifiedToken() ?? (UsesTokenFromEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
+    private protected string? FindToken() =>
+        FindSpecifiedToken() ?? (UsesTokenFromEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
 
     /// <summary>Whether the command sends the token in $env:CONSUL_HTTP_TOKEN.</summary>
     private protected virtual bool UsesTokenFromEnvironment => !SearchesAllNamespaces;
@@ -109,7 +109,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// Returns and remembers whether -AllNamespaces discovered a namespace that the user never named. Such a namespace
     /// receives no credentials from the environment.
     /// </summary>
-    private protected bool IsOnlyFound(KubernetesConnection connection, string namespaceName)
+    private protected bool IsDiscoveredNamespace(KubernetesConnection connection, string namespaceName)
     {
         object?[] arguments = [locationSource, .. FlattenArguments()];
         bool? isDiscovered = NamespaceRules.IsOnlyFound(
@@ -131,7 +131,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// Returns the specified session, else the latest one. Returns null if there is none, or if another cluster or
     /// namespace is specified.
     /// </summary>
-    private protected ConsulSession? CurrentSession()
+    private protected ConsulSession? FindCurrentSession()
     {
         if (Session is not null)
         {
@@ -149,7 +149,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         remarks.Clear();
         UseClusterOfArgument();
         await WarnAboutColumnsAsync();
-        PetSetSession? session = CurrentSession() is { } currentSession ? PetSetSessions.Get(currentSession) : null;
+        PetSetSession? session = FindCurrentSession() is { } currentSession ? PetSetSessions.Get(currentSession) : null;
         KubernetesConnection connection = session is null ? await ConnectAsync() : await session.OpenAsync(StopToken);
         if (Session is not null)
         {
@@ -166,18 +166,18 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             OnDetail = Detail,
             OnWarning = Warn,
             OnNotice = Notify,
-            OnRemark = Remark,
+            OnRemark = AddRemark,
             OnRepeat = reason => ShowProgress(MyInvocation.MyCommand.Name, reason),
             Route = new SessionRoute(
                 api,
                 RunspaceId,
                 Session is null ? null : session,
-                SpecifiedToken(),
-                TokenText(),
+                FindSpecifiedToken(),
+                FindToken(),
                 SkipCertificateCheck
             )
             {
-                IsUntrustedNamespace = name => IsOnlyFound(connection, name),
+                IsUntrustedNamespace = name => IsDiscoveredNamespace(connection, name),
             },
         };
         var checker = new PetSetChecker(cluster);
@@ -214,7 +214,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>
     /// Shows the progress of a connection under a name, for example "Rotating the CA of default/consul".
     /// </summary>
-    private protected ClusterConnection Show(ClusterConnection cluster, string activity) =>
+    private protected ClusterConnection WithProgress(ClusterConnection cluster, string activity) =>
         cluster with
         {
             OnWaiting = reason => ShowProgress(activity, reason),
@@ -225,7 +225,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// Reports what is worth knowing but not wrong, such as a check that was not possible: as a verbose message, and
     /// below the plan.
     /// </summary>
-    private protected void Remark(string text)
+    private protected void AddRemark(string text)
     {
         if (!remarks.Contains(text))
         {
@@ -283,7 +283,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     }
 
     /// <summary>Returns whether the command ignores a column that the user can expect it to use.</summary>
-    private protected virtual bool WarnsAbout(string column) => MyInvocation.MyCommand.Parameters.ContainsKey(column);
+    private protected virtual bool IsIgnoredColumn(string column) =>
+        MyInvocation.MyCommand.Parameters.ContainsKey(column);
 
     private IEnumerable<object> FlattenArguments() =>
         MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value]);
@@ -301,7 +302,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 continue;
             }
 
-            if (await OnPipelineThreadAsync(() => WarnsAbout(column)))
+            if (await OnPipelineThreadAsync(() => IsIgnoredColumn(column)))
             {
                 await WarnAsync(
                     $"The column '{column}' is not used. To pass it as a parameter, run the command in ForEach-Object."
@@ -340,7 +341,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>
     /// Returns the namespace of the reference, else -Namespace, else that of the session, else that of the context.
     /// </summary>
-    private protected string NamespaceOf(ClusterConnection cluster, PetSetReference? reference)
+    private protected string ResolveNamespace(ClusterConnection cluster, PetSetReference? reference)
     {
         if (reference is { IsPath: true })
         {
@@ -361,17 +362,17 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         bool isRow = reference?.Columns is not null;
         string? namespaceName = isRow ? commandLineLocation.Namespace : null;
         namespaceName ??= reference?.Namespace ?? Namespace;
-        namespaceName ??= CurrentSession()?.Namespace ?? cluster.Api.Connection.Namespace;
+        namespaceName ??= FindCurrentSession()?.Namespace ?? cluster.Api.Connection.Namespace;
         scope = cluster.Api.Connection.GetCommandScope(namespaceName);
 
         // The next command in the pipeline must know how the namespace was chosen, even if this command sends nothing
         // to Consul.
-        _ = IsOnlyFound(cluster.Api.Connection, namespaceName);
+        _ = IsDiscoveredNamespace(cluster.Api.Connection, namespaceName);
         return namespaceName;
     }
 
     /// <summary>Returns the namespace and the context as part of a sentence.</summary>
-    private protected static string LocationOf(ClusterConnection cluster, string namespaceName)
+    private protected static string DescribeLocation(ClusterConnection cluster, string namespaceName)
     {
         string? context = cluster.Api.Connection.Context;
         string location = $"in namespace '{namespaceName}'";
@@ -379,8 +380,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     }
 
     /// <summary>Returns a pet set with its namespace and context, as part of a question.</summary>
-    private protected static string Describe(ClusterConnection cluster, ObservedWorkload set) =>
-        $"pet set '{set.Name}' {LocationOf(cluster, set.Namespace)}";
+    private protected static string DescribePetSet(ClusterConnection cluster, ObservedWorkload set) =>
+        $"pet set '{set.Name}' {DescribeLocation(cluster, set.Namespace)}";
 
     private protected override CommandScope Location => scope ?? new(Namespace, Context, KubeConfig);
 
@@ -394,7 +395,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             : Task.CompletedTask;
 
     /// <summary>Returns the value of -Token, or null.</summary>
-    private protected string? SpecifiedToken() =>
+    private protected string? FindSpecifiedToken() =>
         Token is null ? null : new NetworkCredential(string.Empty, Token).Password;
 
     private async Task<KubernetesConnection> ConnectAsync()

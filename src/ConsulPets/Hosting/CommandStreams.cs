@@ -10,7 +10,7 @@ internal static class CommandStreams
     private const BindingFlags AnyProperty = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     /// <summary>Returns the value of -InformationAction, or else of $InformationPreference.</summary>
-    public static ActionPreference InformationPreference(PSCmdlet cmdlet)
+    public static ActionPreference GetInformationPreference(PSCmdlet cmdlet)
     {
         object? value = cmdlet.MyInvocation.BoundParameters.GetValueOrDefault("InformationAction");
         value ??= cmdlet.GetVariableValue("InformationPreference");

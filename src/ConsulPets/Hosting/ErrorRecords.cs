@@ -11,7 +11,7 @@ internal static class ErrorRecords
     /// <param name="scope">
     /// Locates the cluster in a suggested command, so that it works when the user pastes it.
     /// </param>
-    public static ErrorRecord Of(ConsulPetsException exception, CommandScope scope) =>
+    public static ErrorRecord FromException(ConsulPetsException exception, CommandScope scope) =>
         new(
             exception,
             exception.ErrorId.ToString(),
@@ -26,11 +26,11 @@ internal static class ErrorRecords
         };
 
     /// <summary>Returns the record of any exception.</summary>
-    public static ErrorRecord Of(Exception exception, CommandScope scope, object? target) =>
+    public static ErrorRecord FromException(Exception exception, CommandScope scope, object? target) =>
         exception switch
         {
-            ConsulPetsException moduleError => Of(moduleError, scope),
-            HttpRequestException or IOException => Of(ConnectionLost(exception, target), scope),
+            ConsulPetsException moduleError => FromException(moduleError, scope),
+            HttpRequestException or IOException => FromException(ConnectionLost(exception, target), scope),
             IContainsErrorRecord powerShellError => new(powerShellError.ErrorRecord, exception),
             _ => new(exception, exception.GetType().Name, ErrorCategory.NotSpecified, target),
         };
@@ -39,7 +39,7 @@ internal static class ErrorRecords
     /// Returns an exception that ends a script as <c>throw</c> does. ThrowTerminatingError ends only the statement, so
     /// the script would exit with 0.
     /// </summary>
-    public static RuntimeException Thrown(ErrorRecord error) =>
+    public static RuntimeException CreateScriptTerminatingError(ErrorRecord error) =>
         new(error.Exception.Message, error.Exception, error) { WasThrownFromThrowStatement = true };
 
     public static ConsulPetsException ConnectionLost(Exception exception, object? target) =>

@@ -18,14 +18,14 @@ public abstract class OperationCmdlet : ChangeCmdlet
     public SwitchParameter Force { get; set; }
 
     /// <summary>Creates a preparer that shows its progress.</summary>
-    private protected RolloutPreparer Preparer(
+    private protected RolloutPreparer CreatePreparer(
         ClusterConnection cluster,
         ObservedWorkload workload,
         OperationTerms terms
-    ) => new(Show(cluster, $"{terms.Active} {workload.FullName}"), Force);
+    ) => new(WithProgress(cluster, $"{terms.Active} {workload.FullName}"), Force);
 
     /// <summary>Creates a preparer that also saves a snapshot before the Consul version changes.</summary>
-    private protected async Task<RolloutPreparer> PreparerAsync(
+    private protected async Task<RolloutPreparer> CreateUpgradePreparerAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
         OperationTerms terms,
@@ -33,7 +33,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         bool skipsSnapshot
     )
     {
-        cluster = Show(cluster, $"{terms.Active} {workload.FullName}");
+        cluster = WithProgress(cluster, $"{terms.Active} {workload.FullName}");
         string? remark = UpgradeRules.CheckSnapshotLocation(snapshotPath, CIJob.IsRunning);
         string? fullPath = snapshotPath is null ? null : await ResolvePathAsync(snapshotPath);
         var saver = new UpgradeSaver(cluster, fullPath)
@@ -90,7 +90,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         string backups = showsBackups
             ? await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name)
             : string.Empty;
-        string description = TableText.Plan(CreateHeadline(rollout, terms), plan.Steps) + backups;
+        string description = TableText.FormatPlan(CreateHeadline(rollout, terms), plan.Steps) + backups;
         string[] risks = [.. effect.GetWarnings(rollout.View), .. rollout.Findings.Risks, .. sourceWarnings];
         if (!await ConfirmAsync(description, question, GetNotes(rollout, plan), risks))
         {

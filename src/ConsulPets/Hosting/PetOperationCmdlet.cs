@@ -55,7 +55,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         }
 
         ClusterConnection cluster = await OpenAsync();
-        string namespaceName = NamespaceOf(cluster, PetSet);
+        string namespaceName = ResolveNamespace(cluster, PetSet);
         var servers = new List<(string Set, string Name)>();
         foreach (string name in Name)
         {
@@ -93,18 +93,18 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
                 UseLocationOf(set.First());
                 ClusterConnection cluster = await OpenAsync();
                 string[] names = [.. set.Select(static server => server.Name)];
-                await RunAsync(cluster, NamespaceOf(cluster, null), set.First().PetSet, names);
+                await RunAsync(cluster, ResolveNamespace(cluster, null), set.First().PetSet, names);
             });
         }
     }
 
     /// <summary>Returns the operation for these servers.</summary>
-    private protected abstract OperationRequest Request(IReadOnlyList<string> servers);
+    private protected abstract OperationRequest CreateRequest(IReadOnlyList<string> servers);
 
     /// <summary>Returns the message for the end.</summary>
     /// <param name="servers">The servers with their pet set.</param>
     /// <param name="hasWaited">Whether the command has waited for the servers.</param>
-    private protected abstract string Result(string servers, bool hasWaited);
+    private protected abstract string DescribeResult(string servers, bool hasWaited);
 
     private async Task<string> GetOwnerNameAsync(ClusterConnection cluster, string namespaceName, string name)
     {
@@ -138,14 +138,14 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
 
         IEnumerable<string> setNames = sets.Select(static set => set.Name);
         IEnumerable<string> allServers = await cluster.Observer.ReadPodNamesAsync(namespaceName, null, StopToken);
-        throw MissingPet.Error(name, namespaceName, setNames, allServers);
+        throw ServerNotFoundError.Create(name, namespaceName, setNames, allServers);
     }
 
     private async Task RunAsync(ClusterConnection cluster, string namespaceName, string set, string[] names)
     {
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, set, StopToken);
-        var preparer = new RolloutPreparer(Show(cluster, DescribeActivity(names)), Force);
-        PreparedRollout rollout = await preparer.PrepareAsync(workload, Request(names), null, StopToken);
+        var preparer = new RolloutPreparer(WithProgress(cluster, DescribeActivity(names)), Force);
+        PreparedRollout rollout = await preparer.PrepareAsync(workload, CreateRequest(names), null, StopToken);
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
         rollout = rollout with
         {
@@ -188,7 +188,10 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             return;
         }
 
-        string result = Result($"{string.Join(", ", servers)} of {workload.FullName}", !rollout.Operation.NoWait);
+        string result = DescribeResult(
+            $"{string.Join(", ", servers)} of {workload.FullName}",
+            !rollout.Operation.NoWait
+        );
         if (rollout.Operation.Kind == OperationKind.Reset)
         {
             result = CatalogRules.AppendLostTokenNote(result, rollout.Observation.Set);
@@ -253,11 +256,11 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         string headline = isResumed
             ? $"{plan.Target} (resuming an interrupted {Terms.Verb.ToLowerInvariant()})"
             : plan.Target;
-        string set = Describe(cluster, rollout.Workload);
+        string set = DescribePetSet(cluster, rollout.Workload);
         string verb = isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb;
         string question = $"{verb} {servers} of {set}?{DescribeLeader(observation, operation.NamedServers!)}";
         return ConfirmAsync(
-            TableText.Plan(headline, plan.Steps),
+            TableText.FormatPlan(headline, plan.Steps),
             question,
             [.. effect.Describe(), .. rollout.Findings.Notes],
             [.. effect.GetWarnings(rollout.View)]

@@ -13,7 +13,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     /// <summary>
     /// Whether to say that there are no pet sets also in a log, because a reader would take no output as a good result.
     /// </summary>
-    private protected virtual bool IsSilenceMisleading => false;
+    private protected virtual bool ShouldLogEmptyResult => false;
 
     /// <summary>
     /// Refuses an object from the pipeline that is not a pet set. PowerShell binds its namespace, and the command would
@@ -42,7 +42,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             return reference;
         }
 
-        if (Session is not null && CurrentSession() is { } session)
+        if (Session is not null && FindCurrentSession() is { } session)
         {
             return new PetSetReference(session);
         }
@@ -61,8 +61,8 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         PetSetReference? reference
     )
     {
-        reference = OrSession(reference);
-        string namespaceName = NamespaceOf(cluster, reference);
+        reference = DefaultToSession(reference);
+        string namespaceName = ResolveNamespace(cluster, reference);
         if (reference is not null)
         {
             return await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, StopToken);
@@ -107,11 +107,11 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     )
     {
         CheckInput(reference);
-        reference = OrSession(reference);
+        reference = DefaultToSession(reference);
         IReadOnlyList<ObservedWorkload> sets = await FindPetSetsAsync(cluster, reference);
         if (reference is null && sets.Count == 0)
         {
-            await NotifyEmptyAsync(cluster, NamespaceOf(cluster, null));
+            await NotifyEmptyAsync(cluster, ResolveNamespace(cluster, null));
         }
 
         foreach (ObservedWorkload set in sets)
@@ -123,21 +123,21 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     /// <summary>
     /// Returns the hints from the last run of this command for the same sets, with the same connection and credentials.
     /// </summary>
-    private protected CommandMemory MemoryOf(ClusterConnection cluster, PetSetReference? reference)
+    private protected CommandMemory GetCommandCache(ClusterConnection cluster, PetSetReference? reference)
     {
         KubernetesConnection connection = cluster.Api.Connection;
-        string namespaceName = NamespaceOf(cluster, OrSession(reference));
+        string namespaceName = ResolveNamespace(cluster, DefaultToSession(reference));
         string sessions = string.Join(',', PetSetSessions.List(RunspaceId).Select(static session => session.Id));
         object credentials = (
-            SpecifiedToken(),
-            TokenText(),
-            IsOnlyFound(connection, namespaceName),
+            FindSpecifiedToken(),
+            FindToken(),
+            IsDiscoveredNamespace(connection, namespaceName),
             Session?.Id,
             sessions,
             (bool)SkipCertificateCheck
         );
         return CommandMemory.GetOrCreate(
-            (RunspaceId, GetType(), connection, namespaceName, OrSession(reference)?.Name, credentials)
+            (RunspaceId, GetType(), connection, namespaceName, DefaultToSession(reference)?.Name, credentials)
         );
     }
 
@@ -151,14 +151,14 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     )
     {
         CheckInput(reference);
-        using var readAhead = new ReadAhead(MemoryOf(cluster, reference).Reads, StopToken);
+        using var readAhead = new ReadAhead(GetCommandCache(cluster, reference).Reads, StopToken);
         await ForEachPetSetAsync(cluster, reference, work);
     }
 
     /// <summary>Tells the user that there are no pet sets, and whether other namespaces have some.</summary>
     private protected async Task NotifyEmptyAsync(ClusterConnection cluster, string? namespaceName)
     {
-        if (!IsCaptured || IsSilenceMisleading)
+        if (!IsCaptured || ShouldLogEmptyResult)
         {
             string message = await DescribeEmptyAsync(cluster, namespaceName);
             await InformAsync(message, isLogged: ProgressLog.UsesStandardError);
@@ -252,7 +252,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         PetSetReference? reference
     )
     {
-        string namespaceName = NamespaceOf(cluster, reference);
+        string namespaceName = ResolveNamespace(cluster, reference);
         if (reference is not null && !WildcardPattern.ContainsWildcardCharacters(reference.Name))
         {
             return [await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, StopToken)];
@@ -264,12 +264,12 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             StopToken
         );
         var names = new NamePatterns(reference is null ? null : [reference.Name]);
-        return [.. workloads.Where(workload => names.Match(workload.Name))];
+        return [.. workloads.Where(workload => names.IsMatch(workload.Name))];
     }
 
     /// <summary>Returns the specified pet set, else that of the session, else null.</summary>
-    private protected PetSetReference? OrSession(PetSetReference? reference) =>
-        reference ?? (CurrentSession() is { } session ? new PetSetReference(session) : null);
+    private protected PetSetReference? DefaultToSession(PetSetReference? reference) =>
+        reference ?? (FindCurrentSession() is { } session ? new PetSetReference(session) : null);
 
     /// <summary>
     /// Refuses a change that a GitOps controller would revert. Returns a warning instead if the controller only might
@@ -288,7 +288,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
                 : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
         if (GitOpsRules.FindUncheckedNotice(set.Name, controller, writes) is { } remark)
         {
-            Remark(remark);
+            AddRemark(remark);
         }
 
         return controller.Value is null

@@ -23,7 +23,7 @@ public sealed class DisableConsulBackupCommand : OnePetSetCmdlet
         CheckInput(PetSet);
         PetSetReference petSet = RequirePetSet(PetSet);
         ClusterConnection cluster = await OpenAsync();
-        string namespaceName = NamespaceOf(cluster, petSet);
+        string namespaceName = ResolveNamespace(cluster, petSet);
         string target = $"{namespaceName}/{petSet.Name}";
         var stopper = new BackupStopper(cluster, namespaceName, petSet.Name);
         (IReadOnlyList<ConsulPetStep> steps, JsonElement? cronJob) = await stopper.PlanAsync(PurgeVolumes, StopToken);
@@ -39,14 +39,14 @@ public sealed class DisableConsulBackupCommand : OnePetSetCmdlet
             ? $"This deletes all backups in the cluster. It cannot be undone.{uploadNote}"
             : "The stored backups remain.";
         string question =
-            $"Disable backups of pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {dataNote}";
+            $"Disable backups of pet set '{petSet.Name}' {DescribeLocation(cluster, namespaceName)}? {dataNote}";
         string[] gitOpsWarnings = await CheckControllerAsync(
             cluster,
             cronJob,
             PurgeVolumes ? GitOpsRules.Removal : GitOpsRules.Backups,
             Force
         );
-        if (await ConfirmAsync(TableText.Plan(target, steps), question, [], gitOpsWarnings))
+        if (await ConfirmAsync(TableText.FormatPlan(target, steps), question, [], gitOpsWarnings))
         {
             await this.RecordAsync(cluster, namespaceName, petSet.Name, () =>
                 stopper.RunAsync(PurgeVolumes, StopToken)

@@ -71,7 +71,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
-        var scheduler = new BackupScheduler(Show(cluster, $"Scheduling backups of {target}"), workload);
+        var scheduler = new BackupScheduler(WithProgress(cluster, $"Scheduling backups of {target}"), workload);
         var destinationSettings = new DestinationArguments(
             Destination,
             DestinationSecret,
@@ -83,16 +83,16 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             new BackupSettings(Schedule, Keep, StorageSize, StorageClass) { Destination = destinationSettings },
             StopToken
         );
-        string question = $"Schedule backups of {Describe(cluster, workload)}?";
+        string question = $"Schedule backups of {DescribePetSet(cluster, workload)}?";
         BackupDestination? destination = plan.Schedule.Destination;
         List<string> notes = GetNotes(plan);
         if (Destination is [.., ' '])
         {
-            Remark("The destination ends with a space, which becomes a part of the name of its folder.");
+            AddRemark("The destination ends with a space, which becomes a part of the name of its folder.");
         }
 
         string[] gitOpsWarnings = await CheckControllerAsync(cluster, plan.ChangedCronJob, GitOpsRules.Backups, Force);
-        if (!await ConfirmAsync(TableText.Plan(target, plan.Steps), question, notes, gitOpsWarnings))
+        if (!await ConfirmAsync(TableText.FormatPlan(target, plan.Steps), question, notes, gitOpsWarnings))
         {
             return;
         }
@@ -106,7 +106,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         }
 
         ConsulBackup? backup = null;
-        var runner = new BackupRunner(Show(cluster, $"Saving a backup of {target}"), workload);
+        var runner = new BackupRunner(WithProgress(cluster, $"Saving a backup of {target}"), workload);
         string listCommand = workload.Scope.FormatCommand($"Get-ConsulBackup {workload.Name}");
         DescribeStop = () =>
             runner.IsStarted

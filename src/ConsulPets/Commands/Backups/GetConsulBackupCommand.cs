@@ -49,8 +49,8 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        PetSetReference? reference = OrSession(PetSet);
-        string namespaceName = NamespaceOf(cluster, reference);
+        PetSetReference? reference = DefaultToSession(PetSet);
+        string namespaceName = ResolveNamespace(cluster, reference);
         string? setName =
             reference is null || WildcardPattern.ContainsWildcardCharacters(reference.Name) ? null : reference.Name;
         IReadOnlyList<ObservedBackups> backupsBySet = await new BackupReader(cluster.Api).ReadAsync(
@@ -79,11 +79,15 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             throw BackupStopper.CreateNotEnabledError(namespaceName, setName);
         }
 
-        foreach (ObservedBackups backups in backupsBySet.Where(backups => names.Match(backups.PetSet)))
+        foreach (ObservedBackups backups in backupsBySet.Where(backups => names.IsMatch(backups.PetSet)))
         {
             if (FromVolume)
             {
-                var volume = new BackupVolume(Show(cluster, "Reading the volume"), namespaceName, backups.PetSet);
+                var volume = new BackupVolume(
+                    WithProgress(cluster, "Reading the volume"),
+                    namespaceName,
+                    backups.PetSet
+                );
                 await ReportErrorsAsync(async () =>
                 {
                     IEnumerable<ConsulBackup> storedBackups = await volume.ListAsync(
@@ -134,9 +138,13 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
         NamePatterns names
     )
     {
-        var remoteBackups = new RemoteBackups(Show(cluster, $"Reading {destination.Path}"), namespaceName, destination);
+        var remoteBackups = new RemoteBackups(
+            WithProgress(cluster, $"Reading {destination.Path}"),
+            namespaceName,
+            destination
+        );
         IEnumerable<ConsulBackup> uploads = await remoteBackups.ListAsync(StopToken);
-        ConsulBackup[] backups = [.. uploads.Where(backup => names.Match(backup.PetSet))];
+        ConsulBackup[] backups = [.. uploads.Where(backup => names.IsMatch(backup.PetSet))];
         if (backups.Length == 0)
         {
             await WarnAsync(

@@ -15,7 +15,7 @@ public sealed class ImportConsulPetSetCommand : OnePetSetCmdlet
     {
         (ClusterConnection cluster, ObservedWorkload set) = await OpenPetSetAsync(isReading: false);
         string target = $"{set.Namespace}/{set.Name}";
-        var importer = new PetSetImporter(Show(cluster, $"Importing {target}"));
+        var importer = new PetSetImporter(WithProgress(cluster, $"Importing {target}"));
         ImportChanges plan = await importer.PlanAsync(set, StopToken);
         if (plan.IsDone && plan.ManagingTool is null)
         {
@@ -26,8 +26,8 @@ public sealed class ImportConsulPetSetCommand : OnePetSetCmdlet
             string note = plan.ManagingTool is null
                 ? "No Pod restarts."
                 : $"No Pod restarts. The pet set remains managed by {plan.ManagingTool.Name}.";
-            string question = $"Import {Describe(cluster, set)}? {note}";
-            string description = $"{TableText.Plan(target, plan.Steps)}\n  {note}";
+            string question = $"Import {DescribePetSet(cluster, set)}? {note}";
+            string description = $"{TableText.FormatPlan(target, plan.Steps)}\n  {note}";
             bool isImported = await TryChangeAsync(cluster, set, description, question, () =>
                 importer.ImportAsync(set, plan, StopToken)
             );

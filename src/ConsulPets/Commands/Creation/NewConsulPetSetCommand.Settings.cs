@@ -34,7 +34,7 @@ public sealed partial class NewConsulPetSetCommand
     [PetSetRow]
     public PetSetReference? Row { get; set; }
 
-    private protected override bool WarnsAbout(string column) =>
+    private protected override bool IsIgnoredColumn(string column) =>
         !SupportedColumns.Contains(column, StringComparer.OrdinalIgnoreCase);
 
     // A parameter that was not specified never differs from a set that exists.
@@ -58,18 +58,18 @@ public sealed partial class NewConsulPetSetCommand
             ),
             Tls = ReadSwitch(Tls, nameof(Tls), isSecure || CASecret is not null),
             Acl = ReadSwitch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null),
-            Template = PodSettingParameters.ForNewSet(FindArgument) with
+            Template = PodSettingParameters.ReadForNewSet(FindArgument) with
             {
                 ServerConfigJson = await ServerConfigParameter.ReadAsync(
                     this,
                     ServerConfig ?? ReadCell(nameof(ServerConfig))
                 ),
             },
-            EarlierTemplate = PodSettingParameters.ForNewSet(name => NumberLiteral.AsNumbers(FindArgument(name))),
+            EarlierTemplate = PodSettingParameters.ReadForNewSet(name => NumberLiteral.AsNumbers(FindArgument(name))),
         };
 
         object? FindArgument(string name) =>
-            MyInvocation.BoundParameters.GetValueOrDefault(name) ?? (WarnsAbout(name) ? null : ReadCell(name));
+            MyInvocation.BoundParameters.GetValueOrDefault(name) ?? (IsIgnoredColumn(name) ? null : ReadCell(name));
     }
 
     private PetSetKind? ReadKind()

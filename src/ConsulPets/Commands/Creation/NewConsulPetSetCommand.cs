@@ -179,7 +179,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         SpecifiedSettings settings = await ReadSettingsAsync();
         Validate(Name, settings.Replicas ?? Replicas);
         ClusterConnection cluster = await OpenAsync();
-        string namespaceName = NamespaceOf(cluster, Namespace is null ? Row : null);
+        string namespaceName = ResolveNamespace(cluster, Namespace is null ? Row : null);
         settings = NewServerConfiguration.WithoutRedundantSettings(settings) with
         {
             License = LicenseSecret is null
@@ -192,7 +192,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         if (ServerStart.RunsScripts(specification.ServerConfigJson))
         {
             specification = specification with { HasGuard = false };
-            Remark(ServerStart.ScriptsNotice);
+            AddRemark(ServerStart.ScriptsNotice);
         }
 
         (IReadOnlyList<string> warnings, IReadOnlyList<string> remarks) = PetSetManifest.Check(specification);
@@ -201,9 +201,9 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             await WarnAsync(warning);
         }
 
-        foreach (string remark in remarks.Concat(PodSettingParameters.Notes(settings.Template)))
+        foreach (string remark in remarks.Concat(PodSettingParameters.GetNotes(settings.Template)))
         {
-            Remark(remark);
+            AddRemark(remark);
         }
 
         await CreateAsync(cluster, specification, (creator, choices) =>
@@ -222,13 +222,13 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         ConsulPetManifest[] convertedManifests = [.. conversions.Select(static conversion => conversion.Manifest)];
         JsonObject[] objects =
         [
-            .. convertedManifests.Select(static manifest => ManifestParameter.Json(manifest, nameof(Manifest))),
+            .. convertedManifests.Select(static manifest => ManifestParameter.ToJson(manifest, nameof(Manifest))),
         ];
         var overrides = new ManifestOverrides(
             IsBound(nameof(Name)) ? Name : null,
             IsBound(nameof(Replicas)) ? Replicas : null,
             IsBound(nameof(Image)) ? Image : null,
-            Namespace ?? CurrentSession()?.Namespace,
+            Namespace ?? FindCurrentSession()?.Namespace,
             StorageClass,
             IsBound(nameof(StorageSize)) ? StorageSize : null
         );
@@ -262,7 +262,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     )
     {
         string target = $"{specification.Namespace}/{specification.Name}";
-        var creator = new PetSetCreator(Show(cluster, $"Creating {target}"));
+        var creator = new PetSetCreator(WithProgress(cluster, $"Creating {target}"));
         SuppliedCA? ca = CACertificate is null ? null : await PemFile.ReadCAAsync(this, CACertificate, CAKey!);
         var choices = new CreationOptions(AdoptVolumes, PurgeVolumes, Force, ca)
         {
@@ -283,8 +283,9 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         }
 
         specification = plan.Specification;
-        string description = TableText.Plan(CreateHeadline(target, plan), plan.Steps);
-        string question = $"Create pet set '{specification.Name}' {LocationOf(cluster, specification.Namespace)}?";
+        string description = TableText.FormatPlan(CreateHeadline(target, plan), plan.Steps);
+        string question =
+            $"Create pet set '{specification.Name}' {DescribeLocation(cluster, specification.Namespace)}?";
         string dataLossWarning = PurgeVolumes && plan.LeftoverClaims.Count > 0 ? DescribeDataLoss(plan) : string.Empty;
         IEnumerable<string> notes = plan.Notes.Append(plan.Rejection).OfType<string>();
         if (!await ConfirmAsync(description, question + dataLossWarning, notes, plan.Risks))
@@ -346,7 +347,11 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             : await cluster.Observer.ObserveAsync(set, default, StopToken);
         if (AdoptVolumes && shouldWait && !await OnPipelineThreadAsync(IsWhatIf))
         {
-            var reconnector = new AgentReconnector(Show(cluster, $"Creating {set.FullName}"), set, before: null);
+            var reconnector = new AgentReconnector(
+                WithProgress(cluster, $"Creating {set.FullName}"),
+                set,
+                before: null
+            );
             await reconnector.RunAsync(StopToken);
             reconnector.Report();
         }

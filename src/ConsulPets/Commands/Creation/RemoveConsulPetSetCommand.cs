@@ -76,7 +76,7 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
     private async Task RemoveAsync(PetSetReference petSet)
     {
         ClusterConnection cluster = await OpenAsync();
-        string namespaceName = NamespaceOf(cluster, petSet);
+        string namespaceName = ResolveNamespace(cluster, petSet);
         string target = $"{namespaceName}/{petSet.Name}";
         var remover = new PetSetRemover(
             cluster with
@@ -93,9 +93,9 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
             : DescribeData(plan);
         string serverNote = KeepPets ? "Its Pods continue to run." : "This stops its servers.";
         string question =
-            $"Delete pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {serverNote} {dataNote}";
+            $"Delete pet set '{petSet.Name}' {DescribeLocation(cluster, namespaceName)}? {serverNote} {dataNote}";
         string backups = PurgeVolumes ? await DescribeBackupsAsync(cluster, namespaceName, petSet.Name) : string.Empty;
-        string description = $"{TableText.Plan(target, plan.Steps)}\n  {dataNote}{backups}";
+        string description = $"{TableText.FormatPlan(target, plan.Steps)}\n  {dataNote}{backups}";
         if (!await ConfirmAsync(description, question, [.. plan.Copies, .. plan.Notes], gitOpsWarnings))
         {
             return;

@@ -90,7 +90,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         {
             var query = new LogQuery(Container, Level, Since, Tail, Previous);
             logs.Add(
-                new PetSetLog(cluster, set, query, name => namesBySet[set.Uid].Any(patterns => patterns.Match(name)))
+                new PetSetLog(cluster, set, query, name => namesBySet[set.Uid].Any(patterns => patterns.IsMatch(name)))
             );
         }
 
@@ -144,7 +144,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
             when (exception.ErrorId == ErrorId.PetSetNotFound && reference is not null && Pet is null)
         {
             IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(
-                NamespaceOf(cluster, reference),
+                ResolveNamespace(cluster, reference),
                 null,
                 StopToken
             );
@@ -163,7 +163,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
     {
         IEnumerable<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(set, StopToken);
         string[] podNames = [.. pods.Select(static pod => pod.Name)];
-        string[] unknownNames = [.. names.Missing(podNames).Where(name => !IsExpectedServer(name, set))];
+        string[] unknownNames = [.. names.FindMissing(podNames).Where(name => !IsExpectedServer(name, set))];
         foreach (string name in unknownNames)
         {
             Advice action = Advice.Run("To list its servers", $"Get-ConsulPet -PetSet {set.Name}");

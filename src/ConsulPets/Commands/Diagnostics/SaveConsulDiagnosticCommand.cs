@@ -31,8 +31,12 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
         string action = $"Save the state and the logs of {set.FullName} to '{path}'";
         if (await ConfirmAsync(action, $"{action}?"))
         {
-            var saver = new DiagnosticSaver(Show(cluster, $"Saving the state of {set.FullName}"), set, StopToken);
-            ConsulDiagnostic diagnostic = await saver.SaveAsync(path, Force, TokenText());
+            var saver = new DiagnosticSaver(
+                WithProgress(cluster, $"Saving the state of {set.FullName}"),
+                set,
+                StopToken
+            );
+            ConsulDiagnostic diagnostic = await saver.SaveAsync(path, Force, FindToken());
             if (diagnostic.Missing.Length > 0)
             {
                 await WarnAsync(

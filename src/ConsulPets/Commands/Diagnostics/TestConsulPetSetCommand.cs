@@ -34,7 +34,7 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
 
     protected override object? ErrorTarget => Name;
 
-    private protected override bool IsSilenceMisleading => !Quiet;
+    private protected override bool ShouldLogEmptyResult => !Quiet;
 
     protected override async Task ProcessAsync()
     {

@@ -22,7 +22,7 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
-        cluster = Show(cluster, $"Trying {Image} for {workload.FullName}");
+        cluster = WithProgress(cluster, $"Trying {Image} for {workload.FullName}");
         ConsulPetSetCheck[] checks = [];
         await new StepRunner(cluster, workload, "The test of an upgrade of").RunAsync(
             async cancellationToken =>

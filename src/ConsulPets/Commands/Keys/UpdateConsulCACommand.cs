@@ -28,7 +28,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         SuppliedCA? ca = CACertificate is null ? null : await PemFile.ReadCAAsync(this, CACertificate, CAKey!);
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
-        var rotator = new CARotator(Show(cluster, $"Rotating the CA of {target}"), workload, ca)
+        var rotator = new CARotator(WithProgress(cluster, $"Rotating the CA of {target}"), workload, ca)
         {
             TrustOnly = TrustOnly,
         };
@@ -39,8 +39,8 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         if (!decision.IsDone)
         {
             string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";
-            string question = $"Rotate the CA of {Describe(cluster, workload)}? No server restarts.";
-            string plan = TableText.Plan(headline, CAOutline.GetSteps(observation, TrustOnly));
+            string question = $"Rotate the CA of {DescribePetSet(cluster, workload)}? No server restarts.";
+            string plan = TableText.FormatPlan(headline, CAOutline.GetSteps(observation, TrustOnly));
             if (!await ConfirmAsync(plan, question, [.. notes, .. MeshClients.GetNotes(observation)], []))
             {
                 return;

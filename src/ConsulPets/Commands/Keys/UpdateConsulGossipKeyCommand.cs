@@ -15,18 +15,25 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
-        var rotator = new GossipKeyRotator(Show(cluster, $"Rotating the gossip key of {target}"), workload);
+        var rotator = new GossipKeyRotator(WithProgress(cluster, $"Rotating the gossip key of {target}"), workload);
         (GossipKeyObservation observation, Decision<GossipKeyStep> decision) = await rotator.PlanAsync(StopToken);
         decision.Refusal?.Throw(target);
         bool isResumed = observation.StoredKeys is { Next: not null } or { Previous: not null };
         string headline = isResumed ? $"{target} (resuming an interrupted rotation)" : target;
         bool isCorrection = decision.Step == GossipKeyStep.Correct;
         string action = isCorrection ? "Store the gossip key in use" : "Rotate the gossip key";
-        string question = $"{action} of {Describe(cluster, workload)}?";
+        string question = $"{action} of {DescribePetSet(cluster, workload)}?";
         IEnumerable<string> notes = isCorrection
             ? []
             : [.. GossipKeyOutline.GetNotes(observation), .. ClientAgents.GetNotes(observation)];
-        if (!await ConfirmAsync(TableText.Plan(headline, GossipKeyOutline.GetSteps(observation)), question, notes, []))
+        if (
+            !await ConfirmAsync(
+                TableText.FormatPlan(headline, GossipKeyOutline.GetSteps(observation)),
+                question,
+                notes,
+                []
+            )
+        )
         {
             return;
         }

@@ -30,15 +30,15 @@ public sealed class UpdateConsulServerCertificateCommand : ChangeCmdlet
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
         var rotator = new CertificateRotator(
-            Show(cluster, $"Rotating the server certificate of {target}"),
+            WithProgress(cluster, $"Rotating the server certificate of {target}"),
             workload,
             ca
         );
         bool isResumed = await rotator.PlanAsync(StopToken);
         string headline = isResumed ? $"{target} (resuming an interrupted rotation)" : target;
         string action = rotator.OnlyReloads ? "Load the renewed" : "Rotate the";
-        string question = $"{action} server certificate of {Describe(cluster, workload)}? No server restarts.";
-        string plan = TableText.Plan(headline, CreateSteps(workload, isResumed || rotator.OnlyReloads));
+        string question = $"{action} server certificate of {DescribePetSet(cluster, workload)}? No server restarts.";
+        string plan = TableText.FormatPlan(headline, CreateSteps(workload, isResumed || rotator.OnlyReloads));
         if (!await TryChangeAsync(cluster, workload, plan, question, () => rotator.RunAsync(StepTimeout, StopToken)))
         {
             return;

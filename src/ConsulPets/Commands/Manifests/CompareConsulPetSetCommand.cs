@@ -50,7 +50,7 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
                 throw;
             }
 
-            ErrorRecord error = ErrorRecords.Of(exception, Location, ErrorTarget);
+            ErrorRecord error = ErrorRecords.FromException(exception, Location, ErrorTarget);
             bool isNonTerminating = error.Exception is ConsulPetsException { EndsCommand: false };
             bool canDefer = MyInvocation.ExpectingInput || IsBound("ErrorAction");
             if (!isNonTerminating || !canDefer)
@@ -90,7 +90,7 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
 
         // PowerShell adds the command to the ID only if the error is not thrown.
         string id = $"{error.FullyQualifiedErrorId},{GetType().FullName}";
-        throw ErrorRecords.Thrown(
+        throw ErrorRecords.CreateScriptTerminatingError(
             new ErrorRecord(error.Exception, id, error.CategoryInfo.Category, error.TargetObject)
             {
                 ErrorDetails = error.ErrorDetails,
@@ -132,7 +132,7 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
         return
         [
             .. conversions.Select(static item => new DesiredObject(
-                ManifestParameter.Json(item.Manifest, nameof(Manifest)),
+                ManifestParameter.ToJson(item.Manifest, nameof(Manifest)),
                 item.Written
             )),
         ];

@@ -36,7 +36,7 @@ public sealed class ConvertFromPetSetManifestCommand : AsyncCmdlet
     {
         if (ParameterSetName == InputSet)
         {
-            await ConvertAsync(input.Take(InputObject));
+            await ConvertAsync(input.Add(InputObject));
             return;
         }
 
@@ -51,7 +51,7 @@ public sealed class ConvertFromPetSetManifestCommand : AsyncCmdlet
         }
     }
 
-    protected override Task EndAsync() => ConvertAsync(input.End());
+    protected override Task EndAsync() => ConvertAsync(input.Flush());
 
     private async Task ConvertAsync(IEnumerable<(string? Text, string? Path)> manifests)
     {

@@ -22,7 +22,7 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
     [Parameter]
     public SwitchParameter Wan { get; set; }
 
-    private protected override ConsulReadOptions Questions() => new(Wan);
+    private protected override ConsulReadOptions GetQuestions() => new(Wan);
 
     private protected override async Task ProcessAsync(
         ConsulClient agent,
@@ -39,7 +39,9 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
             );
         }
 
-        foreach (ConsulMember member in members.Where(member => names.Match(member.Name) && HasSelectedStatus(member)))
+        foreach (
+            ConsulMember member in members.Where(member => names.IsMatch(member.Name) && HasSelectedStatus(member))
+        )
         {
             await WriteAsync(member);
         }
@@ -56,7 +58,7 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
             return;
         }
 
-        foreach (string missingName in new NamePatterns(Name).Missing(memberNames))
+        foreach (string missingName in new NamePatterns(Name).FindMissing(memberNames))
         {
             string? setName = setNames.Contains(missingName) ? missingName : null;
             Advice action = Advice.Run("To list the members", $"Get-ConsulMember{setName:-PetSet}");

@@ -43,7 +43,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         {
             await ReadEachPetSetAsync(cluster, PetSet, set => WriteServersAsync(cluster, set));
         }
-        namespaceName = NamespaceOf(cluster, PetSet);
+        namespaceName = ResolveNamespace(cluster, PetSet);
     }
 
     protected override async Task EndAsync()
@@ -54,7 +54,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
             return;
         }
 
-        foreach (string name in new NamePatterns(Name).Missing(serverNames))
+        foreach (string name in new NamePatterns(Name).FindMissing(serverNames))
         {
             // If no server has the name, the user might mean a pet set.
             var matchingSets = sets.FindAll(item => HasName(item.Set, name));
@@ -64,7 +64,9 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
             }
             else
             {
-                await WriteErrorAsync(MissingPet.Error(name, AllNamespaces ? null : namespaceName, [], serverNames));
+                await WriteErrorAsync(
+                    ServerNotFoundError.Create(name, AllNamespaces ? null : namespaceName, [], serverNames)
+                );
             }
         }
     }
@@ -81,7 +83,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         var names = new NamePatterns(PetSet is null ? null : [PetSet.Name]);
         IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(null, null, StopToken);
         string[] setNames = [.. workloads.Select(static set => set.Name)];
-        if (names.Missing(setNames).FirstOrDefault() is { } missingName)
+        if (names.FindMissing(setNames).FirstOrDefault() is { } missingName)
         {
             throw await cluster.Observer.ExplainMissingSetAsync(null, missingName, StopToken);
         }
@@ -91,7 +93,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
             await NotifyEmptyAsync(cluster, null);
         }
 
-        foreach (ObservedWorkload set in workloads.Where(set => names.Match(set.Name)))
+        foreach (ObservedWorkload set in workloads.Where(set => names.IsMatch(set.Name)))
         {
             await ReportErrorsAsync(() => WriteServersAsync(cluster, set));
         }
@@ -100,7 +102,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     private async Task WriteServersAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         var names = new NamePatterns(Name);
-        bool isDiscovered = IsOnlyFound(cluster.Api.Connection, set.Namespace);
+        bool isDiscovered = IsDiscoveredNamespace(cluster.Api.Connection, set.Namespace);
         PetSetObservation observation = await cluster.Observer.ObserveAsync(set, default, StopToken);
         if (observation.Consul is null && observation.Pods.Any(static pod => pod.Ready))
         {
@@ -110,8 +112,8 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         }
 
         ConsulPet[] setServers = [.. observation.ToPets().Select(server => server with { IsOnlyFound = isDiscovered })];
-        sets.Add((set, [.. setServers.Where(server => !names.Match(server.Name))]));
+        sets.Add((set, [.. setServers.Where(server => !names.IsMatch(server.Name))]));
         serverNames.AddRange(setServers.Select(static server => server.Name));
-        await WriteAllAsync(setServers.Where(server => names.Match(server.Name)));
+        await WriteAllAsync(setServers.Where(server => names.IsMatch(server.Name)));
     }
 }

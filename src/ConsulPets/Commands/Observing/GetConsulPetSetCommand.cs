@@ -28,17 +28,17 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         var names = new NamePatterns(Name);
         string? exactName = Name is [{ } name] && !WildcardPattern.ContainsWildcardCharacters(name) ? name : null;
-        string? namespaceName = AllNamespaces ? null : NamespaceOf(cluster, null);
+        string? namespaceName = AllNamespaces ? null : ResolveNamespace(cluster, null);
         using ReadAhead? readAhead =
             AllNamespaces || exactName is null
                 ? null
-                : new ReadAhead(MemoryOf(cluster, new PetSetReference(exactName)).Reads, StopToken);
+                : new ReadAhead(GetCommandCache(cluster, new PetSetReference(exactName)).Reads, StopToken);
         IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
             namespaceName,
             exactName,
             StopToken
         );
-        ObservedWorkload[] sets = [.. workloads.Where(set => names.Match(set.Name))];
+        ObservedWorkload[] sets = [.. workloads.Where(set => names.IsMatch(set.Name))];
         foreach (ObservedWorkload[] batch in sets.Chunk(ParallelSets))
         {
             Task<PetSetObservation>[] observations =
@@ -54,7 +54,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         }
 
         string[] setNames = [.. sets.Select(static set => set.Name)];
-        foreach (string missingName in names.Missing(setNames))
+        foreach (string missingName in names.FindMissing(setNames))
         {
             ConsulPetsException error = await cluster.Observer.ExplainMissingSetAsync(
                 namespaceName,
@@ -76,7 +76,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         await WriteAsync(
             observation.ToPetSet() with
             {
-                IsOnlyFound = IsOnlyFound(cluster.Api.Connection, observation.Workload.Namespace),
+                IsOnlyFound = IsDiscoveredNamespace(cluster.Api.Connection, observation.Workload.Namespace),
             }
         );
         if (observation.ConsulRefusal is { } refusal)

@@ -39,7 +39,7 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
             HasToken = Token is not null || HasSessionToken(target),
         };
         string features = ProtectionStages.Describe(request.Features);
-        ClusterConnection clusterWithProgress = Show(cluster, $"Protecting {target}");
+        ClusterConnection clusterWithProgress = WithProgress(cluster, $"Protecting {target}");
         var protector = new PetSetProtector(
             clusterWithProgress,
             new RolloutPreparer(clusterWithProgress, Force),
@@ -59,8 +59,11 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
                 ProtectionAdvice.IrreversibleWarning,
             ];
             string verb = Enforce ? "Require" : "Turn on";
-            string question = $"{verb} {features} for {Describe(cluster, workload)}?";
-            string plan = TableText.Plan(target, [.. findings.Steps.Select(static step => step.PlanStep), .. steps]);
+            string question = $"{verb} {features} for {DescribePetSet(cluster, workload)}?";
+            string plan = TableText.FormatPlan(
+                target,
+                [.. findings.Steps.Select(static step => step.PlanStep), .. steps]
+            );
             string[] warnings = [.. ProtectionAdvice.GetWarnings(request, observation.Stages), .. gitOpsWarnings];
             if (!await ConfirmAsync(plan, question, notes, warnings))
             {
@@ -117,5 +120,5 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
     }
 
     private bool HasSessionToken(string target) =>
-        CurrentSession() is { HasToken: true } session && $"{session.Namespace}/{session.PetSet}" == target;
+        FindCurrentSession() is { HasToken: true } session && $"{session.Namespace}/{session.PetSet}" == target;
 }

@@ -40,13 +40,13 @@ public sealed class ResizeConsulPetSetCommand : OperationCmdlet
             Replicas = Replicas,
             Volumes = VolumePolicy,
         };
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms)
+        PreparedRollout rollout = await CreatePreparer(cluster, workload, Terms)
             .PrepareAsync(workload, request, null, StopToken);
 
         // The command deletes no other volumes, even if the pet set changes after the question.
         IReadOnlyList<string> claims = ResizeGoal.GetClaimsToDelete(rollout.Operation, rollout.Observation);
         string currentSize = Phrases.Count(rollout.Workload.Replicas, "server");
-        string question = $"Resize {Describe(cluster, workload)} from {currentSize} to {Replicas}?";
+        string question = $"Resize {DescribePetSet(cluster, workload)} from {currentSize} to {Replicas}?";
         if (claims.Count > 0)
         {
             question += $" This deletes the data in {string.Join(", ", claims)}. It cannot be undone.";

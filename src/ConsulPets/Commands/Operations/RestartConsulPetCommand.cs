@@ -20,7 +20,7 @@ public sealed class RestartConsulPetCommand : PetOperationCmdlet
 
     private protected override (string Active, string Verb) Terms => ("Restarting", "Restart");
 
-    private protected override OperationRequest Request(IReadOnlyList<string> servers) =>
+    private protected override OperationRequest CreateRequest(IReadOnlyList<string> servers) =>
         new()
         {
             Kind = OperationKind.Restart,
@@ -28,6 +28,6 @@ public sealed class RestartConsulPetCommand : PetOperationCmdlet
             NoWait = !Wait,
         };
 
-    private protected override string Result(string servers, bool hasWaited) =>
+    private protected override string DescribeResult(string servers, bool hasWaited) =>
         hasWaited ? $"Restarted {servers}." : $"Restarting {servers}. To wait until the servers vote, use -Wait.";
 }

@@ -35,14 +35,14 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
             UnhealthyFirst = UnhealthyFirst,
             InPlace = InPlace,
         };
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms)
+        PreparedRollout rollout = await CreatePreparer(cluster, workload, Terms)
             .PrepareAsync(workload, request, null, StopToken);
         string[] servers =
         [
             .. rollout.Plan(rollout.Observation).Steps.Select(static step => step.Server).OfType<string>(),
         ];
         string question =
-            $"Restart {string.Join(", ", servers)} of {Describe(cluster, workload)}, "
+            $"Restart {string.Join(", ", servers)} of {DescribePetSet(cluster, workload)}, "
             + $"one at a time?{DescribeLeader(rollout.Observation, servers)}";
         await RunAsync(cluster, rollout, Terms, question);
     }

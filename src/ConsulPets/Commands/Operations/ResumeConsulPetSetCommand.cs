@@ -20,13 +20,13 @@ public sealed class ResumeConsulPetSetCommand : OperationCmdlet
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         var request = new OperationRequest { Kind = OperationKind.Resume, Replicas = Replicas };
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms)
+        PreparedRollout rollout = await CreatePreparer(cluster, workload, Terms)
             .PrepareAsync(workload, request, null, StopToken);
         await RunAsync(
             cluster,
             rollout,
             Terms,
-            $"Start the servers of {Describe(cluster, workload)} again, with {workload.Image}?"
+            $"Start the servers of {DescribePetSet(cluster, workload)} again, with {workload.Image}?"
         );
     }
 }

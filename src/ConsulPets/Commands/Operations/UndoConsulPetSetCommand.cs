@@ -92,7 +92,13 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
             UnhealthyFirst = true,
             InPlace = !ReplacePods,
         };
-        RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
+        RolloutPreparer preparer = await CreateUpgradePreparerAsync(
+            cluster,
+            workload,
+            Terms,
+            SnapshotPath,
+            SkipSnapshot
+        );
         PreparedRollout rollout = await preparer.PrepareUndoAsync(workload, request, revision, StopToken);
         string revisionText = rollout.Template!.Revision is { } number
             ? FormattableString.Invariant($" to revision {number}")
@@ -102,7 +108,7 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
             cluster,
             rollout,
             Terms,
-            $"Roll back {Describe(cluster, workload)}{revisionText}, one server at a time?{upgradeNote}",
+            $"Roll back {DescribePetSet(cluster, workload)}{revisionText}, one server at a time?{upgradeNote}",
             showsBackups: true
         );
     }

@@ -34,7 +34,7 @@ public sealed partial class UpdateConsulPetSetCommand
         CheckInput(PetSet);
         PetSetReference reference = RequirePetSet(PetSet);
         ClusterConnection cluster = await OpenAsync();
-        string namespaceName = NamespaceOf(cluster, reference);
+        string namespaceName = ResolveNamespace(cluster, reference);
         if (!await CreateMissingStatefulSetAsync(cluster, namespaceName, reference.Name))
         {
             return;
@@ -43,7 +43,7 @@ public sealed partial class UpdateConsulPetSetCommand
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, StopToken);
         string target = $"{namespaceName}/{workload.Name}";
         string activity = $"Changing the volumes of {target}";
-        var updater = new StorageUpdater(Show(cluster, activity), workload, StorageSize, StorageClass);
+        var updater = new StorageUpdater(WithProgress(cluster, activity), workload, StorageSize, StorageClass);
         (StorageSettings desiredStorage, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(
             StopToken
         );
@@ -52,7 +52,7 @@ public sealed partial class UpdateConsulPetSetCommand
             StopAfter,
             StoragePlanner.GetServersToReplace(desiredStorage, storage.Volumes)
         );
-        RolloutPreparer preparer = Preparer(cluster, workload, Terms);
+        RolloutPreparer preparer = CreatePreparer(cluster, workload, Terms);
         PreparedRollout rollout = await preparer.PrepareAsync(workload, resetRequest, null, StopToken);
         var plan = VolumeReplacement.Plan(rollout.Operation, StopAfter, desiredStorage, storage, rollout.Observation);
         plan.Refusal?.Throw(target);
@@ -76,7 +76,7 @@ public sealed partial class UpdateConsulPetSetCommand
             );
         }
 
-        string question = $"Change the volumes of {Describe(cluster, workload)}?";
+        string question = $"Change the volumes of {DescribePetSet(cluster, workload)}?";
         if (plan.Servers.Count > 0)
         {
             string servers = string.Join(", ", plan.Servers);
@@ -88,7 +88,7 @@ public sealed partial class UpdateConsulPetSetCommand
         {
             resetPlan = resetPlan with { Steps = [.. rollout.FirstSteps, .. resetPlan.Steps] };
         }
-        string steps = TableText.Plan(
+        string steps = TableText.FormatPlan(
             target,
             StorageOutline.GetSteps(workload.Name, desiredStorage, storage, resetPlan, plan.LaterServers)
         );

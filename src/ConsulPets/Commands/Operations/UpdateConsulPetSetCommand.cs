@@ -104,7 +104,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
 
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         bool changesGuard = IsBound(nameof(StartGuard)) && !NeedsGuardPatch(workload);
-        TemplateChange change = PodSettingParameters.ForUpdate(this) with
+        TemplateChange change = PodSettingParameters.ReadForUpdate(this) with
         {
             ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig),
             ReadyWhenVoting = ReadyWhenVoting && workload.Tool is null,
@@ -123,9 +123,9 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             return;
         }
 
-        foreach (string note in PodSettingParameters.Notes(change))
+        foreach (string note in PodSettingParameters.GetNotes(change))
         {
-            Remark(note);
+            AddRemark(note);
         }
 
         if (change.ServerConfigJson is not null)
@@ -146,7 +146,13 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             UnhealthyFirst = UnhealthyFirst,
             InPlace = !ReplacePods,
         };
-        RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
+        RolloutPreparer preparer = await CreateUpgradePreparerAsync(
+            cluster,
+            workload,
+            Terms,
+            SnapshotPath,
+            SkipSnapshot
+        );
         PreparedRollout rollout = await preparer.PrepareUpdateAsync(workload, request, change, StopToken);
         string verb = "Update";
         if (OperationContinuation.Continues(rollout.Operation, rollout.Observation))
@@ -160,7 +166,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             cluster,
             rollout,
             Terms,
-            $"{verb} {Describe(cluster, workload)}, one server at a time?",
+            $"{verb} {DescribePetSet(cluster, workload)}, one server at a time?",
             showsBackups: Image is not null || rollout.Change.Version is not null
         );
         if (StartGuard)
@@ -178,7 +184,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
 
         if (ServerConfiguration.FindSecrets(json) is [var secret, ..])
         {
-            Remark(
+            AddRemark(
                 $"-ServerConfig contains {secret}. Everyone who can read the ConfigMaps of the namespace can read it."
             );
         }

@@ -29,7 +29,7 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
         string fullPath = await ResolvePathAsync(Path);
-        var repairer = new QuorumRepairer(Show(cluster, $"Repairing {target}"), workload, fullPath)
+        var repairer = new QuorumRepairer(WithProgress(cluster, $"Repairing {target}"), workload, fullPath)
         {
             LostServers = LostServer,
             OnSaved = path =>
@@ -46,11 +46,11 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             string headline = observation.RecoveryServer is null
                 ? target
                 : $"{target} (resuming an interrupted repair)";
-            string description = TableText.Plan(
+            string description = TableText.FormatPlan(
                 string.Join("\n  ", outline.DataSummaries.Prepend(headline)),
                 outline.Steps
             );
-            string question = $"Repair {Describe(cluster, workload)}? {outline.LossSummary}";
+            string question = $"Repair {DescribePetSet(cluster, workload)}? {outline.LossSummary}";
             string[] notes = await DescribePendingChangeAsync(cluster, observation.Set);
             if (!await ConfirmAsync(description, question, notes, []))
             {

@@ -19,8 +19,8 @@ public sealed class ResetConsulPetCommand : PetOperationCmdlet
 {
     private protected override (string Active, string Verb) Terms => ("Resetting", "Reset");
 
-    private protected override OperationRequest Request(IReadOnlyList<string> servers) =>
+    private protected override OperationRequest CreateRequest(IReadOnlyList<string> servers) =>
         new() { Kind = OperationKind.Reset, NamedServers = servers };
 
-    private protected override string Result(string servers, bool hasWaited) => $"Reset {servers}.";
+    private protected override string DescribeResult(string servers, bool hasWaited) => $"Reset {servers}.";
 }

@@ -61,7 +61,7 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
         string[] leftoverKinds = [.. LeftoverRules.Kinds.Where(IsSelected)];
         if (leftoverKinds.Length > 0)
         {
-            var finder = new LeftoverFinder(Show(cluster, activity), leftoverKinds, SingleCluster);
+            var finder = new LeftoverFinder(WithProgress(cluster, activity), leftoverKinds, SingleCluster);
             IReadOnlyList<StalePet> leftovers = await finder.FindAsync(set, interval, StopToken);
             staleItems.AddRange(leftovers);
             await WriteAllAsync(leftovers);
@@ -86,8 +86,8 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
     }
 
     // A row from Get-ConsulPetSet has the kind of its workload.
-    private protected override bool WarnsAbout(string column) =>
-        !column.Equals(nameof(Kind), StringComparison.OrdinalIgnoreCase) && base.WarnsAbout(column);
+    private protected override bool IsIgnoredColumn(string column) =>
+        !column.Equals(nameof(Kind), StringComparison.OrdinalIgnoreCase) && base.IsIgnoredColumn(column);
 
     private bool IsSelected(string kind) => Kind.Intersect([kind, All], StringComparer.OrdinalIgnoreCase).Any();
 }

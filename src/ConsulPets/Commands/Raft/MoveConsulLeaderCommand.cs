@@ -22,7 +22,7 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload set) = await OpenSetOfLeaderAsync();
-        var mover = new LeaderMover(Show(cluster, $"Transferring leadership of {set.FullName}"));
+        var mover = new LeaderMover(WithProgress(cluster, $"Transferring leadership of {set.FullName}"));
         (PetSetObservation observation, LeaderTransfer transfer) = await mover.PlanAsync(set, To, StopToken);
         transfer.Plan.Refusal?.Throw(To ?? set.Name);
         await new MergeReader(cluster).EnsureNotMergedAsync(observation, StopToken);
@@ -37,8 +37,8 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
         }
         else
         {
-            string question = $"Transfer leadership of {Describe(cluster, set)} to {transfer.To!.Name}?";
-            string plan = TableText.Plan(transfer.Plan.Target, transfer.Plan.Steps);
+            string question = $"Transfer leadership of {DescribePetSet(cluster, set)} to {transfer.To!.Name}?";
+            string plan = TableText.FormatPlan(transfer.Plan.Target, transfer.Plan.Steps);
             bool isTransferred = await TryChangeAsync(cluster, set, plan, question, async () =>
                 observation = await mover.MoveAsync(set, To, StepTimeout, StopToken)
             );
@@ -83,7 +83,7 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
             string name = PetSet.Name;
             ClusterConnection cluster = await OpenAsync();
             IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(
-                NamespaceOf(cluster, PetSet),
+                ResolveNamespace(cluster, PetSet),
                 null,
                 StopToken
             );

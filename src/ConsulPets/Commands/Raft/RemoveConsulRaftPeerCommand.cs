@@ -97,8 +97,8 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
                 Advice.Run("To list the peers", $"Get-ConsulRaftPeer -PetSet {set.Name}"),
                 id
             );
-        string question = $"Remove Raft peer {id} ({peer.Name}) of {Describe(cluster, set)}?";
-        if (!await ConfirmAsync(TableText.Plan(plan.Target, plan.Steps), question))
+        string question = $"Remove Raft peer {id} ({peer.Name}) of {DescribePetSet(cluster, set)}?";
+        if (!await ConfirmAsync(TableText.FormatPlan(plan.Target, plan.Steps), question))
         {
             return;
         }

@@ -81,7 +81,7 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
         UseLocationOf(items[0]);
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(
-            items[0].Namespace ?? NamespaceOf(cluster, null),
+            items[0].Namespace ?? ResolveNamespace(cluster, null),
             items[0].PetSet,
             StopToken
         );
@@ -97,7 +97,7 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
             if (
                 await ConfirmAsync(
                     $"{workload.FullName}: remove the {action}: {item.Reason}",
-                    $"Remove stale {action} of {Describe(cluster, workload)}? Reason: {item.Reason}."
+                    $"Remove stale {action} of {DescribePetSet(cluster, workload)}? Reason: {item.Reason}."
                 )
             )
             {
@@ -188,7 +188,7 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
 
         ClusterConnection cluster = await OpenAsync();
         var remover = new StaleRemover(cluster);
-        string namespaceName = item.Namespace ?? NamespaceOf(cluster, null);
+        string namespaceName = item.Namespace ?? ResolveNamespace(cluster, null);
         (PetSetObservation observation, ConsulPetPlan plan) = await remover.PlanAsync(item, namespaceName, StopToken);
         plan.Refusal?.Throw(item);
         if (plan.Steps.Count == 0)
@@ -198,8 +198,9 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
         }
 
         string question =
-            $"Remove stale {item.Kind} {item.Name} of pet set '{item.PetSet}' {LocationOf(cluster, namespaceName)}?";
-        if (!await ConfirmAsync(TableText.Plan(plan.Target, plan.Steps), question))
+            $"Remove stale {item.Kind} {item.Name} of pet set '{item.PetSet}' "
+            + $"{DescribeLocation(cluster, namespaceName)}?";
+        if (!await ConfirmAsync(TableText.FormatPlan(plan.Target, plan.Steps), question))
         {
             return;
         }

@@ -73,7 +73,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
         }
         else
         {
-            string description = TableText.Plan(plan.Target, plan.Steps);
+            string description = TableText.FormatPlan(plan.Target, plan.Steps);
             if (!await ConfirmAsync(description, $"Change the autopilot settings of {plan.Target}?"))
             {
                 return;

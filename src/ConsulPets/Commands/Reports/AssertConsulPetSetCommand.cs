@@ -71,7 +71,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
 
     private async Task ReportAsync()
     {
-        Report report = await CompleteAsync(WarningAsError);
+        Report report = await CreateReportAsync(WarningAsError);
         report = report.Accept(GetExemptChecks());
         IEnumerable<string?> lines = JobLog.RenderLines(report, CIJob.Current);
         string? summaryLine = await CIJob.AddSummaryAsync(report, StopToken);
@@ -94,7 +94,8 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         await ReportFile.WriteAsync(fullPath, report, StopToken);
     }
 
-    private protected override void Terminate(ErrorRecord error) => throw ErrorRecords.Thrown(error);
+    private protected override void Terminate(ErrorRecord error) =>
+        throw ErrorRecords.CreateScriptTerminatingError(error);
 
     private async Task StopScriptOnErrorAsync(Task work)
     {
@@ -105,7 +106,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         catch (Exception exception)
             when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
         {
-            Terminate(ErrorRecords.Of(exception, Location, ErrorTarget));
+            Terminate(ErrorRecords.FromException(exception, Location, ErrorTarget));
         }
     }
 }

@@ -31,7 +31,7 @@ public sealed class ExportConsulReportCommand : ReportCmdlet
 
     protected override async Task EndAsync()
     {
-        Report report = await CompleteAsync(warningAsError: false);
+        Report report = await CreateReportAsync(warningAsError: false);
         if (report.Sets.All(static set => set.State is null))
         {
             return;

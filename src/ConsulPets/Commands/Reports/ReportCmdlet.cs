@@ -36,13 +36,13 @@ public abstract class ReportCmdlet : PetSetCmdlet
             {
                 string pattern = reference is null ? string.Empty : $" that matches '{reference.Name}'";
                 throw CreateNotFoundError(
-                    $"There is no pet set{pattern} {LocationOf(cluster, NamespaceOf(cluster, reference))}."
+                    $"There is no pet set{pattern} {DescribeLocation(cluster, ResolveNamespace(cluster, reference))}."
                 );
             }
         });
     }
 
-    private protected async Task<Report> CompleteAsync(bool warningAsError)
+    private protected async Task<Report> CreateReportAsync(bool warningAsError)
     {
         if (sets.Count == 0)
         {

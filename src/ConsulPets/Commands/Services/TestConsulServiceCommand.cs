@@ -55,7 +55,7 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         ServiceSource? source = ParseSource();
         ClusterConnection cluster = await OpenAsync();
         using var readAhead = new ReadAhead(
-            CommandMemory.GetOrCreate((MemoryOf(cluster, PetSet), Name, Pod, From)).Reads,
+            CommandMemory.GetOrCreate((GetCommandCache(cluster, PetSet), Name, Pod, From)).Reads,
             StopToken
         );
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);

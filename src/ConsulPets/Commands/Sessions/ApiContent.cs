@@ -32,7 +32,7 @@ internal static class ApiContent
                 when items.All(static item => item is byte or PSObject { BaseObject: byte }) =>
                 LanguagePrimitives.ConvertTo<byte[]>(items),
             SecureString secret => Encoding.UTF8.GetBytes(new NetworkCredential(string.Empty, secret).Password),
-            _ => Encoding.UTF8.GetBytes(JsonValues.Text(body, "Body")),
+            _ => Encoding.UTF8.GetBytes(JsonValues.ToJson(body, "Body")),
         };
 
     /// <summary>
@@ -69,7 +69,7 @@ internal static class ApiContent
     /// Returns a result with its exact values. If it has text that a terminal or a CI runner would interpret, it gets a
     /// view that neutralizes this text.
     /// </summary>
-    public static object ForOutput(object item)
+    public static object WithSafeView(object item)
     {
         if (!HasUnsafeText(item))
         {

@@ -25,12 +25,12 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
         ConsulTls tls = await ReadTlsSettingsAsync();
-        bool isDiscovered = IsOnlyFound(cluster.Api.Connection, set.Namespace);
+        bool isDiscovered = IsDiscoveredNamespace(cluster.Api.Connection, set.Namespace);
         var request = new SessionRequest(
             cluster.Api.Connection,
             set,
             Via,
-            isDiscovered ? SpecifiedToken() : TokenText(),
+            isDiscovered ? FindSpecifiedToken() : FindToken(),
             RunspaceId,
             tls,
             isDiscovered

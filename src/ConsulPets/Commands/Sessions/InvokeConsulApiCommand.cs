@@ -79,7 +79,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
 
     private protected override async Task ProcessSetsAsync(ClusterConnection cluster)
     {
-        CommandMemory cache = MemoryOf(cluster, PetSet);
+        CommandMemory cache = GetCommandCache(cluster, PetSet);
         bool isSimpleRequest = IsSimpleRequest();
         bool canSendEarly = await CanSendEarlyAsync();
         using ApiShortcut? currentShortcut =
@@ -179,7 +179,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             return true;
         }
 
-        if (request.ChangesSet || OrSession(PetSet) is null)
+        if (request.ChangesSet || DefaultToSession(PetSet) is null)
         {
             return false;
         }
@@ -209,7 +209,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     {
         TimeSpan timeout = IsBound(nameof(TimeoutSeconds)) ? TimeSpan.FromSeconds(TimeoutSeconds) : request.Timeout;
         return new ApiCall(request, content, timeout, HideSecrets, AcceptsRefusal: FullResponse && file is null, line =>
-            WriteAsync(ApiContent.ForOutput(line))
+            WriteAsync(ApiContent.WithSafeView(line))
         );
     }
 
@@ -285,7 +285,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             }
 
             object[] items = content as object[] ?? [content];
-            await WriteAllAsync(items.Select(ApiContent.ForOutput));
+            await WriteAllAsync(items.Select(ApiContent.WithSafeView));
         }
     }
 

@@ -40,7 +40,7 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
         }
 
         ClusterConnection cluster = await OpenAsync();
-        var storedBackup = new StoredBackup(Show(cluster, $"Reading {Backup.Name}"), Backup);
+        var storedBackup = new StoredBackup(WithProgress(cluster, $"Reading {Backup.Name}"), Backup);
         await storedBackup.UseTemporaryCopyAsync(ListAsync, StopToken);
     }
 

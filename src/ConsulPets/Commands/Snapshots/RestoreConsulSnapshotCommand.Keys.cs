@@ -93,7 +93,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         PetSetReference petSet = RequirePetSet(reference);
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
-        return (Show(cluster, $"Restoring into {workload.FullName}"), workload);
+        return (WithProgress(cluster, $"Restoring into {workload.FullName}"), workload);
     }
 
     private async Task RestoreKeysAsync(PetSetReference petSet, string path)
@@ -119,7 +119,7 @@ public sealed partial class RestoreConsulSnapshotCommand
 
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
-        cluster = Show(cluster, $"Restoring into {workload.FullName}");
+        cluster = WithProgress(cluster, $"Restoring into {workload.FullName}");
         if (Backup is null)
         {
             await RestoreKeysFromFileAsync(cluster, workload, path);
@@ -237,7 +237,7 @@ public sealed partial class RestoreConsulSnapshotCommand
 
         async Task<bool> AskAsync(string verb, string items)
         {
-            string step = $"{verb} {items} of {Describe(cluster, workload)}";
+            string step = $"{verb} {items} of {DescribePetSet(cluster, workload)}";
             return items.Length > 0 && await ConfirmAsync(step, $"{step}?");
         }
     }

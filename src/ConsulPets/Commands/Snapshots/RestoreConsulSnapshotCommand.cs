@@ -116,7 +116,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
             return;
         }
 
-        var storedBackup = new StoredBackup(Show(cluster, $"Restoring {target}"), Backup);
+        var storedBackup = new StoredBackup(WithProgress(cluster, $"Restoring {target}"), Backup);
         await storedBackup.UseTemporaryCopyAsync(
             async localPath =>
             {
@@ -154,19 +154,19 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         ObservedWorkload workload = set.Workload;
         string headline = $"{workload.FullName} (finishing the interrupted restore of {interruptedRestore?.File})";
         string question =
-            $"Finish the interrupted restore of '{interruptedRestore?.File}' into {Describe(cluster, workload)}?";
+            $"Finish the interrupted restore of '{interruptedRestore?.File}' into {DescribePetSet(cluster, workload)}?";
         if (!isResuming)
         {
             RequireNewFile(request.PreviousPath);
             headline = workload.FullName;
             question = string.Create(
                 CultureInfo.InvariantCulture,
-                $"Replace all data of {Describe(cluster, workload)} with '{request.File}' from "
+                $"Replace all data of {DescribePetSet(cluster, workload)} with '{request.File}' from "
                     + $"{request.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}?"
             );
         }
 
-        string plan = TableText.Plan(
+        string plan = TableText.FormatPlan(
             headline,
             RestoreOutline.GetSteps(set, request.File, request.PreviousPath, SkipTest, interruptedRestore, isResuming)
         );
@@ -250,7 +250,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         }
 
         var missingRecords = new List<string>();
-        var restorer = new SnapshotRestorer(Show(cluster, $"Restoring {target}"), workload, request)
+        var restorer = new SnapshotRestorer(WithProgress(cluster, $"Restoring {target}"), workload, request)
         {
             OnMissing = missingRecords.Add,
         };

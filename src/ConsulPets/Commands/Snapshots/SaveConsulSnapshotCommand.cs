@@ -52,7 +52,7 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
         // PowerShell converts a row with only a location to an empty backup.
         if (Backup is { Name: not null } backup)
         {
-            var storedBackup = new StoredBackup(Show(cluster, $"Saving {backup.Name}"), backup);
+            var storedBackup = new StoredBackup(WithProgress(cluster, $"Saving {backup.Name}"), backup);
             path = Directory.Exists(path) ? System.IO.Path.Combine(path, backup.Name) : path;
             await SaveAsync($"the backup {backup.Name}", path, async () =>
             {
@@ -65,7 +65,7 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
 
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, PetSet);
         string target = workload.FullName;
-        var saver = new SnapshotSaver(Show(cluster, $"Saving a snapshot of {target}"), workload, Stale);
+        var saver = new SnapshotSaver(WithProgress(cluster, $"Saving a snapshot of {target}"), workload, Stale);
         path = SnapshotFile.ResolvePath(path, workload.Name);
         await SaveAsync($"a snapshot of {target}", path, () => saver.SaveAsync(path, Force, StopToken));
     }

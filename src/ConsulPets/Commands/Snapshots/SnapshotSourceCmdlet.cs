@@ -23,7 +23,7 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
         {
             SnapshotContent? content = null;
             ClusterConnection cluster = await OpenAsync();
-            var storedBackup = new StoredBackup(Show(cluster, $"Reading {backup.Name}"), backup);
+            var storedBackup = new StoredBackup(WithProgress(cluster, $"Reading {backup.Name}"), backup);
             await storedBackup.UseTemporaryCopyAsync(
                 async localPath => content = await ReadFileAsync(localPath, backup.Name, forComparing, items),
                 StopToken
@@ -72,7 +72,7 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
         using TemporaryPath folder = TemporaryPath.CreateFolder();
-        var saver = new SnapshotSaver(Show(cluster, $"Reading {workload.FullName}"), workload, stale: false);
+        var saver = new SnapshotSaver(WithProgress(cluster, $"Reading {workload.FullName}"), workload, stale: false);
         ConsulSnapshot snapshot = await saver.SaveAsync(
             Path.Combine(folder.FullName, "present.snap"),
             overwrites: false,

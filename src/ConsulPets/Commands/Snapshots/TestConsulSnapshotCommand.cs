@@ -52,7 +52,7 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
             return;
         }
 
-        var storedBackup = new StoredBackup(Show(cluster, $"Testing {Backup.Name}"), Backup);
+        var storedBackup = new StoredBackup(WithProgress(cluster, $"Testing {Backup.Name}"), Backup);
         await storedBackup.UseTemporaryCopyAsync(localPath => TestAsync(cluster, localPath, Backup.Name), StopToken);
     }
 
@@ -64,7 +64,7 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
         SnapshotContent? liveData = null;
         if (test.Problem is null)
         {
-            ClusterConnection clusterWithProgress = Show(cluster, $"Testing {name}");
+            ClusterConnection clusterWithProgress = WithProgress(cluster, $"Testing {name}");
             await new StepRunner(clusterWithProgress, workload, "The test of a snapshot of").RunAsync(
                 async cancellationToken =>
                 {

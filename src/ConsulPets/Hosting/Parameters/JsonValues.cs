@@ -13,16 +13,16 @@ internal static class JsonValues
     };
 
     /// <summary>Returns a value as JSON. A string or a number literal stays as it is.</summary>
-    public static string Text(object value, string parameter) =>
+    public static string ToJson(object value, string parameter) =>
         Unwrap(value) as string
-        ?? NumberLiteral.Of(value)?.Text
-        ?? JsonSerializer.Serialize(Element(value, parameter), SerializerOptions);
+        ?? NumberLiteral.Find(value)?.Text
+        ?? JsonSerializer.Serialize(ToElement(value, parameter), SerializerOptions);
 
-    public static JsonElement Element(object value, string parameter) =>
+    public static JsonElement ToElement(object value, string parameter) =>
         JsonWriting.CreateElement(writer => Write(writer, value, parameter, 0));
 
     /// <summary>Returns labels, sorted by name.</summary>
-    public static IReadOnlyDictionary<string, string> Map(Hashtable table)
+    public static IReadOnlyDictionary<string, string> ToLabels(Hashtable table)
     {
         var map = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (DictionaryEntry entry in table)
@@ -34,7 +34,7 @@ internal static class JsonValues
     }
 
     /// <summary>Returns changes to labels, sorted by name. Null removes a label.</summary>
-    public static IReadOnlyDictionary<string, string?> Changes(Hashtable table)
+    public static IReadOnlyDictionary<string, string?> ToLabelChanges(Hashtable table)
     {
         var changes = new SortedDictionary<string, string?>(StringComparer.Ordinal);
         foreach (DictionaryEntry entry in table)
@@ -66,9 +66,9 @@ internal static class JsonValues
         }
 
         // Kubernetes has no durations in these objects: tolerationSeconds = 30s means 30.
-        if (NumberLiteral.Of(value) is { } literal)
+        if (NumberLiteral.Find(value) is { } literal)
         {
-            value = parameter is "Toleration" or "Resources" ? literal.Value : literal.ForJson();
+            value = parameter is "Toleration" or "Resources" ? literal.Value : literal.ToJsonValue();
         }
 
         switch (Unwrap(value))

@@ -12,7 +12,7 @@ internal sealed class ManifestInput
     private readonly StringBuilder lines = new();
 
     /// <summary>Takes one input object and returns the texts and file paths that are complete.</summary>
-    public IEnumerable<(string? Text, string? Path)> Take(object input)
+    public IEnumerable<(string? Text, string? Path)> Add(object input)
     {
         if (Unwrap(input) is string line && !line.Contains('\n', StringComparison.Ordinal))
         {
@@ -20,11 +20,11 @@ internal sealed class ManifestInput
             return [];
         }
 
-        return [.. End(), Read(input, "InputObject")];
+        return [.. Flush(), Read(input, "InputObject")];
     }
 
     /// <summary>Returns the collected text after the last input object.</summary>
-    public IEnumerable<(string? Text, string? Path)> End()
+    public IEnumerable<(string? Text, string? Path)> Flush()
     {
         string text = lines.ToString();
         lines.Clear();
@@ -44,14 +44,14 @@ internal sealed class ManifestInput
             string path => (null, path),
             FileSystemInfo file => (null, file.FullName),
             PathInfo pathInfo => (null, pathInfo.ProviderPath),
-            ConsulPetManifest manifest => (JsonValues.Text(manifest.Content, parameter), null),
-            _ => (JsonValues.Text(input, parameter), null),
+            ConsulPetManifest manifest => (JsonValues.ToJson(manifest.Content, parameter), null),
+            _ => (JsonValues.ToJson(input, parameter), null),
         };
 
     /// <summary>Returns the value in a PSObject. For a number literal, returns the text that the user typed.</summary>
     public static object Unwrap(object input)
     {
-        if (NumberLiteral.Of(input) is { } literal)
+        if (NumberLiteral.Find(input) is { } literal)
         {
             return literal.Text;
         }

@@ -98,8 +98,8 @@ internal static class ManifestParameter
     }
 
     /// <summary>Returns the content of a manifest as the Kubernetes API expects it.</summary>
-    public static JsonObject Json(ConsulPetManifest manifest, string parameter) =>
-        JsonObject.Create(JsonValues.Element(manifest.Content, parameter))!;
+    public static JsonObject ToJson(ConsulPetManifest manifest, string parameter) =>
+        JsonObject.Create(JsonValues.ToElement(manifest.Content, parameter))!;
 
     /// <summary>Writes a change as a verbose message, or as a warning if the user must act.</summary>
     public static async Task ReportAsync(AsyncCmdlet cmdlet, ConsulPetManifestChange change)

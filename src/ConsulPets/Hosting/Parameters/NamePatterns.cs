@@ -10,10 +10,10 @@ internal sealed class NamePatterns(string[]? names)
         .. (names ?? []).Select(static name => new WildcardPattern(name, WildcardOptions.IgnoreCase)),
     ];
 
-    public bool Match(string name) => patterns.Length == 0 || patterns.Any(pattern => pattern.IsMatch(name));
+    public bool IsMatch(string name) => patterns.Length == 0 || patterns.Any(pattern => pattern.IsMatch(name));
 
     /// <summary>Returns the names without wildcards that were not found.</summary>
-    public IEnumerable<string> Missing(IReadOnlyCollection<string> existingNames) =>
+    public IEnumerable<string> FindMissing(IReadOnlyCollection<string> existingNames) =>
         (names ?? []).Where(name =>
             !WildcardPattern.ContainsWildcardCharacters(name)
             && !existingNames.Contains(name, StringComparer.OrdinalIgnoreCase)

@@ -10,11 +10,11 @@ namespace ConsulPets.Hosting;
 /// An argument that PowerShell has read as a number, such as <c>30s</c>, <c>1.10</c>, or <c>007</c>, with the text that
 /// the user typed.
 /// </summary>
-/// <param name="IsWord">
+/// <param name="IsBareWord">
 /// Whether it stands where PowerShell also accepts text without quotes. In a hashtable, <c>1mb</c> is meant as a
 /// number.
 /// </param>
-internal sealed partial record NumberLiteral(object Value, string Text, bool IsWord = false)
+internal sealed partial record NumberLiteral(object Value, string Text, bool IsBareWord = false)
 {
     /// <summary>Whether it ends with s or d, which PowerShell reads as the type of a number.</summary>
     public bool IsDuration => Value is short or decimal && char.IsAsciiLetter(Text[^1]);
@@ -22,7 +22,7 @@ internal sealed partial record NumberLiteral(object Value, string Text, bool IsW
     /// <summary>
     /// Returns the literal of a value. PowerShell keeps the text of a single argument in its PSObject.
     /// </summary>
-    public static NumberLiteral? Of(object? value)
+    public static NumberLiteral? Find(object? value)
     {
         if (value is not PSObject { BaseObject: ValueType number })
         {
@@ -72,17 +72,17 @@ internal sealed partial record NumberLiteral(object Value, string Text, bool IsW
         };
 
     /// <summary>Returns the value for JSON: a number if that is what the user can have meant, else the text.</summary>
-    public object ForJson()
+    public object ToJsonValue()
     {
         if (Fraction().IsMatch(Text) && decimal.TryParse(Text, CultureInfo.InvariantCulture, out decimal exactValue))
         {
-            if (IsWord || !decimal.IsInteger(exactValue))
+            if (IsBareWord || !decimal.IsInteger(exactValue))
             {
                 return exactValue;
             }
         }
 
-        return IsDuration || IsWord ? Text : Value;
+        return IsDuration || IsBareWord ? Text : Value;
     }
 
     public override string ToString() => Text;

@@ -14,15 +14,15 @@ internal static class PodSettingParameters
     /// Returns the values for an existing set. An empty value removes a field, and null removes a label or an
     /// annotation.
     /// </summary>
-    public static TemplateChange ForUpdate(PSCmdlet cmdlet) =>
+    public static TemplateChange ReadForUpdate(PSCmdlet cmdlet) =>
         Read(cmdlet.MyInvocation.BoundParameters.GetValueOrDefault, isNew: false);
 
     /// <summary>Returns the values for a new set. Empty ones count only where they replace a default.</summary>
     /// <param name="argument">Returns the value of a parameter, or null.</param>
-    public static TemplateChange ForNewSet(Func<string, object?> argument) => Read(argument, isNew: true);
+    public static TemplateChange ReadForNewSet(Func<string, object?> argument) => Read(argument, isNew: true);
 
     /// <summary>Returns what the plan says about the values.</summary>
-    public static IEnumerable<string> Notes(TemplateChange change) =>
+    public static IEnumerable<string> GetNotes(TemplateChange change) =>
         Quantity.DescribeMistypedRequests(change.Values.GetValueOrDefault(PodSetting.Resources));
 
     private static TemplateChange Read(Func<string, object?> getArgument, bool isNew)
@@ -51,10 +51,10 @@ internal static class PodSettingParameters
         {
             PodValueKind.Text => JsonValue.Create((string)argument),
             PodValueKind.Entries when !isNew => JsonSerializer.SerializeToNode(
-                JsonValues.Changes((Hashtable)argument)
+                JsonValues.ToLabelChanges((Hashtable)argument)
             )!,
             PodValueKind.Entries or PodValueKind.Map => JsonSerializer.SerializeToNode(
-                JsonValues.Map((Hashtable)argument)
+                JsonValues.ToLabels((Hashtable)argument)
             )!,
             _ => ParseAndValidate(setting, argument),
         };
@@ -62,7 +62,7 @@ internal static class PodSettingParameters
     private static JsonNode ParseAndValidate(PodSetting setting, object argument)
     {
         JsonNode value = JsonNode.Parse(
-            JsonValues.Text(argument, setting.Parameter),
+            JsonValues.ToJson(argument, setting.Parameter),
             documentOptions: JsonObjects.Deep
         )!;
         if (setting == PodSetting.Resources)

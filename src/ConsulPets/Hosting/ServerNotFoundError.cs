@@ -1,12 +1,12 @@
 namespace ConsulPets.Hosting;
 
-internal static class MissingPet
+internal static class ServerNotFoundError
 {
     /// <summary>
     /// Returns the error for a server that does not exist. The name can be mistyped, or that of a pet set.
     /// </summary>
     /// <param name="namespaceName">Null for all namespaces.</param>
-    public static ConsulPetsException Error(
+    public static ConsulPetsException Create(
         string name,
         string? namespaceName,
         IEnumerable<string> sets,
