@@ -62,7 +62,7 @@ internal sealed record FileKind(string Name, string Action, string Pattern)
     /// <summary>
     /// Returns the kind of a file by its start; null if it is unknown. Binary content must be decoded as Latin-1.
     /// </summary>
-    public static FileKind? Of(string text)
+    public static FileKind? Detect(string text)
     {
         string start = text[..Math.Min(text.Length, 65536)].TrimStart('\uFEFF');
         return Array.Find(All, kind => Regex.IsMatch(start, $"(?ms){kind.Pattern}"));

@@ -65,7 +65,7 @@ internal sealed class TemporaryPath : IDisposable
                 Delete();
                 return;
             }
-            catch (Exception exception) when (UserFile.IsProblem(exception))
+            catch (Exception exception) when (UserFile.IsFileError(exception))
             {
                 // After the last attempt, nobody is left to receive an error.
             }

@@ -81,10 +81,10 @@ internal static class UserFile
         return new FileStream(path, streamOptions);
     }
 
-    public static bool IsProblem(Exception exception) =>
+    public static bool IsFileError(Exception exception) =>
         exception is IOException or UnauthorizedAccessException or NotSupportedException;
 
-    public static ConsulPetsException Unreadable(ErrorId error, string path, string action, Exception exception)
+    public static ConsulPetsException CreateReadError(ErrorId error, string path, string action, Exception exception)
     {
         string problem = exception switch
         {
@@ -115,7 +115,7 @@ internal static class UserFile
             File.Move(temporaryFile.FullName, path, overwrites);
             return result;
         }
-        catch (Exception exception) when (IsProblem(exception))
+        catch (Exception exception) when (IsFileError(exception))
         {
             string problem = exception switch
             {

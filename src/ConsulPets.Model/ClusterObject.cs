@@ -16,5 +16,5 @@ public abstract record ClusterObject
     public string? KubeConfig { get; init; }
 
     /// <summary>Whether only -AllNamespaces found the namespace. Null if the object does not record it.</summary>
-    internal bool? IsOnlyFound { get; init; }
+    internal bool? IsFromAllNamespaces { get; init; }
 }

@@ -12,7 +12,7 @@ public sealed partial record PetSetReference
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         Text = name;
-        IsOnlyFound = false;
+        IsFromAllNamespaces = false;
         int slash = IsPath ? -1 : name.IndexOf('/', StringComparison.Ordinal);
         Namespace = slash > 0 ? name[..slash] : null;
         Name = name[(slash + 1)..];
@@ -51,7 +51,7 @@ public sealed partial record PetSetReference
         Namespace = source?.Namespace;
         Context = source?.Context;
         KubeConfig = source?.KubeConfig;
-        IsOnlyFound = source?.IsOnlyFound;
+        IsFromAllNamespaces = source?.IsFromAllNamespaces;
     }
 
     /// <summary>Stands for a row without any value, with which spreadsheets end a CSV file.</summary>
@@ -78,8 +78,8 @@ public sealed partial record PetSetReference
     /// <summary>The value of -KubeConfig with which the object was read.</summary>
     internal string? KubeConfig { get; init; }
 
-    /// <inheritdoc cref="ClusterObject.IsOnlyFound"/>
-    internal bool? IsOnlyFound { get; init; }
+    /// <inheritdoc cref="ClusterObject.IsFromAllNamespaces"/>
+    internal bool? IsFromAllNamespaces { get; init; }
 
     /// <summary>
     /// The other values of a row from a table, without empty ones. Null if the reference is not from a row.

@@ -4,10 +4,10 @@ namespace ConsulPets;
 internal static class Phrases
 {
     /// <summary>Returns the first names in one line, even if an application has put a line break into a name.</summary>
-    public static string List(IReadOnlyList<string> names, int most = 3)
+    public static string List(IReadOnlyList<string> names, int maxNames = 3)
     {
-        string firstNames = string.Join(", ", names.Take(most)).ReplaceLineEndings(" ");
-        return names.Count <= most ? firstNames : $"{firstNames}, and {names.Count - most} more";
+        string firstNames = string.Join(", ", names.Take(maxNames)).ReplaceLineEndings(" ");
+        return names.Count <= maxNames ? firstNames : $"{firstNames}, and {names.Count - maxNames} more";
     }
 
     public static string Count(int number, string noun) =>
@@ -16,10 +16,10 @@ internal static class Phrases
     public static string Required(int number) =>
         FormattableString.Invariant($"{number} {(number == 1 ? "is" : "are")} required");
 
-    public static string Sentence(string text) => text.TrimEnd('.') + ".";
+    public static string EndWithPeriod(string text) => text.TrimEnd('.') + ".";
 
     /// <summary>Returns an amount of memory or storage in the units of Kubernetes.</summary>
-    public static string Memory(long bytes) =>
+    public static string FormatBytes(long bytes) =>
         bytes < 1 << 30
             ? FormattableString.Invariant($"{bytes >> 20}Mi")
             : FormattableString.Invariant($"{(double)bytes / (1 << 30):0.#}Gi");

@@ -213,7 +213,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
     private ConsulPetsException CreateNotUsableError(string problem, string? action = null) =>
         new(
             ErrorId.DestinationNotUsable,
-            Phrases.Sentence(problem),
+            Phrases.EndWithPeriod(problem),
             action
                 ?? $"Check that the bucket exists, and that the Secret '{destination.Secret}' has the right "
                     + "address, credentials, and password. Then retry.",

@@ -118,7 +118,7 @@ internal sealed class LogReplay(
                     + "Without that copy, the repair would lose intentions and proxies. "
                     + string.Join(' ', failures),
                 "Fix the reported problem, then retry. The namespace must allow one more Pod, "
-                    + $"with {Phrases.Memory(SurvivorMemoryBudget.AgentBytes)} more memory than a server. "
+                    + $"with {Phrases.FormatBytes(SurvivorMemoryBudget.AgentBytes)} more memory than a server. "
                     + $"The data is saved in '{archive.Path}'.",
                 survivor.Pod
             );
@@ -144,7 +144,7 @@ internal sealed class LogReplay(
     private static ConsulPetsException CreateNotStartedError(string podName, string state) =>
         new(
             ErrorId.WaitTimedOut,
-            Phrases.Sentence($"The Pod '{podName}' does not start: {state}"),
+            Phrases.EndWithPeriod($"The Pod '{podName}' does not start: {state}"),
             string.Empty,
             podName
         );

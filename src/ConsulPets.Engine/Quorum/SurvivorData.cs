@@ -119,7 +119,7 @@ internal sealed class SurvivorData(
         }
         catch (Exception exception)
             when (exception is ConsulPetsException { ErrorId: ErrorId.PodCommandFailed }
-                || UserFile.IsProblem(exception)
+                || UserFile.IsFileError(exception)
             )
         {
             // The command would retry PodCommandFailed until its timeout.

@@ -60,7 +60,7 @@ internal static class CIJob
 
             return null;
         }
-        catch (Exception exception) when (UserFile.IsProblem(exception))
+        catch (Exception exception) when (UserFile.IsFileError(exception))
         {
             return $"Cannot write the job summary. {exception.Message}";
         }

@@ -14,12 +14,12 @@ internal static class SnapshotFile
         {
             return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, UserFile.BufferBytes);
         }
-        catch (Exception exception) when (UserFile.IsProblem(exception))
+        catch (Exception exception) when (UserFile.IsFileError(exception))
         {
             string? backupHint = Path.HasExtension(path)
                 ? null
                 : " For the backups of a pet set, use Get-ConsulBackup.";
-            throw UserFile.Unreadable(
+            throw UserFile.CreateReadError(
                 ErrorId.SnapshotUnreadable,
                 path,
                 $"Specify a snapshot file that you can read.{backupHint}",

@@ -92,7 +92,7 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             );
             char[] start = new char[BlockBytes];
             int length = reader.ReadBlock(start);
-            FileKind? kind = FileKind.Of(new string(start, 0, length));
+            FileKind? kind = FileKind.Detect(new string(start, 0, length));
             if (unpacks)
             {
                 bool canBeSnapshot = kind is null || kind == FileKind.Tar;

@@ -128,7 +128,7 @@ internal static class AgentRules
     }
 
     public static string Describe(IEnumerable<KnownAgent> agents) =>
-        Phrases.List([.. agents.Select(static agent => $"{agent.Name} ({agent.Address})")], most: 20);
+        Phrases.List([.. agents.Select(static agent => $"{agent.Name} ({agent.Address})")], maxNames: 20);
 
     private static bool IsLiveServer(ObservedMember member) =>
         member is { IsServer: true, Status: ConsulMemberStatus.Alive };

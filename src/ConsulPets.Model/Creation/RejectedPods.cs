@@ -17,12 +17,12 @@ internal static class RejectedPods
     /// <summary>Returns the note for a Pod that the API server has rejected in a dry run.</summary>
     /// <param name="reason">The message of the API server.</param>
     public static string DescribeRejection(string reason, bool isFromManifest) =>
-        $"Kubernetes would reject the Pods: {Phrases.Sentence(reason)} {SuggestFix(reason, isFromManifest)}";
+        $"Kubernetes would reject the Pods: {Phrases.EndWithPeriod(reason)} {SuggestFix(reason, isFromManifest)}";
 
     /// <summary>Returns the note for a quota that allows one server, but not all.</summary>
     public static string DescribeQuotaShortage(string reason, int servers, bool isFromManifest) =>
         "Kubernetes would reject some Pods, because the quota is too small for all "
-        + $"{Phrases.Count(servers, "server")}: {Phrases.Sentence(reason)} "
+        + $"{Phrases.Count(servers, "server")}: {Phrases.EndWithPeriod(reason)} "
         + SuggestFix(reason, isFromManifest);
 
     /// <summary>

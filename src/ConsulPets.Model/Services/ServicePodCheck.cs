@@ -151,7 +151,7 @@ internal static class ServicePodCheck
             return null;
         }
 
-        CheckVerdict verdict = CreateFailure(pod, $"does not run, because {Phrases.Sentence(pod.Problem)}") with
+        CheckVerdict verdict = CreateFailure(pod, $"does not run, because {Phrases.EndWithPeriod(pod.Problem)}") with
         {
             Result = isAnyPodReady ? CheckResult.Warning : CheckResult.Failed,
             IsMinor = true,

@@ -35,8 +35,8 @@ internal static class NamespaceRules
     private static (string? Namespace, bool? IsOnlyFound) GetOrigin(object? argument) =>
         argument switch
         {
-            ClusterObject item => (item.Namespace, item.IsOnlyFound),
-            PetSetReference set => (set.Namespace, set.IsOnlyFound),
+            ClusterObject item => (item.Namespace, item.IsFromAllNamespaces),
+            PetSetReference set => (set.Namespace, set.IsFromAllNamespaces),
             _ => (null, null),
         };
 }

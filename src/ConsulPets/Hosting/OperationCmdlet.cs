@@ -49,7 +49,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
             OnUnwritable = reason =>
                 WarnAsync(
                     $"Cannot save a snapshot before the change of {workload.FullName}. "
-                        + $"{Phrases.Sentence(reason)} Specify a writable -SnapshotPath."
+                        + $"{Phrases.EndWithPeriod(reason)} Specify a writable -SnapshotPath."
                 ),
         };
         return new RolloutPreparer(cluster, Force) { Saver = skipsSnapshot ? null : saver };
@@ -179,7 +179,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
         else
         {
-            result = $"Nothing to do: {Phrases.Sentence(rollout.FirstDecision.Message)}";
+            result = $"Nothing to do: {Phrases.EndWithPeriod(rollout.FirstDecision.Message)}";
         }
 
         if (rollout.Checks.Saver is { IsRequested: true })

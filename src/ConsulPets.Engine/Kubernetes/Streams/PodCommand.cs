@@ -205,6 +205,6 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
             cause
         )
         {
-            RemoteMessage = Phrases.Sentence(problem),
+            RemoteMessage = Phrases.EndWithPeriod(problem),
         };
 }

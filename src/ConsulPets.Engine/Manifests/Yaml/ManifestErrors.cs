@@ -10,7 +10,7 @@ internal sealed class ManifestErrors(string source, string text = "")
 
     public ConsulPetsException CreateInvalidError(long line, long column, string problem)
     {
-        if (FileKind.Of(text) is { } kind && kind != FileKind.Manifest)
+        if (FileKind.Detect(text) is { } kind && kind != FileKind.Manifest)
         {
             return Create(ErrorId.ManifestInvalid, 1, 1, $"this is not a manifest, but {kind.Name}", kind.Action);
         }

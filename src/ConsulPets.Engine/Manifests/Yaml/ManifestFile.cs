@@ -26,9 +26,9 @@ internal static class ManifestFile
             byte[] bytes = await Task.Run(() => UserFile.Read(path, MaxFileSize), cancellationToken);
             return Decode(bytes, path);
         }
-        catch (Exception exception) when (UserFile.IsProblem(exception))
+        catch (Exception exception) when (UserFile.IsFileError(exception))
         {
-            throw UserFile.Unreadable(
+            throw UserFile.CreateReadError(
                 ErrorId.ManifestUnreadable,
                 path,
                 "Specify an existing YAML or JSON file.",

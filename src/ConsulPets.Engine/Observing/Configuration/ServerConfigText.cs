@@ -27,9 +27,9 @@ internal static partial class ServerConfigText
             string text = await Task.Run(() => UserFile.ReadText(path, MaxLength), cancellationToken);
             return Parse(text, path);
         }
-        catch (Exception exception) when (UserFile.IsProblem(exception))
+        catch (Exception exception) when (UserFile.IsFileError(exception))
         {
-            throw UserFile.Unreadable(ErrorId.ServerConfigInvalid, path, FormatAdvice, exception);
+            throw UserFile.CreateReadError(ErrorId.ServerConfigInvalid, path, FormatAdvice, exception);
         }
     }
 
@@ -52,7 +52,7 @@ internal static partial class ServerConfigText
             JsonElement root = document.RootElement;
             if (root.ValueKind != JsonValueKind.Object)
             {
-                string description = FileKind.Of(text)?.Name ?? "not a JSON object";
+                string description = FileKind.Detect(text)?.Name ?? "not a JSON object";
                 throw CreateError($"It is {description}.", FormatAdvice);
             }
 
@@ -85,7 +85,7 @@ internal static partial class ServerConfigText
                 throw CreateError("It is nested more than 64 levels deep.", SizeAdvice);
             }
 
-            if (FileKind.Of(text) is { } kind && kind != FileKind.Settings)
+            if (FileKind.Detect(text) is { } kind && kind != FileKind.Settings)
             {
                 throw CreateError($"It is {kind.Name}.", FormatAdvice);
             }

@@ -132,7 +132,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutContext
         if (!check.IsConclusive)
         {
             cluster.OnRemark?.Invoke(
-                $"Cannot check the image '{image.Image}' on {node}: {Phrases.Sentence(check.Problem)}"
+                $"Cannot check the image '{image.Image}' on {node}: {Phrases.EndWithPeriod(check.Problem)}"
             );
         }
 

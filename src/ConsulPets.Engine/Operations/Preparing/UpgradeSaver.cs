@@ -140,12 +140,12 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
             }
         }
         catch (Exception exception)
-            when (exception is ConsulPetsException { EndsCommand: false } || UserFile.IsProblem(exception))
+            when (exception is ConsulPetsException { EndsCommand: false } || UserFile.IsFileError(exception))
         {
             var cause = exception as ConsulPetsException;
             string action = cause is null or { ErrorId: ErrorId.SnapshotExists }
                 ? "Specify a new file or a folder with -SnapshotPath."
-                : Phrases.Sentence(cause.RecommendedAction);
+                : Phrases.EndWithPeriod(cause.RecommendedAction);
             throw new ConsulPetsException(
                 cause?.ErrorId ?? ErrorId.SnapshotUnwritable,
                 $"Cannot save a snapshot before the update, so '{workload.Name}' was not changed. {exception.Message}",

@@ -14,7 +14,7 @@ internal static class PeeringsCheck
         var showPeerings = new Suggestion.Show($"Invoke-ConsulApi peerings {subject.Name}");
         if (readResult.Failure is { } failure)
         {
-            string detail = $"Cannot read the peerings. {Phrases.Sentence(failure.Message)}";
+            string detail = $"Cannot read the peerings. {Phrases.EndWithPeriod(failure.Message)}";
             IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
             bool hasPeerings = loads.Any(static load => load.Counts.Peerings is > 0);
             return hasPeerings && failure.ErrorId == ErrorId.ConsulRequestFailed

@@ -40,7 +40,7 @@ internal static partial class ContainerCauses
         ];
         string verb = names.Length == 1 ? "was" : "were";
         string reason = container.MemoryLimit is { } bytes
-            ? $"at the memory limit of {Phrases.Memory(bytes)}"
+            ? $"at the memory limit of {Phrases.FormatBytes(bytes)}"
             : "because the node was out of memory";
         string detail = $"{DescribeContainers(pod, container, names)} {verb} killed {reason} (OOMKilled).";
         (string remedy, Suggestion? fix) = Remedies.SuggestMoreMemory(clues, pod, container);

@@ -47,7 +47,12 @@ internal static partial class PodCauses
             && (clues.Set.Pods.Count == 0 || BootstrapRules.HasNothingToLose(clues.Set));
         string reason = rejection.Message.Split(" error: ", 2)[^1];
         string kind = workload.Kind.ToString().ToLowerInvariant();
-        return new Cause(CauseKind.PodRejected, "Pods", $"Kubernetes rejects the Pod: {Phrases.Sentence(reason)}", [])
+        return new Cause(
+            CauseKind.PodRejected,
+            "Pods",
+            $"Kubernetes rejects the Pod: {Phrases.EndWithPeriod(reason)}",
+            []
+        )
         {
             Remedy = canCreateAgain
                 ? "Change the quota or the policy, or run New-ConsulPetSet again with other values, "

@@ -14,7 +14,10 @@ internal static class BackupChecks
         {
             return failure.IsDenied
                 ? subject.ReportUnreadable("the backups", failure)
-                : CheckVerdict.Warning($"Cannot read the backups. {Phrases.Sentence(failure.RecommendedAction)}", null);
+                : CheckVerdict.Warning(
+                    $"Cannot read the backups. {Phrases.EndWithPeriod(failure.RecommendedAction)}",
+                    null
+                );
         }
 
         if (subject.Surroundings.Backups.Value is not [{ } backups])
@@ -85,7 +88,7 @@ internal static class BackupChecks
             string result = backups.Schedule.Destination is null ? CheckResult.Warning : CheckResult.Failed;
             return new CheckVerdict(
                 result,
-                $"The last backup failed. {Phrases.Sentence(problem)} {newestBackup}",
+                $"The last backup failed. {Phrases.EndWithPeriod(problem)} {newestBackup}",
                 fix,
                 []
             );

@@ -37,7 +37,7 @@ internal static class CapacityChecks
         ];
         ObservedDisk fullestDisk = lowDisks.FirstOrDefault() ?? disks.MinBy(static disk => disk.Free)!;
         string measurements =
-            $"{fullestDisk.Pod} has {Phrases.Memory(fullestDisk.Free)} of {Phrases.Memory(fullestDisk.Size)} "
+            $"{fullestDisk.Pod} has {Phrases.FormatBytes(fullestDisk.Free)} of {Phrases.FormatBytes(fullestDisk.Size)} "
             + $"free in {fullestDisk.Mount}.";
         if (lowDisks.Length == 0)
         {
@@ -101,14 +101,14 @@ internal static class CapacityChecks
             ?? FindLargestHeap(serversAtRisk)
             ?? FindLargestHeap(loads)!;
         string measurements =
-            $"{worstServer.Pod} uses {Phrases.Memory(worstServer.Heap)} for data, "
-            + $"and has reserved {Phrases.Memory(worstServer.Reserved)}.";
+            $"{worstServer.Pod} uses {Phrases.FormatBytes(worstServer.Heap)} for data, "
+            + $"and has reserved {Phrases.FormatBytes(worstServer.Reserved)}.";
         if (FindLimit(worstServer) is not { } limit)
         {
             return CheckVerdict.Passed($"{measurements} The servers have no memory limit.");
         }
 
-        measurements += $" The limit is {Phrases.Memory(limit.Bytes)}.";
+        measurements += $" The limit is {Phrases.FormatBytes(limit.Bytes)}.";
         if (serversNearLimit.Length == 0 && CheckSoftLimit(subject, loads) is { } softLimitWarning)
         {
             return softLimitWarning;
@@ -167,15 +167,15 @@ internal static class CapacityChecks
         long softLimit = firstServer.Start.SoftLimit!.Value;
         string problem =
             $"Go collects garbage all the time on {Phrases.List(servers)}, "
-            + $"because the data has reached its soft limit of {Phrases.Memory(softLimit)}.";
+            + $"because the data has reached its soft limit of {Phrases.FormatBytes(softLimit)}.";
         return softLimit < 0.75 * limit.Bytes
             ? CheckVerdict.Warning(
-                $"{problem} A restart lets Go use the present limit of {Phrases.Memory(limit.Bytes)}.",
+                $"{problem} A restart lets Go use the present limit of {Phrases.FormatBytes(limit.Bytes)}.",
                 SuggestIfIdle(subject, new Suggestion.Restart()),
                 servers
             )
             : CheckVerdict.Warning(
-                $"{problem} The limit is {Phrases.Memory(limit.Bytes)}. {MeasureDataAdvice}",
+                $"{problem} The limit is {Phrases.FormatBytes(limit.Bytes)}. {MeasureDataAdvice}",
                 SuggestHigherMemoryLimit(subject),
                 servers
             );
@@ -276,7 +276,7 @@ internal static class CapacityChecks
                 $"At {log.WritesPerSecond:0.#} writes a second, the leader keeps its log for {retention}. "
             )
             + FormattableString.Invariant(
-                $"A server restores {Phrases.Memory(leader.Heap)} in about {restoreSeconds:0.0} seconds."
+                $"A server restores {Phrases.FormatBytes(leader.Heap)} in about {restoreSeconds:0.0} seconds."
             );
         return retentionSeconds >= 2 * restoreSeconds
             ? CheckVerdict.Passed(measurements)
@@ -298,7 +298,7 @@ internal static class CapacityChecks
         }
 
         string reason = failure.IsDenied ? failure.RecommendedAction : failure.Message;
-        return CheckVerdict.Skipped($"Cannot read {dataName}. {Phrases.Sentence(reason)}");
+        return CheckVerdict.Skipped($"Cannot read {dataName}. {Phrases.EndWithPeriod(reason)}");
     }
 
     // An unfinished operation refuses another change.

@@ -98,13 +98,13 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
         {
             null => CheckVerdict.Unknown($"Cannot read {dataName}."),
             ErrorId.TokenSecretNotFound => CheckVerdict.Unknown(
-                $"{Phrases.Sentence(failure.Message)} {Phrases.Sentence(failure.RecommendedAction)}",
+                $"{Phrases.EndWithPeriod(failure.Message)} {Phrases.EndWithPeriod(failure.RecommendedAction)}",
                 RetryWithToken
             ),
             _ when failure.IsDenied => CheckVerdict.Skipped(
-                $"Cannot read {dataName}. {Phrases.Sentence(failure.RecommendedAction)}"
+                $"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.RecommendedAction)}"
             ),
-            _ => CheckVerdict.Unknown($"Cannot read {dataName}. {Phrases.Sentence(failure.Message)}", Retry),
+            _ => CheckVerdict.Unknown($"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.Message)}", Retry),
         };
 
     /// <summary>

@@ -28,7 +28,7 @@ internal static class PodChecks
         {
             IEnumerable<string> problems = failedPods
                 .Take(3)
-                .Select(static pod => Phrases.Sentence(PetSetHealth.DescribeUnreadyPod(pod)));
+                .Select(static pod => Phrases.EndWithPeriod(PetSetHealth.DescribeUnreadyPod(pod)));
             Suggestion? fix = subject.IsIsolated(failedPods[0]) ? null : SuggestFix(subject.Observation, failedPods[0]);
             return CheckVerdict.Failed(string.Join(" ", problems), fix, Clues.GetNames(failedPods));
         }

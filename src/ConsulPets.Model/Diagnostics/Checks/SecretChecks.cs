@@ -104,7 +104,7 @@ internal static class SecretChecks
             null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
             { Failure: { IsDenied: true } denial } => subject.ReportUnreadable("the gossip keys", denial),
             { Failure: { } failure } => CheckVerdict.Warning(
-                $"The gossip keys cannot be compared. {Phrases.Sentence(failure.Message)}",
+                $"The gossip keys cannot be compared. {Phrases.EndWithPeriod(failure.Message)}",
                 null
             ),
             { Value: { CanNewServerJoin: false } keys } => CheckVerdict.Failed(

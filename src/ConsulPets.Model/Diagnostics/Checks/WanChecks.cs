@@ -112,7 +112,7 @@ internal static partial class WanChecks
         {
             return CheckVerdict.Failed(
                 $"Gossip reaches {Phrases.List(failingDatacenters)}, but requests fail: "
-                    + $"{Phrases.Sentence(wan.Failures[firstDatacenter])} All servers must trust each other's "
+                    + $"{Phrases.EndWithPeriod(wan.Failures[firstDatacenter])} All servers must trust each other's "
                     + "certificates, and reach each other on port 8300.",
                 new Suggestion.Show($"Get-ConsulDatacenter {subject.Name}"),
                 failingDatacenters

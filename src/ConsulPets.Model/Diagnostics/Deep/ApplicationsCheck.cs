@@ -46,7 +46,7 @@ internal static class ApplicationsCheck
 
         if (observation.Obstacle is { } obstacle)
         {
-            return CheckVerdict.Unknown($"The check did not run, because {Phrases.Sentence(obstacle)}");
+            return CheckVerdict.Unknown($"The check did not run, because {Phrases.EndWithPeriod(obstacle)}");
         }
 
         bool hasApiPort = observation.Results.Any(result =>

@@ -53,7 +53,7 @@ internal static class DataCheck
         {
             return CheckVerdict.Unknown(
                 "Not all data was compared. "
-                    + $"{Phrases.Sentence(failure.Message)} {Phrases.Sentence(failure.RecommendedAction)}",
+                    + $"{Phrases.EndWithPeriod(failure.Message)} {Phrases.EndWithPeriod(failure.RecommendedAction)}",
                 failure.ErrorId == ErrorId.ServerLacksMemory ? CapacityChecks.SuggestHigherMemoryLimit(subject) : null
             );
         }

@@ -99,7 +99,7 @@ internal static class ColdStartCheck
         {
             { Trial.Consul: { IsForbidden: true } } =>
                 "Your account cannot create the Pod that tries the image and the settings. Use the operator role.",
-            { Trial.Consul: null or { Version: null } } => Phrases.Sentence(
+            { Trial.Consul: null or { Version: null } } => Phrases.EndWithPeriod(
                 $"No Pod could try the image and the settings: {start.Trial.Consul?.Problem ?? "the reason is unknown"}"
             ),
             { Trial.Consul.ValidationError: { } complaint } =>
@@ -148,7 +148,7 @@ internal static class ColdStartCheck
         if (check is { Version: null, IsConclusive: true })
         {
             return new StartProblem(
-                $"A new Pod cannot use the image {workload.Image}, because {Phrases.Sentence(check.Problem)}",
+                $"A new Pod cannot use the image {workload.Image}, because {Phrases.EndWithPeriod(check.Problem)}",
                 "Correct the image or its pull Secret."
             );
         }

@@ -83,8 +83,8 @@ internal sealed record MemoryBudget(ObservedLoad InitialLoad)
         long suggestedMebibytes = ((requiredBytes / LimitStepBytes) + 1) * (LimitStepBytes >> 20);
         return new PlanRefusal(
             ErrorId.ServerLacksMemory,
-            $"{server} has too little free memory for a large read: its heap is {Phrases.Memory(liveHeap)}, "
-                + $"and its limit is {Phrases.Memory(limit.Bytes)}.",
+            $"{server} has too little free memory for a large read: its heap is {Phrases.FormatBytes(liveHeap)}, "
+                + $"and its limit is {Phrases.FormatBytes(limit.Bytes)}.",
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"Use Update-ConsulPetSet -Resources to raise the memory limit to at least "

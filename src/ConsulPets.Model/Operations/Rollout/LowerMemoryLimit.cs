@@ -33,13 +33,13 @@ internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> 
         }
 
         string usage = highestLoad is null
-            ? $"Even an empty server uses {Phrases.Memory(2 * OverheadBytes)}"
-            : $"{highestLoad.Pod} uses {Phrases.Memory(highestLoad.Heap)} for data, "
-                + $"and has reserved {Phrases.Memory(highestLoad.Reserved)}";
+            ? $"Even an empty server uses {Phrases.FormatBytes(2 * OverheadBytes)}"
+            : $"{highestLoad.Pod} uses {Phrases.FormatBytes(highestLoad.Heap)} for data, "
+                + $"and has reserved {Phrases.FormatBytes(highestLoad.Reserved)}";
         return new PlanRefusal(
             ErrorId.MemoryLimitTooLow,
             $"Kubernetes would kill the servers of '{workload.FullName}' at a memory limit of "
-                + $"{Phrases.Memory(Bytes)}. {usage}.",
+                + $"{Phrases.FormatBytes(Bytes)}. {usage}.",
             "Specify a limit of at least twice the memory in use. To skip this check, use -Force."
         );
     }

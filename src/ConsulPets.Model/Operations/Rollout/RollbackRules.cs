@@ -96,7 +96,7 @@ internal static class RollbackRules
         return new PlanRefusal(
             ErrorId.DataNotChecked,
             $"Cannot check whether Consul {change.To} can read the data of '{setName}'. "
-                + $"{Phrases.Sentence(data.Problem)} No server was stopped.",
+                + $"{Phrases.EndWithPeriod(data.Problem)} No server was stopped.",
             $"Fix the reported problem, then retry. To continue without this check, use -Force. "
                 + $"The risks are in {Runbook}."
         );

@@ -134,7 +134,9 @@ public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
         new(
             ErrorId.WaitTimedOut,
             $"'{workload.FullName}' did not meet the condition {For} within {Phrases.Count(TimeoutSeconds, "second")}: "
-                + Phrases.Sentence(StateProjection.ToPrintable(problem ?? unmetCondition ?? "there was no response")),
+                + Phrases.EndWithPeriod(
+                    StateProjection.ToPrintable(problem ?? unmetCondition ?? "there was no response")
+                ),
             Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}"),
             workload.FullName
         );

@@ -111,7 +111,10 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
             );
         }
 
-        ConsulPet[] setServers = [.. observation.ToPets().Select(server => server with { IsOnlyFound = isDiscovered })];
+        ConsulPet[] setServers =
+        [
+            .. observation.ToPets().Select(server => server with { IsFromAllNamespaces = isDiscovered }),
+        ];
         sets.Add((set, [.. setServers.Where(server => !names.IsMatch(server.Name))]));
         serverNames.AddRange(setServers.Select(static server => server.Name));
         await WriteAllAsync(setServers.Where(server => names.IsMatch(server.Name)));

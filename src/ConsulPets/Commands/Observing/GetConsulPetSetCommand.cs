@@ -76,7 +76,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         await WriteAsync(
             observation.ToPetSet() with
             {
-                IsOnlyFound = IsDiscoveredNamespace(cluster.Api.Connection, observation.Workload.Namespace),
+                IsFromAllNamespaces = IsDiscoveredNamespace(cluster.Api.Connection, observation.Workload.Namespace),
             }
         );
         if (observation.ConsulRefusal is { } refusal)

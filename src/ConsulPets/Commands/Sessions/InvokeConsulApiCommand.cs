@@ -219,9 +219,14 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         {
             return new StreamContent(File.OpenRead(file));
         }
-        catch (Exception exception) when (UserFile.IsProblem(exception))
+        catch (Exception exception) when (UserFile.IsFileError(exception))
         {
-            throw UserFile.Unreadable(ErrorId.InFileUnreadable, file, "Specify a file that you can read.", exception);
+            throw UserFile.CreateReadError(
+                ErrorId.InFileUnreadable,
+                file,
+                "Specify a file that you can read.",
+                exception
+            );
         }
     }
 

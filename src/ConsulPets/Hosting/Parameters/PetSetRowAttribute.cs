@@ -96,7 +96,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
         {
             Context = context,
             KubeConfig = kubeConfig,
-            IsOnlyFound = null,
+            IsFromAllNamespaces = null,
             Columns = isPetSet ? null : otherColumns,
         };
 
