@@ -13,9 +13,9 @@ namespace ConsulPets.HelpBuilder;
 /// <param name="references">Folders and assemblies with the types that the cmdlets use.</param>
 internal sealed class HelpBuild(string assembly, string docs, string output, IReadOnlyList<string> references)
 {
-    public const int Done = 0;
-    public const int HasProblems = 1;
-    public const int CannotRun = 2;
+    public const int SuccessExitCode = 0;
+    public const int ProblemsExitCode = 1;
+    public const int CannotRunExitCode = 2;
 
     /// <summary>Returns the exit code.</summary>
     public int Run(TextWriter log, TextWriter errors)
@@ -30,7 +30,7 @@ internal sealed class HelpBuild(string assembly, string docs, string output, IRe
             string advice =
                 exception is FileNotFoundException ? " Add a missing assembly to the references." : string.Empty;
             errors.WriteLine($"error: {exception.Message}{advice}");
-            return CannotRun;
+            return CannotRunExitCode;
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class HelpBuild(string assembly, string docs, string output, IRe
                 errors.WriteLine(problem);
             }
 
-            return HasProblems;
+            return ProblemsExitCode;
         }
 
         Directory.CreateDirectory(output);
@@ -75,7 +75,7 @@ internal sealed class HelpBuild(string assembly, string docs, string output, IRe
         }
 
         log.WriteLine($"{output}: {pairs.Length} cmdlets, {topics.Count} topics");
-        return Done;
+        return SuccessExitCode;
     }
 
     // Incremental builds compare the times of files.

@@ -9,4 +9,4 @@ Console.Error.WriteLine(
     "Usage: ConsulPets.HelpBuilder <assembly> <folder of the documentation> <output folder> <referenced "
         + "folder or assembly>..."
 );
-return HelpBuild.CannotRun;
+return HelpBuild.CannotRunExitCode;

@@ -11,7 +11,7 @@ public class GetHelpTests
     public void Get_Help_shows_the_page_and_the_parameters()
     {
         using var workspace = new HelpWorkspace();
-        Assert.Equal(HelpBuild.Done, workspace.Build());
+        Assert.Equal(HelpBuild.SuccessExitCode, workspace.Build());
         string manifest = WriteModule(workspace);
         using PowerShell shell = PowerShell.Create(InitialSessionState.CreateDefault2());
         Run(shell, shell =>
@@ -41,7 +41,7 @@ public class GetHelpTests
     public void Get_Help_finds_one_parameter()
     {
         using var workspace = new HelpWorkspace();
-        Assert.Equal(HelpBuild.Done, workspace.Build());
+        Assert.Equal(HelpBuild.SuccessExitCode, workspace.Build());
         string manifest = WriteModule(workspace);
         using PowerShell shell = PowerShell.Create(InitialSessionState.CreateDefault2());
         Run(shell, shell =>

@@ -47,7 +47,7 @@ internal sealed class HelpWorkspace : IDisposable
     public XElement BuildCommand(string name)
     {
         int exitCode = Build();
-        Assert.True(exitCode == HelpBuild.Done, Errors);
+        Assert.True(exitCode == HelpBuild.SuccessExitCode, Errors);
         return XDocument
             .Load(Output)
             .Root!.Elements()

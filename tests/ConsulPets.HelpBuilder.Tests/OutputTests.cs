@@ -6,18 +6,18 @@ public class OutputTests
     public void A_file_is_written_only_if_its_content_changes()
     {
         using var workspace = new HelpWorkspace();
-        Assert.Equal(HelpBuild.Done, workspace.Build());
+        Assert.Equal(HelpBuild.SuccessExitCode, workspace.Build());
         var earlier = new DateTime(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc);
         File.SetLastWriteTimeUtc(workspace.Output, earlier);
 
-        Assert.Equal(HelpBuild.Done, workspace.Build());
+        Assert.Equal(HelpBuild.SuccessExitCode, workspace.Build());
         Assert.Equal(earlier, File.GetLastWriteTimeUtc(workspace.Output));
 
         workspace.Write(
             "Get-Something",
             GoodPages.GetSomething.Replace("A note.", "Another note.", StringComparison.Ordinal)
         );
-        Assert.Equal(HelpBuild.Done, workspace.Build());
+        Assert.Equal(HelpBuild.SuccessExitCode, workspace.Build());
         Assert.NotEqual(earlier, File.GetLastWriteTimeUtc(workspace.Output));
     }
 
@@ -25,11 +25,11 @@ public class OutputTests
     public void The_output_does_not_depend_on_the_line_ends_of_a_page()
     {
         using var workspace = new HelpWorkspace();
-        Assert.Equal(HelpBuild.Done, workspace.Build());
+        Assert.Equal(HelpBuild.SuccessExitCode, workspace.Build());
         byte[] expected = File.ReadAllBytes(workspace.Output);
         workspace.Write("Get-Something", GoodPages.GetSomething.Replace("\n", "\r\n", StringComparison.Ordinal));
 
-        Assert.Equal(HelpBuild.Done, workspace.Build());
+        Assert.Equal(HelpBuild.SuccessExitCode, workspace.Build());
         Assert.Equal(expected, File.ReadAllBytes(workspace.Output));
         Assert.DoesNotContain((byte)'\r', expected);
         Assert.Equal((byte)'<', expected[0]);
@@ -39,7 +39,7 @@ public class OutputTests
     public void A_topic_is_text_for_80_columns()
     {
         using var workspace = new HelpWorkspace();
-        Assert.Equal(HelpBuild.Done, workspace.Build());
+        Assert.Equal(HelpBuild.SuccessExitCode, workspace.Build());
 
         Assert.StartsWith(
             """
@@ -75,7 +75,7 @@ public class OutputTests
         using var errors = new StringWriter();
 
         Assert.Equal(
-            HelpBuild.CannotRun,
+            HelpBuild.CannotRunExitCode,
             new HelpBuild("missing/a.dll", "missing", "missing", []).Run(TextWriter.Null, errors)
         );
         Assert.StartsWith("error: ", errors.ToString(), StringComparison.Ordinal);

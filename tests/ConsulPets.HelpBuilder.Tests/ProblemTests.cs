@@ -60,7 +60,7 @@ public class ProblemTests
         string page = GoodPages.GetSomething.Replace(text, replacement, StringComparison.Ordinal);
         workspace.Write("Get-Something", page);
 
-        Assert.Equal(HelpBuild.HasProblems, workspace.Build());
+        Assert.Equal(HelpBuild.ProblemsExitCode, workspace.Build());
 
         // Of two identical headings, the second one is reported.
         string[] lines = page.Split('\n');
@@ -81,8 +81,8 @@ public class ProblemTests
     }
 
     [Theory]
-    [InlineData(200, HelpBuild.Done)]
-    [InlineData(201, HelpBuild.HasProblems)]
+    [InlineData(200, HelpBuild.SuccessExitCode)]
+    [InlineData(201, HelpBuild.ProblemsExitCode)]
     public void A_synopsis_has_at_most_200_characters(int length, int exitCode)
     {
         using var workspace = new HelpWorkspace();
@@ -93,7 +93,7 @@ public class ProblemTests
 
         Assert.Equal(exitCode, workspace.Build());
         Assert.Equal(
-            exitCode == HelpBuild.HasProblems,
+            exitCode == HelpBuild.ProblemsExitCode,
             workspace.Errors.Contains(
                 "Remove-Something.md(3): error: the synopsis has 201 characters",
                 StringComparison.Ordinal
@@ -107,7 +107,7 @@ public class ProblemTests
         using var workspace = new HelpWorkspace();
         File.Delete(workspace.PathOf("Get-Something"));
 
-        Assert.Equal(HelpBuild.HasProblems, workspace.Build());
+        Assert.Equal(HelpBuild.ProblemsExitCode, workspace.Build());
         Assert.Equal(
             $"{workspace.PathOf("Get-Something")}(1): error: cmdlet Get-Something has no page; write this one\n",
             workspace.Errors
@@ -124,7 +124,7 @@ public class ProblemTests
         );
         workspace.Write("README", "TODO");
 
-        Assert.Equal(HelpBuild.HasProblems, workspace.Build());
+        Assert.Equal(HelpBuild.ProblemsExitCode, workspace.Build());
         Assert.Equal(
             $"{workspace.PathOf("Find-Something")}(1): error: the assembly has no cmdlet Find-Something; "
                 + "delete or rename the page\n",

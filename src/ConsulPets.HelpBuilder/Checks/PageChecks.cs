@@ -40,7 +40,7 @@ internal static class PageChecks
 
     private static IEnumerable<Problem> FindMissingParameters(CmdletDeclaration cmdlet, HelpPage page) =>
         cmdlet
-            .ShownParameters.Where(parameter => page.Find(parameter.Name) is null)
+            .ShownParameters.Where(parameter => page.FindParameter(parameter.Name) is null)
             .Select(parameter => new Problem(
                 page.Path,
                 page.ParametersLine,

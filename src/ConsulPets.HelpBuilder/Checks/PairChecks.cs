@@ -16,13 +16,17 @@ internal static class PairChecks
         string[] pageNames = [.. pages.Select(page => page.Name)];
         foreach (string name in cmdletNames.Except(pageNames, StringComparer.Ordinal))
         {
-            yield return new Problem(PageFolder.PathOf(folder, name), 1, $"cmdlet {name} has no page; write this one");
+            yield return new Problem(
+                PageFolder.GetPagePath(folder, name),
+                1,
+                $"cmdlet {name} has no page; write this one"
+            );
         }
 
         foreach (string name in pageNames.Except(cmdletNames, StringComparer.Ordinal))
         {
             yield return new Problem(
-                PageFolder.PathOf(folder, name),
+                PageFolder.GetPagePath(folder, name),
                 1,
                 $"the assembly has no cmdlet {name}; delete or rename the page"
             );

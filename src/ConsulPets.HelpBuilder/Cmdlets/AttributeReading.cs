@@ -5,12 +5,12 @@ namespace ConsulPets.HelpBuilder.Cmdlets;
 /// <summary>Reads attributes by name, because their types belong to another load context.</summary>
 internal static class AttributeReading
 {
-    public static IEnumerable<CustomAttributeData> Attributes(this MemberInfo member, string typeName) =>
+    public static IEnumerable<CustomAttributeData> GetAttributes(this MemberInfo member, string typeName) =>
         member
             .GetCustomAttributesData()
             .Where(attribute => attribute.AttributeType.FullName == $"System.Management.Automation.{typeName}");
 
-    public static T Named<T>(this CustomAttributeData attribute, string name, T defaultValue)
+    public static T GetNamedArgument<T>(this CustomAttributeData attribute, string name, T defaultValue)
     {
         foreach (CustomAttributeNamedArgument argument in attribute.NamedArguments)
         {
@@ -24,7 +24,7 @@ internal static class AttributeReading
     }
 
     /// <summary>Returns the arguments of the constructor. The elements of an array are separate.</summary>
-    public static IEnumerable<object> ConstructorValues(this CustomAttributeData attribute) =>
+    public static IEnumerable<object> GetConstructorValues(this CustomAttributeData attribute) =>
         attribute
             .ConstructorArguments.SelectMany(argument =>
                 argument.Value is IEnumerable<CustomAttributeTypedArgument> elements ? elements : [argument]

@@ -7,13 +7,13 @@ internal static class CmdletReader
     /// <summary>Returns null if the class is not a cmdlet.</summary>
     public static CmdletDeclaration? Read(Type type)
     {
-        CustomAttributeData? cmdlet = type.IsAbstract ? null : type.Attributes("CmdletAttribute").FirstOrDefault();
+        CustomAttributeData? cmdlet = type.IsAbstract ? null : type.GetAttributes("CmdletAttribute").FirstOrDefault();
         if (cmdlet is null)
         {
             return null;
         }
 
-        IEnumerable<ParameterDeclaration> standardParameters = cmdlet.Named("SupportsShouldProcess", false)
+        IEnumerable<ParameterDeclaration> standardParameters = cmdlet.GetNamedArgument("SupportsShouldProcess", false)
             ? StandardParameters.ShouldProcess
             : [];
         IEnumerable<ParameterDeclaration> parameters = ReadProperties(type)
@@ -21,13 +21,13 @@ internal static class CmdletReader
             .OfType<ParameterDeclaration>()
             .Concat(standardParameters)
             .OrderBy(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
-        IEnumerable<string> outputTypes = type.Attributes("OutputTypeAttribute")
+        IEnumerable<string> outputTypes = type.GetAttributes("OutputTypeAttribute")
             .SelectMany(ReadOutputTypes)
             .Distinct(StringComparer.Ordinal);
         return new CmdletDeclaration(
             Verb: (string)cmdlet.ConstructorArguments[0].Value!,
             Noun: (string)cmdlet.ConstructorArguments[1].Value!,
-            cmdlet.Named<string?>("DefaultParameterSetName", null),
+            cmdlet.GetNamedArgument<string?>("DefaultParameterSetName", null),
             [.. parameters],
             [.. outputTypes]
         );
@@ -53,5 +53,5 @@ internal static class CmdletReader
     }
 
     private static IEnumerable<string> ReadOutputTypes(CustomAttributeData attribute) =>
-        attribute.ConstructorValues().Select(value => value as string ?? TypeNames.Full((Type)value));
+        attribute.GetConstructorValues().Select(value => value as string ?? TypeNames.GetFullName((Type)value));
 }

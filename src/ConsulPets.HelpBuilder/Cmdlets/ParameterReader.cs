@@ -7,7 +7,7 @@ internal static class ParameterReader
     /// <summary>Returns null if the property is not a parameter.</summary>
     public static ParameterDeclaration? Read(PropertyInfo property)
     {
-        CustomAttributeData[] attributes = [.. property.Attributes("ParameterAttribute")];
+        CustomAttributeData[] attributes = [.. property.GetAttributes("ParameterAttribute")];
         if (attributes.Length == 0)
         {
             return null;
@@ -17,36 +17,36 @@ internal static class ParameterReader
         return new ParameterDeclaration
         {
             Name = property.Name,
-            TypeName = TypeNames.Short(type),
+            TypeName = TypeNames.GetShortName(type),
             IsSwitch = type.FullName == ParameterDeclaration.SwitchType,
             IsArray = type.IsArray,
             Values = ReadAllowedValues(property, type),
             Aliases =
             [
                 .. property
-                    .Attributes("AliasAttribute")
-                    .SelectMany(alias => alias.ConstructorValues())
+                    .GetAttributes("AliasAttribute")
+                    .SelectMany(alias => alias.GetConstructorValues())
                     .OfType<string>(),
             ],
-            SupportsWildcards = property.Attributes("SupportsWildcardsAttribute").Any(),
+            SupportsWildcards = property.GetAttributes("SupportsWildcardsAttribute").Any(),
             IsHidden =
-                property.Attributes("HiddenAttribute").Any()
-                || attributes.All(attribute => attribute.Named("DontShow", false)),
+                property.GetAttributes("HiddenAttribute").Any()
+                || attributes.All(attribute => attribute.GetNamedArgument("DontShow", false)),
             Usages = [.. attributes.Select(ReadUsage)],
         };
     }
 
     private static ParameterUsage ReadUsage(CustomAttributeData attribute)
     {
-        int position = attribute.Named("Position", int.MinValue);
+        int position = attribute.GetNamedArgument("Position", int.MinValue);
         return new ParameterUsage
         {
-            SetName = attribute.Named("ParameterSetName", ParameterUsage.AllSets),
-            IsMandatory = attribute.Named("Mandatory", false),
+            SetName = attribute.GetNamedArgument("ParameterSetName", ParameterUsage.AllSets),
+            IsMandatory = attribute.GetNamedArgument("Mandatory", false),
             Position = position < 0 ? null : position,
-            FromPipeline = attribute.Named("ValueFromPipeline", false),
-            FromPipelineByPropertyName = attribute.Named("ValueFromPipelineByPropertyName", false),
-            FromRemainingArguments = attribute.Named("ValueFromRemainingArguments", false),
+            FromPipeline = attribute.GetNamedArgument("ValueFromPipeline", false),
+            FromPipelineByPropertyName = attribute.GetNamedArgument("ValueFromPipelineByPropertyName", false),
+            FromRemainingArguments = attribute.GetNamedArgument("ValueFromRemainingArguments", false),
         };
     }
 
@@ -55,7 +55,10 @@ internal static class ParameterReader
     {
         string[] validateSetValues =
         [
-            .. property.Attributes("ValidateSetAttribute").SelectMany(set => set.ConstructorValues()).OfType<string>(),
+            .. property
+                .GetAttributes("ValidateSetAttribute")
+                .SelectMany(set => set.GetConstructorValues())
+                .OfType<string>(),
         ];
         Type elementType = TypeNames.WithoutNullable(type.IsArray ? type.GetElementType()! : type);
         if (validateSetValues.Length > 0 || !elementType.IsEnum)

@@ -3,7 +3,7 @@ namespace ConsulPets.HelpBuilder.Cmdlets;
 internal static class ParameterSets
 {
     /// <summary>Returns the names of the sets, with the default set first.</summary>
-    public static IReadOnlyList<string> Names(CmdletDeclaration cmdlet)
+    public static IReadOnlyList<string> GetNames(CmdletDeclaration cmdlet)
     {
         string[] names =
         [
@@ -28,7 +28,7 @@ internal static class ParameterSets
     /// <summary>
     /// Returns the parameters in the order of PowerShell: by position, then by name, then WhatIf and Confirm.
     /// </summary>
-    public static IEnumerable<(ParameterDeclaration Parameter, ParameterUsage Usage)> Members(
+    public static IEnumerable<(ParameterDeclaration Parameter, ParameterUsage Usage)> GetMembers(
         CmdletDeclaration cmdlet,
         string setName
     ) =>
@@ -41,7 +41,7 @@ internal static class ParameterSets
             .ThenBy(member => member.Parameter.Name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the usage in the default set, with the pipeline input of all sets.</summary>
-    public static ParameterUsage Summary(CmdletDeclaration cmdlet, ParameterDeclaration parameter)
+    public static ParameterUsage SummarizeUsage(CmdletDeclaration cmdlet, ParameterDeclaration parameter)
     {
         ParameterUsage defaultUsage = FindUsage(parameter, cmdlet.DefaultParameterSet ?? ParameterUsage.AllSets)
             ?? parameter.Usages[0];

@@ -9,10 +9,10 @@ internal static class TypeNames
             : type;
 
     /// <summary>Returns the name without namespaces: String[].</summary>
-    public static string Short(Type type) => Format(type, part => part.Name);
+    public static string GetShortName(Type type) => Format(type, part => part.Name);
 
     /// <summary>Returns the name with namespaces: System.String[].</summary>
-    public static string Full(Type type) => Format(type, part => part.FullName ?? part.Name);
+    public static string GetFullName(Type type) => Format(type, part => part.FullName ?? part.Name);
 
     private static string Format(Type type, Func<Type, string> getName)
     {

@@ -14,7 +14,7 @@ internal static class MamlCommand
             new XAttribute(XNamespace.Xmlns + "command", Command),
             new XAttribute(XNamespace.Xmlns + "dev", Dev),
             CreateDetails(cmdlet, page),
-            MamlText.Description(page.Description.Concat(FormatLinks(page))),
+            MamlText.CreateDescription(page.Description.Concat(FormatLinks(page))),
             CreateSyntax(cmdlet, page),
             CreateParameters(cmdlet, page),
             new XElement(Command + "inputTypes", page.Inputs.Select(type => CreateType(Command + "inputType", type))),
@@ -30,7 +30,7 @@ internal static class MamlCommand
         new(
             Command + "details",
             new XElement(Command + "name", cmdlet.Name),
-            MamlText.Description([page.Synopsis]),
+            MamlText.CreateDescription([page.Synopsis]),
             new XElement(Command + "verb", cmdlet.Verb),
             new XElement(Command + "noun", cmdlet.Noun)
         );
@@ -38,17 +38,19 @@ internal static class MamlCommand
     private static XElement? CreateNotes(HelpPage page) =>
         page.Notes.Count == 0
             ? null
-            : new XElement(Prose + "alertSet", MamlText.Paragraphs(Prose + "alert", page.Notes));
+            : new XElement(Prose + "alertSet", MamlText.CreateParagraphs(Prose + "alert", page.Notes));
 
     private static XElement CreateSyntax(CmdletDeclaration cmdlet, HelpPage page)
     {
         var syntax = new XElement(Command + "syntax");
-        foreach (string setName in ParameterSets.Names(cmdlet))
+        foreach (string setName in ParameterSets.GetNames(cmdlet))
         {
             var item = new XElement(Command + "syntaxItem", new XElement(Prose + "name", cmdlet.Name));
-            foreach ((ParameterDeclaration parameter, ParameterUsage usage) in ParameterSets.Members(cmdlet, setName))
+            foreach (
+                (ParameterDeclaration parameter, ParameterUsage usage) in ParameterSets.GetMembers(cmdlet, setName)
+            )
             {
-                item.Add(MamlParameter.InSyntax(parameter, usage, page.Find(parameter.Name)!));
+                item.Add(MamlParameter.CreateForSyntax(parameter, usage, page.FindParameter(parameter.Name)!));
             }
 
             syntax.Add(item);
@@ -61,12 +63,16 @@ internal static class MamlCommand
         new(
             Command + "parameters",
             cmdlet.ShownParameters.Select(parameter =>
-                MamlParameter.InList(parameter, ParameterSets.Summary(cmdlet, parameter), page.Find(parameter.Name)!)
+                MamlParameter.CreateForList(
+                    parameter,
+                    ParameterSets.SummarizeUsage(cmdlet, parameter),
+                    page.FindParameter(parameter.Name)!
+                )
             )
         );
 
     private static XElement CreateType(XName name, HelpType type) =>
-        new(name, MamlText.Type(type.Name), MamlText.Description(type.Paragraphs));
+        new(name, MamlText.CreateType(type.Name), MamlText.CreateDescription(type.Paragraphs));
 
     // Without the empty paragraph, Get-Help shows the next title directly under the text.
     private static XElement CreateExample(HelpExample example) =>
@@ -74,7 +80,7 @@ internal static class MamlCommand
             Command + "example",
             new XElement(Prose + "title", $"---------- {example.Title} ----------"),
             new XElement(Dev + "code", example.Code),
-            MamlText.Paragraphs(Dev + "remarks", example.Remarks.Append(string.Empty))
+            MamlText.CreateParagraphs(Dev + "remarks", example.Remarks.Append(string.Empty))
         );
 
     // With any entry in 'relatedLinks', Get-Help suggests -Online. The cmdlets have no online page.

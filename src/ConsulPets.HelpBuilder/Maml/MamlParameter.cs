@@ -9,11 +9,11 @@ namespace ConsulPets.HelpBuilder.Maml;
 internal static class MamlParameter
 {
     /// <summary>Returns a parameter for a line of syntax, where a switch has no value.</summary>
-    public static XElement InSyntax(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text) =>
+    public static XElement CreateForSyntax(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text) =>
         Create(parameter, usage, text, parameter.IsSwitch ? null : CreateValue(parameter));
 
     /// <summary>Returns a parameter for the list, where a switch has an optional value.</summary>
-    public static XElement InList(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text) =>
+    public static XElement CreateForList(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text) =>
         Create(parameter, usage, text, CreateValue(parameter));
 
     private static XElement Create(
@@ -36,10 +36,10 @@ internal static class MamlParameter
             new XAttribute("position", position),
             new XAttribute("aliases", aliases),
             new XElement(Prose + "name", parameter.Name),
-            MamlText.Description(text.Paragraphs),
+            MamlText.CreateDescription(text.Paragraphs),
             CreateValueGroup(parameter),
             value,
-            MamlText.Type(parameter.TypeName),
+            MamlText.CreateType(parameter.TypeName),
             new XElement(Dev + "defaultValue", text.Default ?? implicitDefault)
         );
     }

@@ -8,19 +8,19 @@ namespace ConsulPets.HelpBuilder.Pages;
 internal sealed class BlockText(string path, ICollection<Problem> problems)
 {
     /// <summary>Returns one paragraph for each block. A list, a table, or a block of code has several lines.</summary>
-    public IReadOnlyList<string> Paragraphs(IEnumerable<Block> blocks) =>
+    public IReadOnlyList<string> ToParagraphs(IEnumerable<Block> blocks) =>
         [.. blocks.Select(ToParagraph).Where(paragraph => paragraph.Length > 0)];
 
-    public static string Code(LeafBlock block) => block.Lines.ToString().ReplaceLineEndings("\n").Trim('\n');
+    public static string ReadCode(LeafBlock block) => block.Lines.ToString().ReplaceLineEndings("\n").Trim('\n');
 
     private string ToParagraph(Block block) =>
         block switch
         {
-            CodeBlock code => Code(code),
-            ParagraphBlock or HeadingBlock => PlainText.Of(((LeafBlock)block).Inline),
+            CodeBlock code => ReadCode(code),
+            ParagraphBlock or HeadingBlock => PlainText.FromMarkdown(((LeafBlock)block).Inline),
             ListBlock list => FormatList(list),
             Table table => FormatTable(table),
-            QuoteBlock quote => string.Join("\n\n", Paragraphs(quote)),
+            QuoteBlock quote => string.Join("\n\n", ToParagraphs(quote)),
             HtmlBlock { Type: HtmlBlockType.Comment } or ThematicBreakBlock or LinkReferenceDefinitionGroup =>
                 string.Empty,
             _ => ReportHtml(block),
@@ -38,7 +38,7 @@ internal sealed class BlockText(string path, ICollection<Problem> problems)
         {
             string marker = list.IsOrdered ? string.Create(CultureInfo.InvariantCulture, $"{number}. ") : "- ";
             string indent = new(' ', marker.Length);
-            string text = string.Join("\n", Paragraphs(item));
+            string text = string.Join("\n", ToParagraphs(item));
             items.Add(marker + text.Replace("\n", $"\n{indent}", StringComparison.Ordinal));
             number++;
         }
@@ -55,7 +55,7 @@ internal sealed class BlockText(string path, ICollection<Problem> problems)
     }
 
     private string[] ReadCells(TableRow row) =>
-        [.. row.OfType<TableCell>().Select(cell => string.Join(' ', Paragraphs(cell)))];
+        [.. row.OfType<TableCell>().Select(cell => string.Join(' ', ToParagraphs(cell)))];
 
     private static string FormatRow(string[] cells, string[] headers)
     {

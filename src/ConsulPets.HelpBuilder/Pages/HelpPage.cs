@@ -36,7 +36,7 @@ internal sealed record HelpPage
     public required IReadOnlyList<string> Links { get; init; }
 
     /// <summary>Returns the text of a parameter: the page's own, or the shared one.</summary>
-    public HelpParameter? Find(string name) =>
+    public HelpParameter? FindParameter(string name) =>
         Parameters.Concat(SharedParameters).FirstOrDefault(parameter => parameter.Name == name);
 }
 

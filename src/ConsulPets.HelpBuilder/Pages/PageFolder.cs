@@ -21,7 +21,8 @@ internal static partial class PageFolder
         );
 
     /// <summary>Returns the path of a page as problems show it.</summary>
-    public static string PathOf(string folder, string name) => Path.Combine(folder, $"{name}.md").Replace('\\', '/');
+    public static string GetPagePath(string folder, string name) =>
+        Path.Combine(folder, $"{name}.md").Replace('\\', '/');
 
     private static List<T> Read<T>(
         string folder,
@@ -38,7 +39,7 @@ internal static partial class PageFolder
         foreach (string file in files)
         {
             string name = Path.GetFileNameWithoutExtension(file);
-            string path = PathOf(folder, name);
+            string path = GetPagePath(folder, name);
             string text = File.ReadAllText(file);
             foreach (Problem problem in LineChecks.Check(path, text))
             {

@@ -43,7 +43,7 @@ internal sealed class PageReader(
         {
             Path = path,
             Name = name,
-            Synopsis = synopsis is ParagraphBlock paragraph ? PlainText.Of(paragraph.Inline) : string.Empty,
+            Synopsis = synopsis is ParagraphBlock paragraph ? PlainText.FromMarkdown(paragraph.Inline) : string.Empty,
             SynopsisLine = synopsis is null ? title.Line : synopsis.Line + 1,
             Description = Flatten(GetSectionOrEmpty(title, "Description")),
             Parameters = [.. ReadSubsections(parameters).Select(CheckAndReadParameter)],
@@ -62,23 +62,23 @@ internal sealed class PageReader(
     /// <summary>
     /// Returns the parameter that a section describes. A last line 'Default: value' is its default value.
     /// </summary>
-    public static HelpParameter Parameter(PageSection section, BlockText blockText)
+    public static HelpParameter ReadParameter(PageSection section, BlockText blockText)
     {
         string[] lines = section.Blocks.LastOrDefault() is ParagraphBlock lastParagraph
-            ? PlainText.Of(lastParagraph.Inline, "\n").Split('\n')
+            ? PlainText.FromMarkdown(lastParagraph.Inline, "\n").Split('\n')
             : [string.Empty];
         if (!lines[^1].StartsWith(DefaultPrefix, StringComparison.Ordinal))
         {
             return new HelpParameter(
                 section.Title.TrimStart('-'),
                 section.Line,
-                blockText.Paragraphs(section.Blocks),
+                blockText.ToParagraphs(section.Blocks),
                 Default: null
             );
         }
 
         IEnumerable<string> paragraphs = blockText
-            .Paragraphs(section.Blocks.SkipLast(1))
+            .ToParagraphs(section.Blocks.SkipLast(1))
             .Append(string.Join(' ', lines[..^1]));
         return new HelpParameter(
             section.Title.TrimStart('-'),
@@ -132,8 +132,8 @@ internal sealed class PageReader(
 
     private IReadOnlyList<string> Flatten(PageSection section) =>
         [
-            .. _blockText.Paragraphs(section.Blocks),
-            .. section.Sections.SelectMany(child => _blockText.Paragraphs(child.Blocks).Prepend(child.Title)),
+            .. _blockText.ToParagraphs(section.Blocks),
+            .. section.Sections.SelectMany(child => _blockText.ToParagraphs(child.Blocks).Prepend(child.Title)),
         ];
 
     private List<PageSection> ReadSubsections(PageSection section)
@@ -156,7 +156,7 @@ internal sealed class PageReader(
             Report(section.Line, $"a parameter's heading begins with a dash; write '### -{section.Title}'");
         }
 
-        return Parameter(section, _blockText);
+        return ReadParameter(section, _blockText);
     }
 
     private HelpExample ReadExample(PageSection section)
@@ -167,18 +167,18 @@ internal sealed class PageReader(
         return new HelpExample(
             section.Title,
             section.Line,
-            code is null ? string.Empty : BlockText.Code(code),
-            _blockText.Paragraphs(section.Blocks.Where(block => block != code))
+            code is null ? string.Empty : BlockText.ReadCode(code),
+            _blockText.ToParagraphs(section.Blocks.Where(block => block != code))
         );
     }
 
-    private HelpType ReadType(PageSection section) => new(section.Title, _blockText.Paragraphs(section.Blocks));
+    private HelpType ReadType(PageSection section) => new(section.Title, _blockText.ToParagraphs(section.Blocks));
 
     // The text of a link to another page is a name that Get-Help finds.
     private static string FormatLink(LinkInline link) =>
         link.Url!.StartsWith("http", StringComparison.Ordinal)
-            ? $"{PlainText.Of(link)}: {link.Url}"
-            : PlainText.Of(link);
+            ? $"{PlainText.FromMarkdown(link)}: {link.Url}"
+            : PlainText.FromMarkdown(link);
 
     private static bool IsText(Block block) => block is not (HtmlBlock or LinkReferenceDefinitionGroup);
 

@@ -33,7 +33,7 @@ internal sealed record PageSection(string Title, int Level, int Line)
                 openSections.Pop();
             }
 
-            var section = new PageSection(PlainText.Of(heading.Inline), heading.Level, heading.Line + 1);
+            var section = new PageSection(PlainText.FromMarkdown(heading.Inline), heading.Level, heading.Line + 1);
             openSections.Peek().Sections.Add(section);
             openSections.Push(section);
         }

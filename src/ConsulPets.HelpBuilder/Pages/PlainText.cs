@@ -6,7 +6,7 @@ namespace ConsulPets.HelpBuilder.Pages;
 /// <summary>Removes Markdown marks from text.</summary>
 internal static class PlainText
 {
-    public static string Of(ContainerInline? inline, string lineBreak = " ")
+    public static string FromMarkdown(ContainerInline? inline, string lineBreak = " ")
     {
         var text = new StringBuilder();
         Append(text, inline, lineBreak);

@@ -22,7 +22,7 @@ internal sealed class TopicReader(string name, BlockText blockText)
         IEnumerable<HelpParameter> parameters = title
             .Sections.SelectMany(section => section.Sections)
             .Where(section => section.Title.StartsWith('-'))
-            .Select(section => PageReader.Parameter(section, blockText));
+            .Select(section => PageReader.ReadParameter(section, blockText));
         return new HelpTopic(name, string.Join('\n', lines), [.. parameters]);
     }
 
@@ -31,7 +31,7 @@ internal sealed class TopicReader(string name, BlockText blockText)
 
     private IEnumerable<string> FormatLines(PageSection section, string indent) =>
         blockText
-            .Paragraphs(section.Blocks)
+            .ToParagraphs(section.Blocks)
             .SelectMany(paragraph =>
                 paragraph.Split('\n').SelectMany(line => Wrap(indent + line)).Append(string.Empty)
             );
