@@ -105,7 +105,7 @@ public static class ScenarioSteps
     }
 
     /// <summary>The Pods that do not exist anymore, or have other unique IDs.</summary>
-    public static IEnumerable<string> Replaced(this TestNamespace ns, Dictionary<string, string> uids)
+    public static IEnumerable<string> ReplacedPods(this TestNamespace ns, Dictionary<string, string> uids)
     {
         Dictionary<string, string> currentUids = ns.Api.PodUids();
         return uids.Keys.Where(pod => currentUids.GetValueOrDefault(pod) != uids[pod]);
@@ -144,7 +144,7 @@ public static class ScenarioSteps
         ns.Api.Get("pods", server).At("status.containerStatuses")[0].At("restartCount").GetInt32();
 
     /// <summary>What the start guard has reported. Empty if it has not run.</summary>
-    public static string StartOf(this TestNamespace ns, string server)
+    public static string ReadStartGuardReport(this TestNamespace ns, string server)
     {
         JsonElement headers = ns.Api.GetConsul(server, "agent/self").At("DebugConfig.HTTPResponseHeaders");
         return headers.TryGetProperty("X-Consulpets-Start", out JsonElement report)
@@ -152,11 +152,11 @@ public static class ScenarioSteps
             : string.Empty;
     }
 
-    public static string Limit(string memory) =>
+    public static string MemoryLimitParameter(string memory) =>
         $"-Resources @{{ requests = @{{ cpu = '100m'; memory = '64Mi' }}; limits = @{{ memory = '{memory}' }} }}";
 
     /// <summary>Counts the steps of one kind that a command with -Verbose has written.</summary>
-    public static int Written(this ShellResult result, string step) =>
+    public static int CountWrites(this ShellResult result, string step) =>
         result.Verbose.Count(line => line.Contains($"written: {step}", StringComparison.Ordinal));
 
     /// <summary>
@@ -267,7 +267,7 @@ public static class ScenarioSteps
             .Split("```")[0];
 
     /// <summary>Creates an ACL token with its own policy, and returns its secret.</summary>
-    public static string Token(this TestNamespace ns, string name, string rules)
+    public static string CreateAclToken(this TestNamespace ns, string name, string rules)
     {
         string secret = Guid.NewGuid().ToString();
         ns.Consul("consul-0", "acl", "policy", "create", "-name", name, "-rules", rules);

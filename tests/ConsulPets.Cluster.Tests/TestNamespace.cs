@@ -15,7 +15,7 @@ public sealed class TestNamespace : IDisposable
     private readonly string readerKubeConfig;
 
     public TestNamespace(ClusterKind kind, string purpose)
-        : this(TestCluster.Of(kind), purpose) { }
+        : this(TestCluster.Get(kind), purpose) { }
 
     public TestNamespace(TestCluster cluster, string purpose)
     {

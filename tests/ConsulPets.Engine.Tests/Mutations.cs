@@ -23,7 +23,7 @@ internal static class Mutations
     ];
 
     /// <summary>Fails instead of hanging. The limit is far above the time that any test needs.</summary>
-    public static Task<T> EndsAsync<T>(Func<T> work) => Task.Run(work).WaitAsync(TimeSpan.FromSeconds(60));
+    public static Task<T> RunWithTimeoutAsync<T>(Func<T> work) => Task.Run(work).WaitAsync(TimeSpan.FromSeconds(60));
 
     public static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
 
@@ -41,7 +41,7 @@ internal static class Mutations
             })
             .WaitAsync(TimeSpan.FromMinutes(3));
 
-    public static byte[] Of(byte[] validInput, Random random)
+    public static byte[] Mutate(byte[] validInput, Random random)
     {
         List<byte> bytes = [.. validInput];
         for (int changes = random.Next(1, 4); changes > 0; changes--)
@@ -66,7 +66,7 @@ internal static class Mutations
         return [.. bytes];
     }
 
-    public static string Of(string validInput, Random random)
+    public static string Mutate(string validInput, Random random)
     {
         List<string> lines = [.. validInput.Split('\n')];
         for (int changes = random.Next(1, 4); changes > 0; changes--)

@@ -82,7 +82,7 @@ public sealed class FakeApiServer : IAsyncDisposable
     public IReadOnlyList<FakeRequest> Writes => [.. Requests.Where(static request => request.IsWrite)];
 
     /// <summary>The writes, without the probes that change nothing.</summary>
-    public IReadOnlyList<FakeRequest> Changes => [.. Writes.Where(static write => !write.IsTrialWrite)];
+    public IReadOnlyList<FakeRequest> Changes => [.. Writes.Where(static write => !write.IsProbeWrite)];
 
     public static async Task<FakeApiServer> StartAsync(FakeApiServerOptions? options = null)
     {
@@ -139,7 +139,7 @@ public sealed class FakeApiServer : IAsyncDisposable
         });
 
     /// <summary>Waits for a number of matching requests.</summary>
-    public async Task ReceivedAsync(Func<FakeRequest, bool> match, int count = 1)
+    public async Task WaitForRequestsAsync(Func<FakeRequest, bool> match, int count = 1)
     {
         var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
@@ -181,7 +181,7 @@ public sealed class FakeApiServer : IAsyncDisposable
         ));
         lock (gate)
         {
-            routeList.Insert(0, new FakeRoute(method, path, handler) { Left = count });
+            routeList.Insert(0, new FakeRoute(method, path, handler) { RemainingUses = count });
         }
     }
 
@@ -209,7 +209,7 @@ public sealed class FakeApiServer : IAsyncDisposable
         new()
         {
             ServerCertificateContext = Certificates.GetOrAdd((CA, options.Certificate), static key =>
-                SslStreamCertificateContext.Create(key.CA.Server(key.Kind), null, offline: true)
+                SslStreamCertificateContext.Create(key.CA.IssueServerCertificate(key.Kind), null, offline: true)
             ),
             ClientCertificateRequired = options.DemandClientCertificate,
             RemoteCertificateValidationCallback = static (_, _, _, _) => true,
@@ -272,10 +272,10 @@ public sealed class FakeApiServer : IAsyncDisposable
         FakeRoute? route;
         lock (gate)
         {
-            route = candidates.FirstOrDefault(candidate => candidate.Left > 0 && candidate.Fits(request));
-            if (route is not null && route.Left != int.MaxValue)
+            route = candidates.FirstOrDefault(candidate => candidate.RemainingUses > 0 && candidate.Matches(request));
+            if (route is not null && route.RemainingUses != int.MaxValue)
             {
-                route.Left--;
+                route.RemainingUses--;
             }
         }
 
@@ -303,7 +303,7 @@ public sealed class FakeApiServer : IAsyncDisposable
         // The real server also accepts any certificate in the handshake, and then treats an invalid one as an unknown
         // account.
         X509Certificate2? certificate = context.Connection.ClientCertificate;
-        return certificate is not null && certificate.NotAfter > DateTime.Now && CA.Issued(certificate);
+        return certificate is not null && certificate.NotAfter > DateTime.Now && CA.HasIssued(certificate);
     }
 
     private void Record(FakeRequest request)
@@ -323,9 +323,9 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     private sealed record FakeRoute(string Method, Regex Path, Func<FakeCall, Task> Handler)
     {
-        public int Left { get; set; }
+        public int RemainingUses { get; set; }
 
-        public bool Fits(FakeRequest request) =>
+        public bool Matches(FakeRequest request) =>
             (Method == "*" || Method == request.Method) && Path.IsMatch(request.Path);
     }
 }

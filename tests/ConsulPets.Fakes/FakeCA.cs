@@ -34,7 +34,7 @@ public sealed class FakeCA : IDisposable
 
     public string Pem => ca.ExportCertificatePem();
 
-    public X509Certificate2 Server(FakeServerCertificate kind)
+    public X509Certificate2 IssueServerCertificate(FakeServerCertificate kind)
     {
         var names = new SubjectAlternativeNameBuilder();
         if (kind == FakeServerCertificate.WrongHost)
@@ -70,11 +70,11 @@ public sealed class FakeCA : IDisposable
         }
     }
 
-    public X509Certificate2 Client(string user, bool isExpired) =>
+    public X509Certificate2 IssueClientCertificate(string user, bool isExpired) =>
         Issue($"CN={user}", "1.3.6.1.5.5.7.3.2", null, isExpired);
 
     /// <summary>Returns whether this CA issued a certificate, even if it has expired.</summary>
-    public bool Issued(X509Certificate2 certificate) =>
+    public bool HasIssued(X509Certificate2 certificate) =>
         certificate.IssuerName.RawData.AsSpan().SequenceEqual(ca.SubjectName.RawData);
 
     public void Dispose() => ca.Dispose();

@@ -159,7 +159,7 @@ public sealed class FakeCluster
             .. All(call["plural"])
                 .Where(item => namespaceName.Length == 0 || (string?)item["metadata"]!["namespace"] == namespaceName)
                 .Where(item =>
-                    FakeSelectors.Fits(item, call.Parameter("labelSelector"), call.Parameter("fieldSelector"))
+                    FakeSelectors.Matches(item, call.Parameter("labelSelector"), call.Parameter("fieldSelector"))
                 )
                 .OrderBy(static item => (string)item["metadata"]!["name"]!, StringComparer.Ordinal),
         ];

@@ -32,7 +32,7 @@ public sealed record FakePeer(string NodeId, string Name, string Address)
     /// The outdated address in the Raft configuration. With it, Consul reports neither the name nor that this server
     /// leads.
     /// </summary>
-    public string? FormerAddress { get; init; }
+    public string? PreviousAddress { get; init; }
 
     public DateTimeOffset StableSince { get; init; } = DateTimeOffset.UtcNow.AddMinutes(-10);
 }
@@ -80,7 +80,7 @@ public sealed class FakeConsul
     /// The permissions that the token does not have: <c>operator:read</c>, <c>operator:write</c>, <c>agent:read</c>,
     /// <c>node:read</c>.
     /// </summary>
-    public HashSet<string> LackedPermissions { get; } = [];
+    public HashSet<string> MissingPermissions { get; } = [];
 
     /// <summary>
     /// Whether the leader removes a member that left from Raft; false for an old bug that leaves a voter behind.
@@ -169,7 +169,7 @@ public sealed class FakeConsul
                 ("GET", _) => "operator:read",
                 _ => "operator:write",
             };
-            if (!path.StartsWith("status/", StringComparison.Ordinal) && LackedPermissions.Contains(permission))
+            if (!path.StartsWith("status/", StringComparison.Ordinal) && MissingPermissions.Contains(permission))
             {
                 return (
                     403,
@@ -310,11 +310,11 @@ public sealed class FakeConsul
                         {
                             ["ID"] = peer.NodeId,
                             ["Node"] =
-                                peer.FormerAddress is null && knownMembers.Any(member => member.NodeId == peer.NodeId)
+                                peer.PreviousAddress is null && knownMembers.Any(member => member.NodeId == peer.NodeId)
                                     ? peer.Name
                                     : "(unknown)",
-                            ["Address"] = peer.FormerAddress ?? peer.Address,
-                            ["Leader"] = peer.FormerAddress is null && peer.NodeId == Leader,
+                            ["Address"] = peer.PreviousAddress ?? peer.Address,
+                            ["Leader"] = peer.PreviousAddress is null && peer.NodeId == Leader,
                             ["ProtocolVersion"] = "3",
                             ["Voter"] = peer.IsVoter,
                             ["LastIndex"] = 42,

@@ -70,7 +70,7 @@ internal static class FakeKubeConfig
             case FakeAccount.ClientCertificate:
             case FakeAccount.ExpiredClientCertificate:
                 using (
-                    X509Certificate2 certificate = ca.Client(
+                    X509Certificate2 certificate = ca.IssueClientCertificate(
                         "fake-user",
                         options.Account == FakeAccount.ExpiredClientCertificate
                     )

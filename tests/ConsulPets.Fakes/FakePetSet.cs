@@ -34,7 +34,7 @@ public sealed class FakePetSet
         Cluster.Put("statefulsets", CreateStatefulSet(replicas));
         for (int ordinal = 0; ordinal < replicas; ordinal++)
         {
-            AddPet(ordinal);
+            AddServer(ordinal);
         }
 
         Consul.Leader = replicas > 0 ? IdOf(PodName(0)) : null;
@@ -55,7 +55,7 @@ public sealed class FakePetSet
     public bool ProxyIsForbidden { get; set; }
 
     /// <summary>Whether a controller creates deleted Pods again.</summary>
-    public bool RemakesPods { get; set; } = true;
+    public bool RecreatesPods { get; set; } = true;
 
     /// <summary>A copy of the StatefulSet.</summary>
     public JsonObject Workload => Cluster.Find(Namespace, "statefulsets", Name)!;
@@ -84,7 +84,7 @@ public sealed class FakePetSet
         Consul.Peers.Add(new FakePeer(LostPeer, "(unknown)", "10.244.9.9:8300") { IsHealthy = false });
 
     /// <summary>Adds a Pod with its PersistentVolumeClaim, member, and Raft peer.</summary>
-    public void AddPet(int ordinal)
+    public void AddServer(int ordinal)
     {
         string pod = PodName(ordinal);
         string ip = string.Create(CultureInfo.InvariantCulture, $"10.244.1.{ordinal + 10}");
@@ -305,7 +305,7 @@ public sealed class FakePetSet
     private void OnDeleted(string plural, JsonObject item)
     {
         string name = (string)item["metadata"]!["name"]!;
-        if (plural == "pods" && RemakesPods && Cluster.Find(Namespace, "statefulsets", Name) is not null)
+        if (plural == "pods" && RecreatesPods && Cluster.Find(Namespace, "statefulsets", Name) is not null)
         {
             Cluster.Put("pods", CreatePod(name, "10.244.2." + name[^1]), announce: true);
         }

@@ -25,13 +25,13 @@ public sealed class FakePortForward
     public string? Problem { get; set; }
 
     /// <summary>The number of open connections.</summary>
-    public int Open => Volatile.Read(ref openCount);
+    public int OpenConnections => Volatile.Read(ref openCount);
 
     /// <summary>The highest number of open connections.</summary>
-    public int Most => Volatile.Read(ref peakCount);
+    public int PeakConnections => Volatile.Read(ref peakCount);
 
     /// <summary>The number of connections since the start.</summary>
-    public int Dialled => Volatile.Read(ref totalCount);
+    public int TotalConnections => Volatile.Read(ref totalCount);
 
     /// <summary>Breaks the open connections.</summary>
     public CancellationTokenSource Break { get; private set; } = new();
@@ -88,11 +88,11 @@ public sealed class FakePortForward
 
     private void RecordPeak(int connections)
     {
-        int peak = Most;
+        int peak = PeakConnections;
         while (connections > peak)
         {
             Interlocked.CompareExchange(ref peakCount, connections, peak);
-            peak = Most;
+            peak = PeakConnections;
         }
     }
 

@@ -26,7 +26,7 @@ public sealed record FakeRequest(
     /// <summary>
     /// Whether the request is the check-and-set with which a rollout probes a server. It changes no key.
     /// </summary>
-    public bool IsTrialWrite => IsWrite && (Path + Body).Contains("consulpets-serving/trial", StringComparison.Ordinal);
+    public bool IsProbeWrite => IsWrite && (Path + Body).Contains("consulpets-serving/trial", StringComparison.Ordinal);
 
     /// <summary>Whether the request records an Event, which changes nothing in a set.</summary>
     public bool IsEvent => Method == "POST" && Path.EndsWith("/events", StringComparison.Ordinal);
@@ -65,13 +65,13 @@ public sealed class FakeCall(FakeRequest request, Match match, HttpContext conte
 
     /// <summary>Responds with a Status object, as the API server does for errors.</summary>
     public Task StatusAsync(int code, string reason, string message, JsonObject? details = null) =>
-        AnswerAsync(KubernetesStatus.Make(code, reason, message, details), code);
+        AnswerAsync(KubernetesStatus.Create(code, reason, message, details), code);
 }
 
 /// <summary>Creates Status objects.</summary>
 public static class KubernetesStatus
 {
-    public static JsonObject Make(int code, string reason, string message, JsonObject? details = null)
+    public static JsonObject Create(int code, string reason, string message, JsonObject? details = null)
     {
         var status = new JsonObject
         {
@@ -100,7 +100,7 @@ public static class KubernetesStatus
             ["message"] = message,
             ["field"] = field,
         });
-        return Make(
+        return Create(
             409,
             "Conflict",
             $"Apply failed with 1 conflict: {messages[0]}: {field}",

@@ -5,7 +5,7 @@ namespace ConsulPets.Fakes;
 /// <summary>Label selectors with equality, and field selectors.</summary>
 internal static class FakeSelectors
 {
-    public static bool Fits(JsonObject item, string? labelSelector, string? fieldSelector) =>
+    public static bool Matches(JsonObject item, string? labelSelector, string? fieldSelector) =>
         ParseSelector(labelSelector).All(pair => (string?)item["metadata"]?["labels"]?[pair.Name] == pair.Value)
         && ParseSelector(fieldSelector).All(pair => (string?)FindField(item, pair.Name) == pair.Value);
 

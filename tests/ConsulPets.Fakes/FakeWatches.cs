@@ -26,7 +26,7 @@ public sealed class FakeWatches
     }
 
     /// <summary>Waits until clients have opened a number of watches of a resource.</summary>
-    public async Task OpenedAsync(string plural, int count = 1)
+    public async Task WaitUntilOpenedAsync(string plural, int count = 1)
     {
         while (true)
         {

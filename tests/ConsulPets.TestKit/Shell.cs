@@ -74,7 +74,7 @@ public sealed partial class Shell : IDisposable
     /// Returns a session that an earlier test has given back, because opening a session takes longer than most tests
     /// against fakes.
     /// </summary>
-    public static Shell Borrow(string kubeConfig)
+    public static Shell RentFromPool(string kubeConfig)
     {
         Shell shell = IdleShells.TryTake(out Shell? idleShell) ? idleShell : new Shell();
         shell.KubeConfig = kubeConfig;
@@ -85,7 +85,7 @@ public sealed partial class Shell : IDisposable
     /// Resets the variables, the location, and the host for the next test. A session that is busy or has connections
     /// ends instead.
     /// </summary>
-    public void GiveBack()
+    public void ReturnToPool()
     {
         if (
             runspace.RunspaceAvailability != RunspaceAvailability.Available

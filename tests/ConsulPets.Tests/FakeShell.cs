@@ -9,7 +9,7 @@ public sealed class FakeShell : IAsyncDisposable
     {
         Server = server;
         Set = new FakePetSet(server, replicas, name);
-        Shell = Shell.Borrow(server.KubeConfig);
+        Shell = Shell.RentFromPool(server.KubeConfig);
     }
 
     public FakeApiServer Server { get; }
@@ -26,7 +26,7 @@ public sealed class FakeShell : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        Shell.GiveBack();
+        Shell.ReturnToPool();
         await Server.DisposeAsync();
     }
 }

@@ -21,7 +21,7 @@ catch (Exception exception) when (exception is ArgumentException or FormatExcept
 Console.WriteLine(
     $"{Environment.ProcessorCount} processors, .NET {Environment.Version}, medians of {Settings.Runs} alternating runs"
 );
-Directory.CreateDirectory(Settings.Scratch);
+Directory.CreateDirectory(Settings.TempFolder);
 try
 {
     await MeasureAsync();
@@ -29,7 +29,7 @@ try
 }
 finally
 {
-    Directory.Delete(Settings.Scratch, recursive: true);
+    Directory.Delete(Settings.TempFolder, recursive: true);
 }
 
 static async Task MeasureAsync()
@@ -45,12 +45,12 @@ static async Task MeasureAsync()
 
     if (IsSelected("import"))
     {
-        await FreshRows.ImportAsync();
+        await FreshRows.MeasureImportAsync();
     }
 
     if (IsSelected("first") && hasCluster)
     {
-        await FreshRows.FirstAsync();
+        await FreshRows.MeasureFirstCommandAsync();
     }
 
     if (Settings.Consul is null)
@@ -63,7 +63,7 @@ static async Task MeasureAsync()
 
     if (IsSelected("members") && Settings.Consul is not null)
     {
-        await WarmRows.MembersAsync();
+        await WarmRows.MeasureMembersAsync();
     }
 
     if (IsSelected("snapshot") && Settings.Consul is not null)
@@ -71,31 +71,31 @@ static async Task MeasureAsync()
         await SnapshotRows.MeasureAsync();
     }
 
-    if (Settings.Only == "measure" && Settings.Consul is not null)
+    if (Settings.OnlyGroup == "measure" && Settings.Consul is not null)
     {
         await MeasureRows.MeasureAsync();
     }
 
-    if (Settings.Only == "data" && Settings.Consul is not null)
+    if (Settings.OnlyGroup == "data" && Settings.Consul is not null)
     {
         await DataRows.MeasureAsync();
     }
 
     if (IsSelected("sandbox"))
     {
-        await SandboxRows.StartAsync();
-        await SandboxRows.ListAsync();
+        await SandboxRows.MeasureStartAsync();
+        await SandboxRows.MeasureListsAsync();
     }
 
     // These groups take ten minutes each, so they run only on request.
-    if (Settings.Only == "catalog")
+    if (Settings.OnlyGroup == "catalog")
     {
         await CatalogRows.MeasureAsync();
     }
 
-    if (Settings.Only == "churn")
+    if (Settings.OnlyGroup == "churn")
     {
-        await SandboxRows.ChurnAsync();
+        await SandboxRows.MeasureChurnAsync();
     }
 
     if (IsSelected("far") && hasCluster && Settings.Images is [var image, var otherImage])
@@ -108,14 +108,14 @@ static async Task MeasureAsync()
         await using BenchSet set = await BenchSet.CreateAsync();
         if (IsSelected("sets"))
         {
-            await WarmRows.SetsAsync(set);
+            await WarmRows.MeasureSetsAsync(set);
         }
 
         if (IsSelected("wait"))
         {
-            await WarmRows.WaitAsync(set);
+            await WarmRows.MeasureWaitAsync(set);
         }
     }
 }
 
-static bool IsSelected(string group) => Settings.Only is null || Settings.Only == group;
+static bool IsSelected(string group) => Settings.OnlyGroup is null || Settings.OnlyGroup == group;

@@ -9,7 +9,7 @@ internal static class Settings
     public static int Runs { get; private set; } = 7;
 
     /// <summary>The only group to measure. Null for all groups.</summary>
-    public static string? Only { get; private set; }
+    public static string? OnlyGroup { get; private set; }
 
     /// <summary>The two images of Consul for the group far.</summary>
     public static string[]? Images { get; private set; }
@@ -17,7 +17,7 @@ internal static class Settings
     public static string? KubeConfig { get; private set; } = FindVariable("CONSULPETS_TEST_KUBECONFIG");
 
     /// <summary>A folder that is deleted at the end of the run.</summary>
-    public static string Scratch { get; } =
+    public static string TempFolder { get; } =
         Path.Combine(Path.GetTempPath(), FormattableString.Invariant($"consulpets-benchmarks-{Environment.ProcessId}"));
 
     public static string Manifest { get; } = Path.Combine(ReadMetadata("RepositoryRoot"), "ConsulPets.psd1");
@@ -28,7 +28,7 @@ internal static class Settings
     public static string Sandbox { get; } = ReadMetadata("Sandbox");
 
     /// <summary>The duration of the group 'churn'.</summary>
-    public static TimeSpan Churn { get; private set; } = TimeSpan.FromMinutes(10);
+    public static TimeSpan ChurnDuration { get; private set; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The compiler for native images.</summary>
     public static string Crossgen2 { get; } =
@@ -50,13 +50,13 @@ internal static class Settings
                     Runs = Math.Clamp(int.Parse(value, CultureInfo.InvariantCulture), 1, 50);
                     break;
                 case "--only":
-                    Only = value;
+                    OnlyGroup = value;
                     break;
                 case "--images":
                     Images = value.Split(',');
                     break;
                 case "--minutes":
-                    Churn = TimeSpan.FromMinutes(
+                    ChurnDuration = TimeSpan.FromMinutes(
                         Math.Clamp(double.Parse(value, CultureInfo.InvariantCulture), 0.1, 60)
                     );
                     break;

@@ -223,5 +223,5 @@ public sealed class Applications : IDisposable
         };
 
     private JsonElement? TrySend(HttpMethod method, string path, string? body = null) =>
-        ns.Api.TryAskConsul(method, $"consul-{Random.Shared.Next(3)}", path, Timeout, body);
+        ns.Api.TrySendToConsul(method, $"consul-{Random.Shared.Next(3)}", path, Timeout, body);
 }

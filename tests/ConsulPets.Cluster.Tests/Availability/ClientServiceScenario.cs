@@ -24,7 +24,7 @@ public sealed class ClientServiceScenario
         client.AssertNoneFailed();
         shell.Ok("Update-ConsulPetSet consul @kube");
 
-        Assert.Equal(replaced, ns.Replaced(uids));
+        Assert.Equal(replaced, ns.ReplacedPods(uids));
         Assert.All(ns.Api.List("pods"), static pod => Assert.True(IsLabeled(pod)));
         Assert.Equal(service, Service(ns));
         shell.None("Compare-ConsulPetSet consul @kube");
@@ -45,7 +45,7 @@ public sealed class ClientServiceScenario
         Assert.Equal(2, inside.Length);
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.Delete("pods", inside[0]);
-        Wait.Until(() => ns.Replaced(uids).Any(), "the server does not stop");
+        Wait.Until(() => ns.ReplacedPods(uids).Any(), "the server does not stop");
         Wait.Until(() => Endpoints(ns).SequenceEqual(inside), "the new Pod does not return into the Service");
 
         shell.Ok($"{update} @kube");
@@ -80,7 +80,7 @@ public sealed class ClientServiceScenario
                 ns.Api.List("pods").Single(static pod => $"{pod}".Contains("outside-service", StringComparison.Ordinal))
             )
         );
-        Wait.Until(() => ns.Replaced(uids).Any(), "the server does not stop");
+        Wait.Until(() => ns.ReplacedPods(uids).Any(), "the server does not stop");
         shell.WaitForCheck("Serving", "Warning", targets: ["consul-client"]);
         shell.Ok("Undo-ConsulPetSet consul @kube -ReplacePods");
         Assert.Equal(service, Service(ns));
@@ -211,7 +211,7 @@ public sealed class ClientServiceScenario
         using var ns = new TestNamespace(cluster, "noreload");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Acl {QuickServers}");
-        string token = ns.Token(
+        string token = ns.CreateAclToken(
             "weak",
             DocumentedPolicy(1)
                 .Replace("agent_prefix \"\" { policy = \"write\" }", "agent_prefix \"\" { policy = \"read\" }")
@@ -222,7 +222,7 @@ public sealed class ClientServiceScenario
             ("token", new System.Net.NetworkCredential(null, token).SecurePassword)
         );
 
-        Assert.Equal((3, 3), (result.Written("RestartInPlace"), result.Written("LeaveService")));
+        Assert.Equal((3, 3), (result.CountWrites("RestartInPlace"), result.CountWrites("LeaveService")));
     }
 
     private static void CreateWithoutLabel(TestNamespace ns, Shell shell)

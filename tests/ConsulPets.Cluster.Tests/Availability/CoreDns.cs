@@ -21,10 +21,10 @@ internal static class CoreDns
             Path.Combine(folder, "Corefile"),
             block.Replace(":53 {", $":{port} {{\nbind 127.0.0.1", StringComparison.Ordinal)
         );
-        using Process process = Process.Start(Background.Program("coredns", folder, [Program]))!;
+        using Process process = Process.Start(Background.CreateStartInfo("coredns", folder, [Program]))!;
         try
         {
-            Wait.Until(() => Background.Accepts(port), () => File.ReadAllText(Path.Combine(folder, "coredns.log")));
+            Wait.Until(() => Background.IsListening(port), () => File.ReadAllText(Path.Combine(folder, "coredns.log")));
             return AdminProgram.Start("busybox", ["nslookup", "-type=a", name, $"127.0.0.1:{port}"]);
         }
         finally

@@ -53,7 +53,7 @@ public sealed class DrainScenario(ITestOutputHelper output)
         // kubectl's own wait can miss the deletion of a Pod that returns under the same name (kubernetes#135562).
         Dictionary<string, string> uids = ns.Api.PodUids();
         new Kubectl(ns).Run("delete pods --all --wait=false");
-        Wait.Until(() => ns.Replaced(uids).Count() == uids.Count, "the Pods do not stop");
+        Wait.Until(() => ns.ReplacedPods(uids).Count() == uids.Count, "the Pods do not stop");
         WaitUntilStable(ns);
 
         // kubectl retries an eviction only every 5 seconds, so it can miss the time without a vote.

@@ -69,7 +69,7 @@ internal sealed class Patroni : IDisposable
             "postgres",
             "--",
         ];
-        ProcessStartInfo start = Background.Program(
+        ProcessStartInfo start = Background.CreateStartInfo(
             "patroni",
             folder,
             [.. isolationCommand, Programs[0], "patroni.yaml"]
@@ -84,7 +84,7 @@ internal sealed class Patroni : IDisposable
         process?.StandardInput.Close();
         process?.WaitForExit();
         process?.Dispose();
-        Wait.Until(() => !Background.Accepts(port), "PostgreSQL does not end");
+        Wait.Until(() => !Background.IsListening(port), "PostgreSQL does not end");
         Directory.Delete(folder, recursive: true);
     }
 }

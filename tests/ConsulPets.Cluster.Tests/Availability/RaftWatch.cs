@@ -72,7 +72,7 @@ public sealed class RaftWatch : IDisposable
 
         foreach (string pod in addresses.Keys)
         {
-            if (ns.Api.TryAskConsul(HttpMethod.Get, pod, "operator/raft/configuration", Timeout) is { } raft)
+            if (ns.Api.TrySendToConsul(HttpMethod.Get, pod, "operator/raft/configuration", Timeout) is { } raft)
             {
                 return raft.At("Servers")
                     .EnumerateArray()

@@ -43,10 +43,10 @@ internal sealed class Vault : IDisposable
             }
             """
         );
-        ProcessStartInfo start = Background.Program("vault", folder, [Program, "server", "-config=vault.hcl"]);
+        ProcessStartInfo start = Background.CreateStartInfo("vault", folder, [Program, "server", "-config=vault.hcl"]);
         start.Environment["CONSUL_HTTP_TOKEN"] = token;
         process = Process.Start(start);
-        Wait.Until(() => Background.Accepts(port), () => Log);
+        Wait.Until(() => Background.IsListening(port), () => Log);
         JsonElement keys = Send(HttpMethod.Put, "init", new { secret_shares = 1, secret_threshold = 1 });
         Assert.True(keys.TryGetProperty("keys", out JsonElement shares), $"{keys}");
         Send(HttpMethod.Put, "unseal", new { key = shares[0].GetString() });

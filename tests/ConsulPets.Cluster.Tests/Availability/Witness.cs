@@ -61,7 +61,7 @@ public sealed class Witness
     /// <param name="after">What has happened, for the message.</param>
     public void AssertWorks(string after = "the command")
     {
-        FollowSecurity();
+        ApplySecurityChanges();
         AssertWorksWithin(CheckTimeout, after);
         Assert.Equal(0, (options.Home ?? ns).Restarts(Name));
     }
@@ -70,7 +70,7 @@ public sealed class Witness
     /// Does what the documentation asks of an agent's owner: reloads the agent with new certificates after
     /// <c>Update-ConsulCA -TrustOnly</c>, and replaces the agent after <c>Protect-ConsulPetSet</c> has added a feature.
     /// </summary>
-    public void FollowSecurity()
+    public void ApplySecurityChanges()
     {
         if (ReadFeatures() != features)
         {
@@ -129,7 +129,7 @@ public sealed class Witness
         }
 
         WriteFile("agent.json", CreateConfiguration().ToJsonString());
-        AssertWorksWithin(Wait.Limit, "its start");
+        AssertWorksWithin(Wait.Timeout, "its start");
     }
 
     private JsonObject CreateConfiguration()

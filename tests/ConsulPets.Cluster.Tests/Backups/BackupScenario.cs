@@ -65,7 +65,7 @@ public sealed class BackupScenario
 
     // In MessagePack: the header { LastIndex: 55 }, the record type 60, and an empty record.
     private static byte[] SnapshotWithUnknownRecord() =>
-        CraftedSnapshot.Of([0x81, 0xA9, .. "LastIndex"u8, 55, 60, 0x80]);
+        CraftedSnapshot.Create([0x81, 0xA9, .. "LastIndex"u8, 55, 60, 0x80]);
 
     private static void UseNewerConsul(TestNamespace ns)
     {

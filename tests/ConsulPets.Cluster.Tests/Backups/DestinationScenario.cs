@@ -57,7 +57,7 @@ public sealed class DestinationScenario
         string[] uploaded = [first.Output[0].Text("Name"), shell.One(Run).Text("Name")];
         Assert.Equal(uploaded, Uploaded(store, "s3:backups/locked"));
 
-        store.CutsAfter = 50_000;
+        store.DisconnectAfterBytes = 50_000;
         ShellResult failed = shell.Run(Run);
         Assert.Equal("BackupRunFailed", failed.ErrorId);
         Assert.Contains(

@@ -32,7 +32,7 @@ internal sealed partial class ObjectStore : IDisposable
             : "needs an S3 server: export CONSULPETS_TEST_S3=\"$(tests/cluster/object-storage.sh)\"";
 
     /// <summary>The relay closes a connection when it has sent this many bytes to the server.</summary>
-    public long CutsAfter { get; set; } = long.MaxValue;
+    public long DisconnectAfterBytes { get; set; } = long.MaxValue;
 
     /// <summary>Whether an ETag is not the MD5 of its object, as in a bucket with KMS.</summary>
     public bool HasKms { get; set; }
@@ -66,14 +66,14 @@ internal sealed partial class ObjectStore : IDisposable
             "s3.port.grpc",
         ];
         process = Process.Start(
-            Background.Program(
+            Background.CreateStartInfo(
                 "weed",
                 folder,
                 [Programs[0], .. options.Split(' '), .. ports.Select(static name => $"-{name}={Background.FreePort()}")]
             )
         );
         Wait.Until(
-            () => Background.Accepts(port),
+            () => Background.IsListening(port),
             () => $"SeaweedFS does not listen\n{File.ReadAllText(Path.Combine(folder, "weed.log"))}"
         );
         Put("backups", string.Empty);
@@ -181,7 +181,7 @@ internal sealed partial class ObjectStore : IDisposable
     {
         byte[] buffer = new byte[4096];
         long sentBytes = 0;
-        while (sentBytes < CutsAfter)
+        while (sentBytes < DisconnectAfterBytes)
         {
             int count = await from.ReadAsync(buffer);
             if (count == 0)

@@ -87,7 +87,7 @@ public sealed class QuotaScenario
     public void Pods_of_the_cold_start_run_one_after_another_if_the_quota_has_room_for_one(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "turns");
-        ns.LeaveRoomForOnePod(servers: 1, hasSidecars: false);
+        ns.SetQuotaWithOneSparePod(servers: 1, hasSidecars: false);
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", Servers);
 

@@ -78,12 +78,12 @@ public sealed class UploadReportScenario
         );
 
         // The Job tries twice.
-        store.CutsAfter = 0;
+        store.DisconnectAfterBytes = 0;
         Assert.Equal("BackupRunFailed", shell.Run($"{Enable} -RunNow").ErrorId);
         Assert.Equal(["False", "False", "True"], Uploaded(shell, string.Empty));
         Assert.Equal(["False", "False", "True"], Uploaded(shell, "-FromVolume"));
 
-        store.CutsAfter = long.MaxValue;
+        store.DisconnectAfterBytes = long.MaxValue;
         Assert.DoesNotContain("Enabled backups", shell.Show($"{Enable} -RunNow"), StringComparison.Ordinal);
         Assert.Equal(["True", "True", "True", "True"], Uploaded(shell, string.Empty));
         Assert.Equal(["True", "True", "True", "True"], Uploaded(shell, "-Destination s3:backups/kms"));

@@ -57,7 +57,7 @@ public sealed class DemoScenario
         using Process process = Process.Start(start)!;
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         Task<string> errors = process.StandardError.ReadToEndAsync();
-        if (!process.WaitForExit(Wait.Limit * 2))
+        if (!process.WaitForExit(Wait.Timeout * 2))
         {
             process.Kill(entireProcessTree: true);
         }

@@ -12,8 +12,8 @@ public sealed class RecordingTests
     public void Each_release_has_a_recording_of_its_scripts() =>
         Assert.All(Releases.All, static version =>
             Assert.Equal(
-                ReleasedScript.For(version).Select(static script => script.Name),
-                ScriptResults.Recorded(version).Keys
+                ReleasedScript.ListForVersion(version).Select(static script => script.Name),
+                ScriptResults.ReadRecording(version).Keys
             )
         );
 
@@ -30,9 +30,9 @@ public sealed class RecordingTests
 
     [Fact]
     public void Each_difference_is_real_and_a_later_release_announces_it() =>
-        Assert.All(ScriptResults.Differences(), static difference =>
+        Assert.All(ScriptResults.ReadDifferences(), static difference =>
         {
-            Assert.NotEqual(ScriptResults.Recorded(difference.Version)[difference.Script], difference.Result);
+            Assert.NotEqual(ScriptResults.ReadRecording(difference.Version)[difference.Script], difference.Result);
             string later = Releases.Changelog.Split($"\n## [{difference.Version}.0]")[0];
             IEnumerable<string> announcements = later
                 .Split("\n### Before you upgrade\n")

@@ -46,7 +46,7 @@ public sealed class ReleasedOpenSetScenario
 
         shell.Ok("New-ConsulPetSet consul @kube");
         shell.Ok("Resize-ConsulPetSet consul 4 -Force @kube");
-        Assert.Empty(ns.Replaced(before));
+        Assert.Empty(ns.ReplacedPods(before));
     }
 
     [SandboxTheory]

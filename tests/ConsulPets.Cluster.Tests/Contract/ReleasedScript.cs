@@ -24,7 +24,7 @@ internal sealed partial record ReleasedScript(
     /// <summary>The scripts from number 60 on are rollouts, which the tier "ci" leaves out.</summary>
     public bool RestartsServers => string.CompareOrdinal(Name, "60") >= 0;
 
-    public static IEnumerable<ReleasedScript> For(string version) =>
+    public static IEnumerable<ReleasedScript> ListForVersion(string version) =>
         All.Where(script => script.Since <= Version.Parse(version));
 
     private static ReleasedScript Read(string file)

@@ -29,7 +29,7 @@ public sealed class ReleasedScriptScenario
         Dictionary<string, string> logs = [];
         foreach (
             ReleasedScript script in ReleasedScript
-                .For(version)
+                .ListForVersion(version)
                 .TakeWhile(script => isRecording || !Tier.IsCI || !script.RestartsServers)
         )
         {
@@ -42,8 +42,8 @@ public sealed class ReleasedScriptScenario
             return;
         }
 
-        Dictionary<string, string> expected = ScriptResults.Recorded(version);
-        foreach (var difference in ScriptResults.Differences().Where(difference => difference.Version == version))
+        Dictionary<string, string> expected = ScriptResults.ReadRecording(version);
+        foreach (var difference in ScriptResults.ReadDifferences().Where(difference => difference.Version == version))
         {
             expected[difference.Script] = difference.Result;
         }

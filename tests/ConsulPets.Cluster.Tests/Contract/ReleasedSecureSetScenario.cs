@@ -17,7 +17,7 @@ public sealed class ReleasedSecureSetScenario
         Dictionary<string, string> before = ns.Api.PodUids();
 
         shell.Ok($"{stored.Command} @kube");
-        Assert.Equal(before.Keys.Except(stored.Replaced).Order(), ns.Replaced(before).Order());
+        Assert.Equal(before.Keys.Except(stored.ReplacedServers).Order(), ns.ReplacedPods(before).Order());
 
         string[] serials = Serials(shell);
         shell.Ok("Update-ConsulServerCertificate consul @kube");

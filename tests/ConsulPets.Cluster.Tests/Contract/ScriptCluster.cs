@@ -36,8 +36,8 @@ internal sealed class ScriptCluster : IDisposable
         new StoredSituation(version, "scripts").Load(Namespace);
         File.Copy(Releases.PathOf(version, "scripts.yaml"), Path.Combine(Namespace.Folder, "consul.yaml"));
         Shell.WaitUntilStable();
-        readerToken = Namespace.Token("reader", ScenarioSteps.DocumentedPolicy(0));
-        operatorToken = Namespace.Token("operator", ScenarioSteps.DocumentedPolicy(1));
+        readerToken = Namespace.CreateAclToken("reader", ScenarioSteps.DocumentedPolicy(0));
+        operatorToken = Namespace.CreateAclToken("operator", ScenarioSteps.DocumentedPolicy(1));
     }
 
     /// <summary>Runs a script with a module, and returns its facts and its log.</summary>
@@ -47,7 +47,7 @@ internal sealed class ScriptCluster : IDisposable
         (string, string)[] environment = await PrepareEnvironmentAsync(script);
         if (script.HasArgoCD)
         {
-            Namespace.Api.Create(CustomResources.Definition("argoproj.io", "v1alpha1", "Application"));
+            Namespace.Api.Create(CustomResources.CreateDefinition("argoproj.io", "v1alpha1", "Application"));
         }
 
         try

@@ -5,16 +5,17 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 internal static class ScriptResults
 {
-    public static Dictionary<string, string> Recorded(string version) => Read(Releases.PathOf(version, "results.txt"));
+    public static Dictionary<string, string> ReadRecording(string version) =>
+        Read(Releases.PathOf(version, "results.txt"));
 
     public static void Record(string version, Dictionary<string, string> results) =>
-        File.WriteAllText(Releases.PathOf(version, "results.txt"), Text(results) + "\n");
+        File.WriteAllText(Releases.PathOf(version, "results.txt"), Format(results) + "\n");
 
-    public static string Text(IEnumerable<KeyValuePair<string, string>> results) =>
+    public static string Format(IEnumerable<KeyValuePair<string, string>> results) =>
         string.Join("\n\n", results.Select(static result => $"[{result.Key}]\n{result.Value}"));
 
     /// <summary>Returns the intended differences from the recordings.</summary>
-    public static IEnumerable<(string Script, string Version, string Reason, string Result)> Differences() =>
+    public static IEnumerable<(string Script, string Version, string Reason, string Result)> ReadDifferences() =>
         from section in Read(Releases.PathOf("differences.txt"))
         let heading = section.Key.Split(' ')
         let parts = section.Value.Split('\n', 2)

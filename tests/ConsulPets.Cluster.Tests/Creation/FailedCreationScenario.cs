@@ -34,7 +34,7 @@ public sealed class FailedCreationScenario
         );
         IAsyncResult running = waiting.BeginInvoke();
         Wait.Until(() => shell.Host.Progress.Count > 0, "there is no progress");
-        Assert.True(Task.Run(waiting.Stop).Wait(Wait.Limit), "the command does not stop");
+        Assert.True(Task.Run(waiting.Stop).Wait(Wait.Timeout), "the command does not stop");
         Assert.Equal(PSInvocationState.Stopped, waiting.InvocationStateInfo.State);
         Assert.True(running.IsCompleted);
         Assert.Single(ns.Api.Names("statefulsets"));

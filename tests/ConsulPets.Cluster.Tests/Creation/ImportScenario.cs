@@ -20,7 +20,7 @@ public sealed class ImportScenario
         shell.Ok("Import-ConsulPetSet consul-server @kube -WhatIf");
         Assert.Contains("Helm release 'consul'", shell.Host.Screen, StringComparison.Ordinal);
         Assert.Equal("consul-server", shell.One("Import-ConsulPetSet consul-server @kube").Text("Name"));
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
 
         Assert.Equal("consul-server", shell.One("Get-ConsulPetSet @kube").Text("Name"));
         Assert.All(shell.Servers("consul-server").Values, server =>
@@ -33,7 +33,7 @@ public sealed class ImportScenario
         shell.None("Compare-ConsulPetSet consul-server $release @kube");
         Assert.Equal("PetSetNotManaged", shell.Run("Compare-ConsulPetSet consul-server @kube").ErrorId);
         shell.Ok("Restart-ConsulPetSet consul-server @kube");
-        Assert.Equal(3, ns.Replaced(uids).Count());
+        Assert.Equal(3, ns.ReplacedPods(uids).Count());
 
         // Helm's next upgrade finds its own values and changes nothing.
         shell.None("Compare-ConsulPetSet consul-server $release @kube");

@@ -90,13 +90,13 @@ public sealed class StatefulSetScenario
         PSObject before = shell.Servers()[leader];
         Dictionary<string, string> uids = ns.Api.PodUids();
         shell.Ok($"Restart-ConsulPet {leader} @kube -WhatIf");
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
 
         PSObject after = shell.One($"Get-ConsulPet {leader} @kube | Restart-ConsulPet -Wait -PassThru");
         Assert.Equal(before.Text("NodeId"), after.Text("NodeId"));
         Assert.NotEqual(before.Text("PodIP"), after.Text("PodIP"));
         Assert.Contains(after.Text("RaftRole"), new[] { "Voter", "Leader" });
-        Assert.Equal([leader], ns.Replaced(uids));
+        Assert.Equal([leader], ns.ReplacedPods(uids));
 
         // Two servers are restarted one after the other. Then the set is free for another operation.
         string[] others = [.. uids.Keys.Where(server => server != leader)];
@@ -104,7 +104,7 @@ public sealed class StatefulSetScenario
         using var pods = new PodWatch(ns, 3);
         shell.Ok($"Restart-ConsulPet {string.Join(",", others)} @kube -PetSet consul -Wait");
         pods.AssertNeverTwoDown();
-        Assert.Equal(others.Order(), ns.Replaced(uids).Order());
+        Assert.Equal(others.Order(), ns.ReplacedPods(uids).Order());
         Assert.False(ns.HasOperation());
     }
 

@@ -12,20 +12,22 @@ public sealed class ActivityScenario(ITestOutputHelper output)
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Blocked_UDP_and_slow_disks_are_found(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "slow", parameters: string.Empty);
-        set.Firewall("consul-2", "-A INPUT -p udp --dport 8301 -j DROP");
-        output.WriteLine($"{set.First("Members", "UDP is blocked between consul-2 and the other members")}");
-        set.Firewall("consul-2", "-F INPUT");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "slow", parameters: string.Empty);
+        set.RunIptables("consul-2", "-A INPUT -p udp --dport 8301 -j DROP");
+        output.WriteLine(
+            $"{set.WaitForFirstCheck("Members", "UDP is blocked between consul-2 and the other members")}"
+        );
+        set.RunIptables("consul-2", "-F INPUT");
 
         // Both programs end with the container at the latest.
         const string Delay =
             "timeout 400 strace -f -qq -o /dev/null -p $pid -e trace=fsync,fdatasync -e "
             + "inject=fsync,fdatasync:delay_enter=400000";
-        Array.ForEach(set.Servers, server => set.OnNode(server, $"{Delay} > /dev/null 2>&1 &"));
+        Array.ForEach(set.Servers, server => set.RunOnNode(server, $"{Delay} > /dev/null 2>&1 &"));
         const string Write =
             "timeout 400 curl -s -Z --parallel-max 4 -X PUT 'http://127.0.0.1:8500/v1/kv/shop/counter?flags=[1-9999]'";
         set.Ns.Api.Run("consul-0", "sh", "-c", $"{Write} > /dev/null 2>&1 &");
-        output.WriteLine($"{set.First("Writes", "The disk of consul-0, consul-1, consul-2")}");
+        output.WriteLine($"{set.WaitForFirstCheck("Writes", "The disk of consul-0, consul-1, consul-2")}");
         Assert.Matches(
             "Most writes change keys, most recently 'shop/counter'.*-StorageClass",
             $"{set.Shell.One("Test-ConsulPetSet consul @kube -Deep | Where-Object Name -eq Writes")}"
@@ -36,7 +38,7 @@ public sealed class ActivityScenario(ITestOutputHelper output)
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
     public void Lost_leaders_are_counted_but_not_transfers_and_restarts(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "flap", parameters: string.Empty);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "flap", parameters: string.Empty);
         set.Shell.Ok("Restart-ConsulPetSet consul @kube -InPlace");
         set.Shell.Ok(
             "1..3 | ForEach-Object { Wait-ConsulPetSet consul @kube -For Stable; Move-ConsulLeader consul @kube }"
@@ -48,26 +50,26 @@ public sealed class ActivityScenario(ITestOutputHelper output)
         {
             string leader = set.Shell.Leader();
             string other = set.Servers.First(server => server != leader);
-            string? before = set.Ns.Api.Leader(other, Wait.Limit);
-            set.Firewall(leader, "-I INPUT ! -i lo -p tcp -m multiport --ports 8300 -j DROP");
-            set.Firewall(leader, "-I OUTPUT ! -o lo -p tcp -m multiport --ports 8300 -j DROP");
+            string? before = set.Ns.Api.Leader(other, Wait.Timeout);
+            set.RunIptables(leader, "-I INPUT ! -i lo -p tcp -m multiport --ports 8300 -j DROP");
+            set.RunIptables(leader, "-I OUTPUT ! -o lo -p tcp -m multiport --ports 8300 -j DROP");
             Wait.Until(
-                () => set.Ns.Api.Leader(other, Wait.Limit) is [_, ..] now && now != before,
+                () => set.Ns.Api.Leader(other, Wait.Timeout) is [_, ..] now && now != before,
                 "the others elect no leader"
             );
-            set.Firewall(leader, "-F");
+            set.RunIptables(leader, "-F");
             set.Shell.WaitUntilStable();
         }
 
-        output.WriteLine($"{set.First("Elections", "without a restart, because the leader lost contact")}");
+        output.WriteLine($"{set.WaitForFirstCheck("Elections", "without a restart, because the leader lost contact")}");
     }
 
     // hashicorp/consul-k8s#2509
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
     public void Failing_peering_is_named_with_its_reason(ClusterKind cluster)
     {
-        using var east = new BrokenSet(TestCluster.Of(cluster), "peer-east", "-Replicas 1");
-        using var west = new BrokenSet(TestCluster.Of(cluster), "peer-west", "-Replicas 1");
+        using var east = new BrokenSet(TestCluster.Get(cluster), "peer-east", "-Replicas 1");
+        using var west = new BrokenSet(TestCluster.Get(cluster), "peer-west", "-Replicas 1");
         JsonElement token = JsonSerializer.Deserialize<JsonElement>(
             east.Ns.Api.PostConsul("consul-0", "peering/token", """{"PeerName":"west"}""")
         );
@@ -78,9 +80,9 @@ public sealed class ActivityScenario(ITestOutputHelper output)
         );
         Assert.Equal("'east' is ACTIVE.", west.Shell.WaitForCheck("Peerings", "Passed").Text("Detail"));
 
-        east.Firewall("consul-0", "-A INPUT -p tcp --dport 8503 -j REJECT --reject-with tcp-reset");
-        output.WriteLine($"{west.First("Peerings", "connection refused")}");
-        output.WriteLine($"{east.First("Peerings", "The peer opens the connection")}");
+        east.RunIptables("consul-0", "-A INPUT -p tcp --dport 8503 -j REJECT --reject-with tcp-reset");
+        output.WriteLine($"{west.WaitForFirstCheck("Peerings", "connection refused")}");
+        output.WriteLine($"{east.WaitForFirstCheck("Peerings", "The peer opens the connection")}");
 
         const string Gateway = """
             { "Node": "n", "Address": "127.0.0.1", "Service": { "Kind": "mesh-gateway", "Service": "edge", "Port": 8443 },
@@ -88,6 +90,6 @@ public sealed class ActivityScenario(ITestOutputHelper output)
             """;
         west.Ns.Api.PutConsul("consul-0", "catalog/register", Gateway);
         west.Ns.Api.PutConsul("consul-0", "config", """{"Kind":"mesh","Peering":{"PeerThroughMeshGateways":true}}""");
-        output.WriteLine($"{west.First("Peerings", "no instance of 'edge' is healthy")}");
+        output.WriteLine($"{west.WaitForFirstCheck("Peerings", "no instance of 'edge' is healthy")}");
     }
 }

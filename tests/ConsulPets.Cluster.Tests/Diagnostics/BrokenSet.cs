@@ -49,7 +49,7 @@ internal sealed class BrokenSet : IDisposable
         Ns.Api.Create($"{manifest.ServiceManifest}\n---\n{manifest.StatefulSet(Ns.Cluster.ConsulImage)}");
 
     /// <summary>Waits until the servers of a manifest work, and gives them the key.</summary>
-    public void Fill()
+    public void WaitAndWriteKey()
     {
         Shell.Ok($"Wait-ConsulPetSet {Name} @kube -TimeoutSeconds 300");
         Ns.Api.PutKey(Servers[0], $"of-{Name}");
@@ -104,7 +104,7 @@ internal sealed class BrokenSet : IDisposable
     /// <summary>
     /// Runs each command that the first finding suggests, until the set is healthy. No command may fail.
     /// </summary>
-    public void Obey()
+    public void RunSuggestedFixes()
     {
         string lastFinding = string.Empty;
         Wait.Until(
@@ -132,7 +132,12 @@ internal sealed class BrokenSet : IDisposable
     /// command.
     /// </summary>
     /// <param name="recording">The name of the file for the Model's tests.</param>
-    public PSObject Finding(string cause, string recording, bool asAdmin = false, Func<PSObject, bool>? until = null)
+    public PSObject WaitForCause(
+        string cause,
+        string recording,
+        bool asAdmin = false,
+        Func<PSObject, bool>? until = null
+    )
     {
         Shell shell = asAdmin ? Admin : Shell;
         IReadOnlyList<PSObject> checks = [];
@@ -193,10 +198,10 @@ internal sealed class BrokenSet : IDisposable
     /// <summary>
     /// Runs iptables in the network of a Pod. The test cluster has no plugin that enforces NetworkPolicies.
     /// </summary>
-    public void Firewall(string pod, string arguments) => OnNode(pod, $"nsenter -t $pid -n iptables {arguments}");
+    public void RunIptables(string pod, string arguments) => RunOnNode(pod, $"nsenter -t $pid -n iptables {arguments}");
 
     /// <summary>Runs a script outside of the container. <c>$pid</c> is the Consul process of the Pod.</summary>
-    public void OnNode(string pod, string script)
+    public void RunOnNode(string pod, string script)
     {
         string address = Ns.Api.Get("pods", pod).At("status.podIP").GetString()!;
         using var process = Process.Start(
@@ -208,7 +213,7 @@ internal sealed class BrokenSet : IDisposable
     }
 
     /// <summary>Waits until the first result is from a check, and contains a text.</summary>
-    public PSObject First(string check, string text)
+    public PSObject WaitForFirstCheck(string check, string text)
     {
         PSObject? firstCheck = null;
         Wait.Until(

@@ -12,7 +12,7 @@ public sealed class BrokenSetScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Damaged_files_are_quoted_and_a_reset_cures_them(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "damaged");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "damaged");
         string server = set.Shell.LastFollower();
         set.Ns.Api.Run(
             server,
@@ -23,7 +23,7 @@ public sealed class BrokenSetScenario
         );
         set.Ns.Api.KillPods(server);
 
-        PSObject finding = set.Finding("DataDamaged", "damaged-files");
+        PSObject finding = set.WaitForCause("DataDamaged", "damaged-files");
 
         Assert.Contains("invalid database", finding.Text("Detail"), StringComparison.Ordinal);
         set.AssertFails("Wait-ConsulPetSet consul -TimeoutSeconds 3600", "WaitTimedOut", "invalid database");
@@ -37,7 +37,7 @@ public sealed class BrokenSetScenario
     [Scenario(ClusterKind.Sandbox)]
     public void Copied_node_ID_names_both_servers_and_a_reset_cures_it(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "twin", $"{QuickServers} -Secure");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "twin", $"{QuickServers} -Secure");
         (string original, string copy) = (set.Shell.Leader(), set.Shell.LastFollower());
         set.Ns.Api.Run(
             copy,
@@ -47,7 +47,7 @@ public sealed class BrokenSetScenario
         );
         set.Ns.Api.Delete("pods", copy);
 
-        PSObject finding = set.Finding("DuplicateNodeId", "duplicate-node-id", until: static found =>
+        PSObject finding = set.WaitForCause("DuplicateNodeId", "duplicate-node-id", until: static found =>
             found.Text("Fix").Length > 0
         );
 
@@ -64,15 +64,15 @@ public sealed class MergedClustersScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Merged_clusters_refuse_changes_and_the_runbook_separates_them(ClusterKind cluster)
     {
-        using var firstSet = new BrokenSet(TestCluster.Of(cluster), "merged");
-        using var secondSet = new BrokenSet(TestCluster.Of(cluster), "merged", name: "staging");
+        using var firstSet = new BrokenSet(TestCluster.Get(cluster), "merged");
+        using var secondSet = new BrokenSet(TestCluster.Get(cluster), "merged", name: "staging");
         secondSet.Ns.Api.Run("staging-0", "sh", "-c", "for i in $(seq 30); do consul kv put staging/$i s; done");
         secondSet.Ns.Api.Run("staging-0", "consul", "join", firstSet.Shell.Servers()["consul-1"].Text("PodIP"));
 
         PSObject[] findings =
         [
-            firstSet.Finding("MergedClusters", "merged-clusters", asAdmin: true),
-            secondSet.Finding("MergedClusters", "merged-clusters", asAdmin: true),
+            firstSet.WaitForCause("MergedClusters", "merged-clusters", asAdmin: true),
+            secondSet.WaitForCause("MergedClusters", "merged-clusters", asAdmin: true),
         ];
 
         Assert.Contains($"'{secondSet.Ns.Name}/staging'", findings[0].Text("Detail"), StringComparison.Ordinal);

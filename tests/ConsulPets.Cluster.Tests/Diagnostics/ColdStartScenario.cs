@@ -12,7 +12,7 @@ public sealed class OrderedStartScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void First_Pod_waits_for_servers_that_start_after_it(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "ordered", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "ordered", parameters: null);
         var manifest = new PlainSet
         {
             Policy = "OrderedReady",
@@ -20,7 +20,7 @@ public sealed class OrderedStartScenario
                 """readinessProbe: { periodSeconds: 2, timeoutSeconds: 20, exec: { command: [sh, -c, "[ ! -e /consul/data/strict ] || consul operator raft list-peers"] } }""",
         };
         set.Apply(manifest);
-        set.Fill();
+        set.WaitAndWriteKey();
         Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "touch", "/consul/data/strict"));
         set.AssertColdStart("OrderedReady");
         Assert.Equal("PetSetCheckFailed", set.Shell.Run("Assert-ConsulPetSet consul @kube -ColdStart").ErrorId);
@@ -29,12 +29,12 @@ public sealed class OrderedStartScenario
 
         Assert.Contains(
             "podManagementPolicy: Parallel",
-            set.Finding("OrderedStart", "ordered-ready-deadlock").Text("Detail"),
+            set.WaitForCause("OrderedStart", "ordered-ready-deadlock").Text("Detail"),
             StringComparison.Ordinal
         );
         set.AssertFails("Wait-ConsulPetSet consul -TimeoutSeconds 3600", "WaitTimedOut", "OrderedReady");
         set.Replace(manifest with { Policy = "Parallel" });
-        set.Obey();
+        set.RunSuggestedFixes();
         set.AssertColdStart(null);
     }
 }
@@ -45,20 +45,20 @@ public sealed class JoinNameScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Name_for_another_cluster_domain_is_reported_and_a_repair_connects_the_servers(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "domain", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "domain", parameters: null);
         set.Apply(new() { Arguments = "-retry-join=consul.$(NS).svc.other.invalid", Container = string.Empty });
 
-        PSObject finding = set.Finding("JoinFails", "join-name-does-not-resolve");
+        PSObject finding = set.WaitForCause("JoinFails", "join-name-does-not-resolve");
 
         Assert.Matches($"other.invalid' .* does not resolve.* consul.{set.Ns.Name}.svc", finding.Text("Detail"));
         set.Shell.Ok(finding.Text("Fix"));
-        set.Fill();
+        set.WaitAndWriteKey();
         set.AssertColdStart("does not resolve");
         if (Tier.IsAll)
         {
             set.Ns.Api.KillPods(set.Servers);
-            set.Finding("JoinFails", "join-name-after-a-cold-start");
-            set.Obey();
+            set.WaitForCause("JoinFails", "join-name-after-a-cold-start");
+            set.RunSuggestedFixes();
         }
     }
 }
@@ -69,7 +69,7 @@ public sealed class OwnNameScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Servers_that_joined_only_themselves_are_connected(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "itself", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "itself", parameters: null);
         string names = string.Join(
             ", ",
             set.Servers.Select(static server => $"-retry-join={server}.consul.$(NS).svc.cluster.local")
@@ -83,11 +83,11 @@ public sealed class OwnNameScenario
             }
         );
 
-        PSObject finding = set.Finding("JoinFails", "joined-only-itself");
+        PSObject finding = set.WaitForCause("JoinFails", "joined-only-itself");
 
         Assert.Contains("clusterIP: None", finding.Text("Detail"), StringComparison.Ordinal);
         set.Shell.Ok(finding.Text("Fix"));
-        set.Fill();
+        set.WaitAndWriteKey();
         set.AssertColdStart("is not headless");
     }
 }
@@ -98,7 +98,7 @@ public sealed class HiddenPodsScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Service_that_hides_unready_Pods_is_named_and_a_repair_connects_the_servers(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "hidden", QuickServersWithoutLeaving);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "hidden", QuickServersWithoutLeaving);
         set.AssertColdStart(null);
         set.Ns.Api.Patch("services", "consul", """{"spec":{"publishNotReadyAddresses":false}}""");
         set.AssertColdStart("publishNotReadyAddresses");
@@ -107,12 +107,12 @@ public sealed class HiddenPodsScenario
 
         Assert.Matches(
             "Service 'consul'.*publishNotReadyAddresses",
-            set.Finding("JoinFails", "service-hides-unready-pods").Text("Detail")
+            set.WaitForCause("JoinFails", "service-hides-unready-pods").Text("Detail")
         );
         Assert.All(set.Servers, server =>
             Assert.DoesNotContain("Keyring is empty", set.Ns.Api.Log(server), StringComparison.Ordinal)
         );
-        set.Obey();
+        set.RunSuggestedFixes();
     }
 }
 
@@ -124,10 +124,10 @@ public sealed class LivenessScenario
         ClusterKind cluster
     )
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "liveness", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "liveness", parameters: null);
         var manifest = new PlainSet();
         set.Apply(manifest);
-        set.Fill();
+        set.WaitAndWriteKey();
         set.Ns.Api.Patch(
             "statefulsets",
             "consul",
@@ -140,7 +140,7 @@ public sealed class LivenessScenario
 
         set.Ns.Api.KillPods(set.Servers);
 
-        set.Finding("Crash", "liveness-needs-leader", until: static found =>
+        set.WaitForCause("Crash", "liveness-needs-leader", until: static found =>
             found.Text("Detail").Contains("liveness probe needs a leader", StringComparison.Ordinal)
         );
         set.Ns.Api.Patch(
@@ -148,10 +148,10 @@ public sealed class LivenessScenario
             "consul",
             """{"spec":{"template":{"spec":{"containers":[{"name":"consul","livenessProbe":null}]}}}}"""
         );
-        set.Finding("Crash", "liveness-corrected", until: static found =>
+        set.WaitForCause("Crash", "liveness-corrected", until: static found =>
             found.Text("Fix").Contains("-UnhealthyFirst", StringComparison.Ordinal)
         );
-        set.Obey();
+        set.RunSuggestedFixes();
     }
 }
 
@@ -161,7 +161,7 @@ public sealed class RawGossipKeyScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Key_that_is_encoded_once_too_few_names_its_Secret(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "raw-key", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "raw-key", parameters: null);
         string key = Convert.ToBase64String([0xFF, .. RandomNumberGenerator.GetBytes(31)]);
         set.Ns.Api.Create(
             $"apiVersion: v1\nkind: Secret\nmetadata: {{ name: gossip }}\nstringData: {{ key: '{key}' }}"
@@ -173,7 +173,7 @@ public sealed class RawGossipKeyScenario
                 Variables = "{ name: KEY, valueFrom: { secretKeyRef: { name: gossip, key: key } } }",
             }
         );
-        set.Fill();
+        set.WaitAndWriteKey();
         set.Ns.Api.Patch("secrets", "gossip", $$$"""{"data":{"key":"{{{key}}}"}}""");
         set.AssertColdStart("'key' of the Secret 'gossip' is not a gossip key");
 
@@ -181,10 +181,10 @@ public sealed class RawGossipKeyScenario
 
         Assert.Matches(
             "Secret 'gossip' is not a gossip key.*stringData",
-            set.Finding("PodCannotStart", "gossip-key-not-encoded").Text("Detail")
+            set.WaitForCause("PodCannotStart", "gossip-key-not-encoded").Text("Detail")
         );
         set.Ns.Api.Patch("secrets", "gossip", $$$"""{"stringData":{"key":"{{{key}}}"}}""");
-        set.Obey();
+        set.RunSuggestedFixes();
     }
 }
 
@@ -193,7 +193,7 @@ public sealed class BrokenFilesScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Key_of_another_certificate_and_an_unknown_setting_stop_new_Pods(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "files", $"{QuickServersWithoutLeaving} -Secure");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "files", $"{QuickServersWithoutLeaving} -Secure");
         set.AssertColdStart(null);
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string settings = set
@@ -231,12 +231,12 @@ public sealed class BrokenFilesScenario
 
             set.Ns.Api.KillPods(set.Servers);
 
-            set.Finding("Crash", $"changed-{resource}", until: found =>
+            set.WaitForCause("Crash", $"changed-{resource}", until: found =>
                 found.Text("Detail").Contains(fault, StringComparison.Ordinal)
             );
             set.WaitForBackOff(set.Servers);
             Write(good);
-            set.Obey();
+            set.RunSuggestedFixes();
 
             void Write(string text) =>
                 set.Ns.Api.Patch(
@@ -253,9 +253,9 @@ public sealed class LostOnRestartScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Data_beside_the_volume_is_lost_and_a_missing_image_does_not_start(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "beside", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "beside", parameters: null);
         set.Apply(new() { DataMount = "/var/lib/consul" });
-        set.Fill();
+        set.WaitAndWriteKey();
         set.AssertColdStart("/consul/data is not on a persistent volume");
 
         set.Ns.Api.KillPods(set.Servers);
@@ -269,6 +269,6 @@ public sealed class LostOnRestartScenario
         );
         set.AssertColdStart("cannot use the image");
         set.Ns.Api.KillPods(set.Servers);
-        set.Finding("ImageMissing", "image-gone");
+        set.WaitForCause("ImageMissing", "image-gone");
     }
 }

@@ -19,7 +19,7 @@ public sealed class StrandedServerScenario
         set.Ns.Api.StopNode(node);
         set.Ns.Api.Delete("pods", server);
 
-        PSObject finding = set.Finding("NodeNotReady", "node-stopped", asAdmin: true);
+        PSObject finding = set.WaitForCause("NodeNotReady", "node-stopped", asAdmin: true);
 
         Assert.Matches($"^{server} runs on the node {node}, .*out-of-service", finding.Text("Detail"));
         set.AssertFails("Wait-ConsulPetSet consul -TimeoutSeconds 40", "WaitTimedOut", $"node {node}");
@@ -31,7 +31,7 @@ public sealed class StrandedServerScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Volume_on_a_deleted_node_is_replaced(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "affinity");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "affinity");
         set.Ns.Api.Patch(
             "persistentvolumes",
             set.Ns.Api.Get("persistentvolumeclaims", "data-consul-2").At("spec.volumeName").GetString()!,
@@ -42,7 +42,7 @@ public sealed class StrandedServerScenario
         );
         set.Ns.Api.Delete("pods", "consul-2");
 
-        PSObject finding = set.Finding("VolumeOnOtherNode", "volume-on-deleted-node", until: static found =>
+        PSObject finding = set.WaitForCause("VolumeOnOtherNode", "volume-on-deleted-node", until: static found =>
             found.Text("Fix").Length > 0
         );
 
@@ -61,7 +61,7 @@ public sealed class StrandedServerScenario
     [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
     public void Creation_on_volumes_of_root_ends_with_the_error_of_Consul(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "readonly", null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "readonly", null);
         string[] folders =
         [
             .. set.Servers.Select(server => Directory.CreateDirectory(Path.Combine(set.Ns.Folder, server)).FullName),
@@ -92,7 +92,7 @@ public sealed class StrandedServerScenario
             "WaitTimedOut",
             "permission denied"
         );
-        set.Finding("VolumeNotWritable", "volume-not-writable");
+        set.WaitForCause("VolumeNotWritable", "volume-not-writable");
 
         Array.ForEach(folders, static folder => File.SetUnixFileMode(folder, (UnixFileMode)0b111_111_111));
         set.Create(string.Empty);
@@ -108,16 +108,16 @@ public sealed class BlockedPortScenario
     public void Blocked_Raft_port_is_named_and_nothing_advises_waiting(ClusterKind cluster)
     {
         const string Rule = "INPUT -p tcp --dport 8300 ! -i lo -j REJECT --reject-with tcp-reset";
-        using var set = new BrokenSet(TestCluster.Of(cluster), "port");
-        Array.ForEach(set.Servers, server => set.Firewall(server, $"-A {Rule}"));
+        using var set = new BrokenSet(TestCluster.Get(cluster), "port");
+        Array.ForEach(set.Servers, server => set.RunIptables(server, $"-A {Rule}"));
 
         Wait.Until(() => set.Shell.Leader().Length == 0, "the leader stays");
         set.AssertFails("Wait-ConsulPetSet consul -TimeoutSeconds 3600", "WaitTimedOut", "port 8300");
-        set.Finding("RaftPortBlocked", "raft-port-blocked");
+        set.WaitForCause("RaftPortBlocked", "raft-port-blocked");
 
         set.AssertFails("Repair-ConsulQuorum consul", "NoConsulLeader", "port 8300");
         set.AssertFails("Restart-ConsulPetSet consul", "NoConsulLeader", "port 8300");
-        Array.ForEach(set.Servers, server => set.Firewall(server, $"-D {Rule}"));
+        Array.ForEach(set.Servers, server => set.RunIptables(server, $"-D {Rule}"));
         set.AssertHealthy();
     }
 }
@@ -128,7 +128,7 @@ public sealed class RenewedCertificateScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Renewed_certificate_is_loaded_by_the_fix_and_before_a_restart(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "renewed", $"{QuickServers} -Secure");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "renewed", $"{QuickServers} -Secure");
         LetExpire(set);
         Assert.Equal("CertificateExpired", set.Shell.Run("Restart-ConsulPetSet consul @kube").ErrorId);
         Store(set, TimeSpan.FromDays(90));
@@ -142,8 +142,8 @@ public sealed class RenewedCertificateScenario
         Store(set, TimeSpan.FromDays(90));
         Dictionary<string, string> before = set.Ns.Api.PodUids();
         set.Ns.Api.Delete("pods", set.Shell.LastFollower());
-        Wait.Until(() => set.Ns.Replaced(before).Any(), "the server does not stop");
-        set.Shell.Ok(set.Finding("CertificateExpired", "certificate-not-loaded").Text("Fix"));
+        Wait.Until(() => set.Ns.ReplacedPods(before).Any(), "the server does not stop");
+        set.Shell.Ok(set.WaitForCause("CertificateExpired", "certificate-not-loaded").Text("Fix"));
         set.AssertHealthy();
     }
 

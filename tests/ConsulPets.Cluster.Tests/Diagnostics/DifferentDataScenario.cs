@@ -222,7 +222,7 @@ public sealed class SameDataScenario(ITestOutputHelper output)
 
         JsonElement? Send(HttpMethod method, string path, string? body)
         {
-            JsonElement? answer = ns.Api.TryAskConsul(method, server, path, TimeSpan.FromSeconds(10), body);
+            JsonElement? answer = ns.Api.TrySendToConsul(method, server, path, TimeSpan.FromSeconds(10), body);
             writes += answer is null ? 0 : 1;
             return answer;
         }

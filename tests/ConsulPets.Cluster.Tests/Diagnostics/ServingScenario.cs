@@ -13,12 +13,12 @@ public sealed class ServingScenario
     public void Missing_Service_wrong_port_and_connection_limit_are_found(ClusterKind cluster)
     {
         using var set = new BrokenSet(
-            TestCluster.Of(cluster),
+            TestCluster.Get(cluster),
             "serving",
             "-Replicas 1 -ServerConfig @{ limits = @{ http_max_conns_per_client = 30 } }"
         );
         set.Ns.Api.Delete("services", "consul");
-        set.Shell.Ok(set.First("Serving", "The Service 'consul' does not exist").Text("Fix"));
+        set.Shell.Ok(set.WaitForFirstCheck("Serving", "The Service 'consul' does not exist").Text("Fix"));
         Assert.Contains("consul", set.Ns.Api.Names("services"));
 
         set.Ns.Api.Patch(
@@ -26,7 +26,7 @@ public sealed class ServingScenario
             "consul-client",
             """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8080}]}}"""
         );
-        set.First("Serving", "Set 'targetPort' to 8500");
+        set.WaitForFirstCheck("Serving", "Set 'targetPort' to 8500");
         set.Ns.Api.Patch(
             "services",
             "consul-client",
@@ -38,7 +38,9 @@ public sealed class ServingScenario
             "curl -s -Z --parallel-immediate --parallel-max 40 "
                 + "\"http://$POD_IP:8500/v1/kv/w[1-40]?index=999999&wait=100s\""
         );
-        set.Shell.Ok(set.First("Serving", $"The Pod '{set.Ns.Name}/consul-0' holds 30 connections").Text("Fix"));
+        set.Shell.Ok(
+            set.WaitForFirstCheck("Serving", $"The Pod '{set.Ns.Name}/consul-0' holds 30 connections").Text("Fix")
+        );
         set.Shell.WaitForCheck("Serving", "Passed");
     }
 
@@ -46,13 +48,13 @@ public sealed class ServingScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Unknown_agent_token_is_found_although_the_catalog_is_complete(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "agent-token", $"-Secure {QuickServers}");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "agent-token", $"-Secure {QuickServers}");
         set.Shell.WaitForCheck("AgentTokens", "Passed");
         Array.ForEach(set.Servers, server =>
             set.Ns.Api.PutConsul(server, "agent/token/agent", $$"""{"Token":"{{OtherToken}}"}""")
         );
 
-        set.Shell.Fix(set.First("AgentTokens", "agent token of consul-0, consul-1, consul-2"));
+        set.Shell.Fix(set.WaitForFirstCheck("AgentTokens", "agent token of consul-0, consul-1, consul-2"));
 
         set.Shell.Ok("Assert-ConsulPetSet consul @kube");
     }
@@ -63,14 +65,14 @@ public sealed class ServingScenario
     {
         const string Small = "@{ cpu = '100m'; memory = '200Mi' }";
         using var set = new BrokenSet(
-            TestCluster.Of(cluster),
+            TestCluster.Get(cluster),
             "cpu",
             $"-Replicas 1 -Resources @{{ requests = {Small}; limits = {Small} }}"
         );
         set.Shell.WaitForCheck("Serving", "Passed");
         Start(set, "sh -c 'while :; do :; done'", seconds: 240);
 
-        PSObject finding = set.First("Serving", "consul-0 reaches the CPU limit of 100m");
+        PSObject finding = set.WaitForFirstCheck("Serving", "consul-0 reaches the CPU limit of 100m");
         set.Shell.Ok(finding.Text("Fix"));
 
         Assert.Equal("1", $"{set.Ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("resources.limits.cpu")}");
@@ -79,40 +81,40 @@ public sealed class ServingScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
     public void Rate_limits_that_refuse_each_read_or_write_are_found(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "rates", "-Replicas 1");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "rates", "-Replicas 1");
         const string Update =
             "Update-ConsulPetSet consul @kube -Force -ServerConfig @{ limits = @{ request_limits = @{ "
             + "mode = 'enforcing'; ";
 
         set.Shell.Ok($"{Update} write_rate = 0 }} }} }}");
-        set.First("Serving", "refuses each write");
+        set.WaitForFirstCheck("Serving", "refuses each write");
 
         set.Shell.Ok($"{Update} write_rate = 1000; read_rate = 0 }} }} }}");
-        set.First("Serving", "status 429");
+        set.WaitForFirstCheck("Serving", "status 429");
     }
 
     // hashicorp/vault-k8s#434. Without its CA, a server of Consul 1.8.7 does not stay the leader.
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
     public void Mesh_CA_that_cannot_start_is_found(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "mesh-ca", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "mesh-ca", parameters: null);
         set.Apply(With(""" "connect":{"enabled":true,"ca_config":{"private_key":"not a key"}} """));
 
-        set.First("MeshCA", "The leader logs");
+        set.WaitForFirstCheck("MeshCA", "The leader logs");
     }
 
     // hashicorp/consul#10138
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Primary_datacenter_that_was_never_reached_is_found_without_a_token(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "primary", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "primary", parameters: null);
         set.Apply(
             With(
                 $$""" "primary_datacenter":"east","acl":{"enabled":true,"default_policy":"deny","tokens":{"replication":"{{OtherToken}}"} } """
             )
         );
 
-        set.First("Wan", "primary datacenter east");
+        set.WaitForFirstCheck("Wan", "primary datacenter east");
     }
 
     private static PlainSet With(string settings) =>

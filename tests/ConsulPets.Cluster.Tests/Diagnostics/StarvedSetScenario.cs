@@ -9,7 +9,7 @@ public sealed class FullVolumeScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Full_volumes_are_the_cause_with_and_without_a_leader(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "full", null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "full", null);
         set.Shell.Ok("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -NodeSelector @{ none = 'yet' }");
         set.Ns.Api.Patch(
             "statefulsets",
@@ -41,14 +41,14 @@ public sealed class FullVolumeScenario
                 () => Enumerable.Range(0, 20).Any(_ => !set.Ns.Api.TryPutKey("consul-0", $"k/{written++}", value)),
                 "the log does not fill"
             );
-            Wait.IsTrueWithin(TimeSpan.FromSeconds(20), () => set.Ns.Api.Leader("consul-0", Wait.Limit) is not null);
+            Wait.IsTrueWithin(TimeSpan.FromSeconds(20), () => set.Ns.Api.Leader("consul-0", Wait.Timeout) is not null);
         }
 
         Wait.Until(
             () => !set.Ns.Api.TryPutKey("consul-0", $"k/{written++}") && set.Shell.Leader().Length == 0,
             "a leader lasts"
         );
-        PSObject finding = set.Finding("VolumeFull", "volumes-full");
+        PSObject finding = set.WaitForCause("VolumeFull", "volumes-full");
 
         Assert.Contains(
             "Waiting does not help. Enlarge the file system of /consul/data/raft",
@@ -68,7 +68,7 @@ public sealed class OutOfMemoryScenario
     public void Killed_servers_get_a_higher_limit_without_a_leader(ClusterKind cluster)
     {
         const string Small = "-Resources @{ requests = @{ memory = '100Mi' }; limits = @{ memory = '100Mi' } }";
-        using var set = new BrokenSet(TestCluster.Of(cluster), "memory", $"{Small} {FailedGuard}");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "memory", $"{Small} {FailedGuard}");
         string value = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(200_000));
         int written = 0;
 
@@ -82,7 +82,7 @@ public sealed class OutOfMemoryScenario
                     > 1,
             "the servers are not killed"
         );
-        PSObject finding = set.Finding("OutOfMemory", "out-of-memory");
+        PSObject finding = set.WaitForCause("OutOfMemory", "out-of-memory");
 
         Assert.Contains("killed at the memory limit of 100Mi", finding.Text("Detail"), StringComparison.Ordinal);
         set.Shell.Ok(finding.Text("Fix"));

@@ -9,16 +9,16 @@ public sealed class BadHelmValueScenario
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Value_from_Helm_goes_back_to_Helm_also_after_a_rollback_has_failed(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "value", parameters: null, HelmRelease.Set);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "value", parameters: null, HelmRelease.Set);
         var helm = new Helm(set.Ns, Helm.Programs[0]);
         new HelmRelease(set.Ns, isSecured: false).Install(set.Shell);
-        set.Fill();
+        set.WaitAndWriteKey();
         helm.Run(
             $"upgrade consul {HelmRelease.Chart} --reuse-values --set "
                 + "server.extraSetting=ui_konfig,server.logLevel=warn"
         );
 
-        PSObject finding = set.Finding("Crash", "helm-unknown-config-key");
+        PSObject finding = set.WaitForCause("Crash", "helm-unknown-config-key");
 
         string detail = finding.Text("Detail");
         Assert.True(
@@ -63,23 +63,23 @@ public sealed class SlowFollowerScenario
     {
         const string Settings =
             "-ServerConfig @{ raft_trailing_logs = 20; raft_snapshot_threshold = 20; raft_snapshot_interval = '5s' }";
-        using var set = new BrokenSet(TestCluster.Of(cluster), "behind", Settings);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "behind", Settings);
         (string leader, string follower) = (set.Shell.Leader(), set.Shell.LastFollower());
-        set.Firewall(follower, $"-A {Large} -m limit --limit 1/second --limit-burst 1 -j ACCEPT");
-        set.Firewall(follower, $"-A {Large} -j DROP");
+        set.RunIptables(follower, $"-A {Large} -m limit --limit 1/second --limit-burst 1 -j ACCEPT");
+        set.RunIptables(follower, $"-A {Large} -j DROP");
         for (int write = 0; write < 400; write++)
         {
             set.Ns.Api.PutKey(leader, $"large/{write % 100}", new string((char)('a' + (write % 26)), 40_000));
         }
 
-        PSObject finding = set.Finding("FallsBehind", "follower-never-catches-up");
+        PSObject finding = set.WaitForCause("FallsBehind", "follower-never-catches-up");
 
         Assert.Matches(
             $@"^{follower} trails the leader by \d+ entries. The leader has deleted the missing entries",
             finding.Text("Detail")
         );
-        set.Firewall(follower, "-F INPUT");
-        set.Obey();
+        set.RunIptables(follower, "-F INPUT");
+        set.RunSuggestedFixes();
     }
 }
 
@@ -89,7 +89,7 @@ public sealed class OldDataScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Servers_that_were_stopped_for_ten_days_get_a_command_without_a_leader(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "ten-days", QuickServersWithoutLeaving);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "ten-days", QuickServersWithoutLeaving);
         long then = DateTimeOffset.UtcNow.AddDays(-10).ToUnixTimeSeconds();
         Array.ForEach(set.Servers, server =>
             set.Ns.Api.Run(
@@ -103,12 +103,12 @@ public sealed class OldDataScenario
 
         if (Version.Parse(set.Ns.Cluster.ConsulVersion.Split('-')[0]) >= new Version(1, 15, 3))
         {
-            PSObject finding = set.Finding("DataTooOld", "stopped-for-ten-days", until: static found =>
+            PSObject finding = set.WaitForCause("DataTooOld", "stopped-for-ten-days", until: static found =>
                 found.Text("Fix").Length > 0
             );
             Assert.StartsWith("Restart-ConsulPet consul-", finding.Text("Fix"), StringComparison.Ordinal);
         }
 
-        set.Obey();
+        set.RunSuggestedFixes();
     }
 }

@@ -39,7 +39,7 @@ internal sealed class ArgoCD : IDisposable
             Directory.GetFiles(folder, "*.log").SelectMany(static log => File.ReadLines(log).TakeLast(10).Prepend(log))
         );
 
-    /// <summary>Starts the programs, which do nothing until <see cref="Follow"/>.</summary>
+    /// <summary>Starts the programs, which do nothing until <see cref="CreateApplication"/>.</summary>
     public void Start()
     {
         CustomResources.Define(kubectl, "argoproj.io", "v1alpha1", "Application");
@@ -95,7 +95,7 @@ internal sealed class ArgoCD : IDisposable
     }
 
     /// <summary>Creates the Application, and waits until it is Synced.</summary>
-    public void Follow(GitOpsRunbook runbook, bool onServer = false)
+    public void CreateApplication(GitOpsRunbook runbook, bool onServer = false)
     {
         Apply(
             $$"""
@@ -154,13 +154,13 @@ internal sealed class ArgoCD : IDisposable
     {
         int port = Background.FreePort();
         Run(name, command(port));
-        Wait.Until(() => Background.Accepts(port), () => $"{name} does not listen\n{Logs}");
+        Wait.Until(() => Background.IsListening(port), () => $"{name} does not listen\n{Logs}");
         return port;
     }
 
     private void Run(string name, string[] command)
     {
-        ProcessStartInfo start = Background.Program(name, folder, command);
+        ProcessStartInfo start = Background.CreateStartInfo(name, folder, command);
         start.Environment["ARGOCD_BINARY_NAME"] = name;
         start.Environment["ARGOCD_GPG_ENABLED"] = "false";
         start.Environment["ARGOCD_ASK_PASS_SOCK"] = Path.Combine(folder, "ask.sock");

@@ -26,7 +26,7 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
         // Argo CD adopts objects that equal Git without writing to them.
         shell.Ok("Export-ConsulPetSet consul ./consul.yaml");
         runbook.Push();
-        argo.Follow(runbook);
+        argo.CreateApplication(runbook);
         string before = Written(ns);
         Assert.DoesNotContain("argocd", before, StringComparison.Ordinal);
         Dictionary<string, string> uids = ns.Api.PodUids();
@@ -40,14 +40,14 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
         argo.WaitUntilSynced(runbook);
         output.WriteLine(shell.WaitForCheck("Update", "Warning").Text("Detail"));
         AssertImage(shell, ns.Cluster.ConsulImage);
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
 
         runbook.Follow(GitOpsStep.RollOut);
         AssertImage(shell, ns.Cluster.OtherConsulImage);
 
         // Before Consul 1.15, the leader gets a new Pod.
         Assert.InRange(
-            ns.Replaced(uids).Count(),
+            ns.ReplacedPods(uids).Count(),
             0,
             Version.Parse(ns.Cluster.ConsulVersion) < new Version(1, 15) ? 1 : 0
         );
@@ -67,7 +67,7 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
         using var runbook = new GitOpsRunbook(ns, shell, argo.Namespace);
         runbook.Follow(GitOpsStep.Permit);
         runbook.Follow(GitOpsStep.SetUp);
-        argo.Follow(runbook);
+        argo.CreateApplication(runbook);
         shell.WaitUntilStable();
 
         using var writer = new SteadyWriter(ns, Servers);
@@ -118,7 +118,7 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
                 .Where(static pod => Servers.Contains(pod.Key))
                 .ToDictionary();
             runbook.Follow(GitOpsStep.RollOut);
-            Assert.Empty(ns.Replaced(uids));
+            Assert.Empty(ns.ReplacedPods(uids));
             Assert.Equal($"{size}", shell.WaitUntilStable().Text("HealthyVoters"));
             AssertSettled(ns, shell, argo, runbook);
         }

@@ -17,12 +17,12 @@ internal static class CustomResources
                 return;
             }
 
-            kubectl.Run("create -f -", Definition(group, version, kind));
+            kubectl.Run("create -f -", CreateDefinition(group, version, kind));
             kubectl.Run($"wait crd {plural}.{group} --for=condition=Established --timeout 5m");
         }
     }
 
-    public static string Definition(string group, string version, string kind) =>
+    public static string CreateDefinition(string group, string version, string kind) =>
         $$"""
             apiVersion: apiextensions.k8s.io/v1
             kind: CustomResourceDefinition

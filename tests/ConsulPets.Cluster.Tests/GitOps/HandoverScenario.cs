@@ -57,10 +57,10 @@ public sealed partial class HandoverScenario
         shell.Bootstrap("consul", $"{Fields} {QuickServers}");
         using var runbook = new GitOpsRunbook(ns, shell, argo.Namespace);
         runbook.Follow(GitOpsStep.SetUp);
-        argo.Follow(runbook, onServer);
+        argo.CreateApplication(runbook, onServer);
         Dictionary<string, string> uids = ns.Api.PodUids();
         runbook.Follow(GitOpsStep.RollOut);
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
 
         // The account cannot list any Application.
         Assert.Equal("PetSetIsManaged", shell.Run("Update-ConsulPetSet consul -Image $other").ErrorId);

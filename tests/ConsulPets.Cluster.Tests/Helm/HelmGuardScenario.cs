@@ -36,7 +36,7 @@ public sealed class HelmGuardScenario
         );
         shell.Ok("Update-ConsulPetSet consul-server");
         Assert.All(HelmRelease.Servers, server =>
-            Assert.StartsWith(StartGuardScenario.Guarded, ns.StartOf(server), StringComparison.Ordinal)
+            Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport(server), StringComparison.Ordinal)
         );
         data.AssertOnEveryServer(HelmRelease.Set);
         if (isSecured)

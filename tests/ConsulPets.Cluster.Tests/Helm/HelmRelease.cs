@@ -28,7 +28,7 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? progra
         + $"global.image={ns.Cluster.ConsulImage},global.imageK8S={ns.Cluster.ConsulImage}";
 
     /// <summary>The name of a Secret of the release that a set belongs to.</summary>
-    public static string SecretOf(string set, string name) =>
+    public static string GetSecretName(string set, string name) =>
         set.EndsWith("-server", StringComparison.Ordinal) ? $"{set[..^"-server".Length]}-{name}" : string.Empty;
 
     /// <summary>Installs the release, and waits until its servers are healthy.</summary>

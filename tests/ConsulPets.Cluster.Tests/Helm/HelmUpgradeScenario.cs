@@ -59,7 +59,7 @@ public sealed class HelmUpgradeScenario
         Assert.Contains("raft_trailing_log", $"{refused.Errors[0]}", StringComparison.Ordinal);
         Upgrade("server.logLevel=error");
         Assert.Equal("ServerConfigInvalid", shell.Run("Update-ConsulPetSet consul-server").ErrorId);
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
 
         Upgrade($"server.logLevel=trace,server.extraSetting=,global.imageK8S={ns.Cluster.OtherConsulImage}");
         Assert.Matches(
@@ -67,7 +67,7 @@ public sealed class HelmUpgradeScenario
             shell.Show("Update-ConsulPetSet consul-server -WhatIf")
         );
         Follow("Update-ConsulPetSet consul-server");
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
 
         // Helm can correct a rollout that is not complete.
         Upgrade("server.logLevel=debug,server.affinity=false");

@@ -71,7 +71,7 @@ public sealed class AccountScenario
         Assert.False(running.IsCompleted, $"{wait.InvocationStateInfo.Reason}");
 
         shell.Ok("New-ConsulPetSet consul @kube -Image $image -Replicas 1 -Ephemeral");
-        Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the wait does not end");
+        Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Timeout), "the wait does not end");
         Assert.Empty(wait.Streams.Error);
         Assert.Equal("Healthy", Assert.Single(output).Text("Status"));
 

@@ -43,7 +43,7 @@ public sealed class CredentialPluginScenario
         {
             Dictionary<string, string> uids = ns.Api.PodUids();
             renewing.Ok("Restart-ConsulPetSet consul @kube");
-            Assert.Equal(5, ns.Replaced(uids).Count());
+            Assert.Equal(5, ns.ReplacedPods(uids).Count());
         } while (DateTimeOffset.UtcNow <= first.At("status.expirationTimestamp").GetDateTimeOffset());
 
         Assert.Equal("ClientCertificateExpired", keeping.Run("Get-ConsulPetSet consul @kube").ErrorId);

@@ -30,7 +30,7 @@ public sealed partial class KubectlScenario
         Dictionary<string, string> uids = ns.Api.PodUids();
         Assert.Equal("statefulset.apps/consul restarted", kubectl.Run("rollout restart statefulset/consul"));
         kubectl.Run("rollout status statefulset/consul --timeout=240s");
-        Assert.Equal(3, ns.Replaced(uids).Count());
+        Assert.Equal(3, ns.ReplacedPods(uids).Count());
         Assert.Equal(2, Regex.Count(kubectl.Run("rollout history statefulset/consul"), @"(?m)^\d+\s"));
 
         Assert.Contains("Consul agent running!", kubectl.Run("logs consul-0"), StringComparison.Ordinal);

@@ -15,7 +15,7 @@ public sealed class LeftoverScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Cleanup_removes_each_dead_entry_and_no_live_one(ClusterKind cluster)
     {
-        using var mesh = new MeshSet(TestCluster.Of(cluster), "leftovers");
+        using var mesh = new MeshSet(TestCluster.Get(cluster), "leftovers");
         (string agent, string lostAgent) = ($"{mesh.Namespace.Name}-live", $"{mesh.Namespace.Name}-lost");
         mesh.CreateClient(agent);
         mesh.CreateClient(lostAgent);
@@ -58,7 +58,7 @@ public sealed class LeftoverScenario
 
             // The second cluster ends. Its node stays while it has an instance that the token cannot see.
             hidden = mesh.Register("in-east", "east", node: "east-1", service: "hidden");
-            Wait.Until(() => mesh.StatusOf(lostAgent) == Failed, "the client does not fail");
+            Wait.Until(() => mesh.FindMemberStatus(lostAgent) == Failed, "the client does not fail");
             Assert.Equal(
                 [$"Service {east[0]}", $"Client {lostAgent}"],
                 Removed(mesh.Clean("-Kind All -SingleCluster", hiding))
@@ -72,7 +72,7 @@ public sealed class LeftoverScenario
             Wait.Until(() => !mesh.Nodes().Contains(lostAgent), "the client's node stays");
             Assert.Equal(kept.Order(), mesh.Instances());
             Assert.DoesNotContain("east-1-virtual", mesh.Nodes());
-            Assert.Equal((Alive, null), (mesh.StatusOf(agent), mesh.StatusOf(lostAgent)));
+            Assert.Equal((Alive, null), (mesh.FindMemberStatus(agent), mesh.FindMemberStatus(lostAgent)));
         }
         finally
         {
@@ -85,7 +85,7 @@ public sealed class LeftoverScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Old_tokens_of_dead_Pods_are_removed_unless_another_cluster_has_their_auth_method(ClusterKind cluster)
     {
-        using var mesh = new MeshSet(TestCluster.Of(cluster), "tokens");
+        using var mesh = new MeshSet(TestCluster.Get(cluster), "tokens");
         mesh.AllowCleaning();
         Array.ForEach(["k8s", "east", "west"], method => mesh.PutAuthMethod(method));
         mesh.CreatePod("web");

@@ -131,7 +131,7 @@ public sealed partial class MeshSet : IDisposable
         ];
 
     /// <summary>The status of a member in gossip: 1 for alive, 4 for failed, and null if it is not listed.</summary>
-    public int? StatusOf(string member) =>
+    public int? FindMemberStatus(string member) =>
         Api.GetConsul(Server, "agent/members")
             .EnumerateArray()
             .Where(entry => entry.At("Name").ToString() == member)

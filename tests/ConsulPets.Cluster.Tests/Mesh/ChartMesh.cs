@@ -56,16 +56,16 @@ internal sealed partial class ChartMesh : IDisposable
         ]);
         kubectl.Run($"create namespace {Apps}");
         kubectl.Run("rollout status deployment");
-        InApps($"apply -f {GetFixturePath("resources.yaml")} -f {GetFixturePath("apps.yaml")}");
+        KubectlInApps($"apply -f {GetFixturePath("resources.yaml")} -f {GetFixturePath("apps.yaml")}");
         Wait.Until(
-            () => InApps("get deployment edge --ignore-not-found").Length > 0,
+            () => KubectlInApps("get deployment edge --ignore-not-found").Length > 0,
             "the API gateway gets no Deployment"
         );
-        InApps("rollout status deployment");
+        KubectlInApps("rollout status deployment");
         Shell.Ok("Wait-ConsulPetSet consul-server -For Stable");
     }
 
-    public string InApps(string command) => kubectl.Run($"--namespace {Apps} {command}");
+    public string KubectlInApps(string command) => kubectl.Run($"--namespace {Apps} {command}");
 
     /// <summary>Runs a line that must succeed, and returns what the module has printed.</summary>
     public string[] Run(string line)
@@ -96,7 +96,7 @@ internal sealed partial class ChartMesh : IDisposable
     }
 
     /// <summary>Runs the printed commands that change something.</summary>
-    public void Follow(IEnumerable<string> printedLines)
+    public void RunPrintedCommands(IEnumerable<string> printedLines)
     {
         string[] commands = [.. printedLines.Where(static line => CommandPattern().IsMatch(line)).Distinct()];
         Assert.NotEmpty(commands);
@@ -105,26 +105,28 @@ internal sealed partial class ChartMesh : IDisposable
 
     public void ReplaceWeb()
     {
-        InApps("rollout restart deployment web");
-        InApps("rollout status deployment web");
+        KubectlInApps("rollout restart deployment web");
+        KubectlInApps("rollout status deployment web");
     }
 
-    public void SetAction(string action)
+    public void SetIntentionAction(string action)
     {
-        InApps(
+        KubectlInApps(
             $$"""patch serviceintentions api --type=json -p [{"op":"add","path":"/spec/sources/0/action","value":"{{action}}"}]"""
         );
-        Wait.Until(() => Action() == action, "the intention does not sync");
+        Wait.Until(() => ReadIntentionAction() == action, "the intention does not sync");
     }
 
-    public string Action() =>
+    public string ReadIntentionAction() =>
         $"{Shell.One("(Invoke-ConsulApi config/service-intentions/api consul-server).Sources[0].Action")}";
 
     /// <summary>Checks that a new Pod registers, that a changed resource syncs, and that -Deep passes.</summary>
     public void AssertWorks()
     {
         ReplaceWeb();
-        InApps($$$"""patch servicedefaults db --type=merge -p {"spec":{"maxInboundConnections":{{{++changes}}}}}""");
+        KubectlInApps(
+            $$$"""patch servicedefaults db --type=merge -p {"spec":{"maxInboundConnections":{{{++changes}}}}}"""
+        );
         Wait.Until(
             () =>
                 Shell

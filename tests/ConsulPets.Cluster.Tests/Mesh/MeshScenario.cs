@@ -39,7 +39,7 @@ public sealed class MeshScenario(ITestOutputHelper output)
         Assert.Matches("lacks the token of this command.*cannot log in", Plan(mesh));
         Assert.Equal("TokenNotRestored", mesh.Shell.Run(Restore).ErrorId);
         ns.Api.Patch("secrets", "consul-bootstrap-acl-token", $$$"""{"stringData":{"token":"{{{token}}}"}}""");
-        mesh.Follow(mesh.Run(Restore));
+        mesh.RunPrintedCommands(mesh.Run(Restore));
         mesh.AssertWorks();
 
         // A check takes longer than a rollout, so one rollout follows another.
@@ -63,16 +63,16 @@ public sealed class MeshScenario(ITestOutputHelper output)
 
     private static void RestoreEntries(ChartMesh mesh)
     {
-        mesh.SetAction("deny");
-        mesh.InApps("delete serviceintentions to-db");
-        mesh.Follow(
+        mesh.SetIntentionAction("deny");
+        mesh.KubectlInApps("delete serviceintentions to-db");
+        mesh.RunPrintedCommands(
             mesh.Run(
                 "Compare-ConsulSnapshot $file -PetSet consul-server | Where-Object Kind -eq Intention | "
                     + "Restore-ConsulSnapshot -IncludeConfigEntry"
             )
         );
         mesh.AssertWorks();
-        Assert.Equal("allow", mesh.InApps("get serviceintentions api -o jsonpath={.spec.sources[0].action}"));
+        Assert.Equal("allow", mesh.KubectlInApps("get serviceintentions api -o jsonpath={.spec.sources[0].action}"));
     }
 
     private static void RotateCA(ChartMesh mesh)
@@ -96,7 +96,7 @@ public sealed class MeshScenario(ITestOutputHelper output)
         Assert.All(["api", "edge"], name =>
             Assert.DoesNotContain(
                 "x509",
-                mesh.InApps($"logs deployment/{name} --all-containers"),
+                mesh.KubectlInApps($"logs deployment/{name} --all-containers"),
                 StringComparison.Ordinal
             )
         );
@@ -108,13 +108,13 @@ public sealed class MeshScenario(ITestOutputHelper output)
             ns.KubeConfigOf("released", new ClusterRoleFile("tests", "released", "0.6", "operator.yaml"))
         );
         AssertCheck(limited, "Passed", "Not checked: Pods in other namespaces");
-        mesh.SetAction("deny");
+        mesh.SetIntentionAction("deny");
         Assert.Matches("connect-injector has no valid token.*no token for 5 Pods.*ServiceIntentions", Plan(mesh));
         string[] result = mesh.Run(Restore);
         AssertCheck(limited, "Failed", "connect-injector has no valid token");
-        mesh.Follow(result);
+        mesh.RunPrintedCommands(result);
         mesh.AssertWorks();
-        Assert.Equal("deny", mesh.Action());
+        Assert.Equal("deny", mesh.ReadIntentionAction());
     }
 
     private static string Plan(ChartMesh mesh) =>

@@ -10,7 +10,7 @@ public sealed class MonitoringScenario
     private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
 
     // In the tier "all", the test waits for the real delays of the alerts.
-    private static readonly string Prefix = Tier.IsAll ? "Consul" : Prometheus.Quick;
+    private static readonly string Prefix = Tier.IsAll ? "Consul" : Prometheus.QuickAlertPrefix;
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsPrometheus = true)]
     public void Alerts_fire_for_lost_servers_and_end_but_not_for_an_update(ClusterKind cluster)
@@ -153,14 +153,14 @@ public sealed class MonitoringScenario
     }
 
     private static void WhileFrozen(TestNamespace ns, int ordinal, Action work) =>
-        new StormFaults(ns, new Timeline(file: null)).Cause(
+        new StormFaults(ns, new Timeline(file: null)).Inject(
             new StormFault(FaultKind.FreezeServer, 0, default, default, ordinal),
             work
         );
 
     private static void WaitFor(Prometheus prometheus, string alert) =>
         Assert.True(
-            Wait.IsTrueWithin(2 * Wait.Limit, () => prometheus.Firing().Contains(Prefix + alert)),
+            Wait.IsTrueWithin(2 * Wait.Timeout, () => prometheus.Firing().Contains(Prefix + alert)),
             $"{alert} does not fire"
         );
 

@@ -8,7 +8,7 @@ namespace ConsulPets.Cluster.Tests;
 internal sealed partial class Prometheus : IDisposable
 {
     /// <summary>The start of the names of a second copy of the alerts, which fire without their delay.</summary>
-    public const string Quick = "Quick";
+    public const string QuickAlertPrefix = "Quick";
 
     private static readonly string[] Programs = (
         Environment.GetEnvironmentVariable("CONSULPETS_TEST_PROMETHEUS") ?? string.Empty
@@ -59,11 +59,11 @@ internal sealed partial class Prometheus : IDisposable
             "quick.yaml",
             AlertDelayPattern()
                 .Replace(File.ReadAllText(Alerts), string.Empty)
-                .Replace("alert: Consul", $"alert: {Quick}", StringComparison.Ordinal)
+                .Replace("alert: Consul", $"alert: {QuickAlertPrefix}", StringComparison.Ordinal)
         );
         Write("prometheus.yaml", $"global: {{ evaluation_interval: 2s }}\nrule_files: [{Alerts}, quick.yaml]\n{job}");
         process = Process.Start(
-            Background.Program(
+            Background.CreateStartInfo(
                 "prometheus",
                 folder,
                 [Programs[0], "--config.file=prometheus.yaml", $"--web.listen-address=127.0.0.1:{port}"]

@@ -16,7 +16,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "mesh");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{Limit("560Mi")} {FailedGuard}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("560Mi")} {FailedGuard}");
         using ProductionData production = Production(ns);
         await production.AddMeshAsync(10_000);
 
@@ -32,7 +32,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
 
             shell.Ok(
                 "Update-ConsulPetSet consul @kube "
-                    + $"{Limit(Regex.Match(check.Text("Detail"), @"(?<=at least )\d+Mi").Value)}"
+                    + $"{MemoryLimitParameter(Regex.Match(check.Text("Detail"), @"(?<=at least )\d+Mi").Value)}"
             );
             output.WriteLine(SameDataScenario.AssertSameData(shell));
         });
@@ -45,7 +45,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "store");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{Limit("512Mi")} {FailedGuard}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("512Mi")} {FailedGuard}");
         using ProductionData production = Production(ns);
         foreach (int key in Enumerable.Range(0, 1000))
         {
@@ -64,7 +64,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "names");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{Limit("200Mi")} {QuickServers}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("200Mi")} {QuickServers}");
         using ProductionData production = Production(ns);
         string[] folders =
         [
@@ -130,7 +130,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "skewed");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{Limit("512Mi")} {FailedGuard}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("512Mi")} {FailedGuard}");
         using ProductionData production = Production(ns);
         await production.AddKeysAsync(Enumerable.Range(0, 5000).Select(static key => $"app/{key}"), 10);
         await production.AddKeysAsync(Enumerable.Range(0, 180).Select(static key => $"app/ü/.{key}"), 380_000);
@@ -146,14 +146,16 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "full");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{Limit("256Mi")} {QuickServersWithoutLeaving} {FailedGuard}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("256Mi")} {QuickServersWithoutLeaving} {FailedGuard}");
         using ProductionData production = Production(ns);
         await production.AddMeshAsync(4000);
 
         await WhileBusyAsync(production, 4000, () =>
         {
-            ShellResult result = shell.Ok($"Update-ConsulPetSet consul @kube {Limit("1Gi")} -ReplacePods -Verbose");
-            Assert.Equal(3, result.Written("Rejoin"));
+            ShellResult result = shell.Ok(
+                $"Update-ConsulPetSet consul @kube {MemoryLimitParameter("1Gi")} -ReplacePods -Verbose"
+            );
+            Assert.Equal(3, result.CountWrites("Rejoin"));
         });
 
         output.WriteLine(SameDataScenario.AssertSameData(shell));

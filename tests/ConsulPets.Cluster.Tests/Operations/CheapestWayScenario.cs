@@ -70,7 +70,7 @@ public sealed class CheapestWayScenario
         shell.Ok($"{next} @kube -Canary");
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.Delete("pods", "consul-0");
-        Wait.Until(() => ns.Replaced(uids).Contains("consul-0"), "the server does not stop");
+        Wait.Until(() => ns.ReplacedPods(uids).Contains("consul-0"), "the server does not stop");
         shell.WaitUntilStable();
         Assert.Equal("a a b", Rounds(ns));
         shell.Ok($"{next} @kube");
@@ -90,7 +90,7 @@ public sealed class CheapestWayScenario
         using (Shell cut = ns.NewShell(relay.KubeConfig))
         {
             bool isResized = false;
-            relay.Fails = request =>
+            relay.ChooseFailure = request =>
                 isResized && request.IsWrite && request.Path.Contains("/pods/", StringComparison.Ordinal)
                     ? ApiFailure.Refused
                     : ApiFailure.None;
@@ -140,9 +140,9 @@ public sealed class CheapestWayScenario
         Assert.NotNull(KilledProcess.Run(ns, Update, others));
         shell.Ok($"{Update} @kube");
 
-        Assert.Equal(replaced, ns.Replaced(uids));
+        Assert.Equal(replaced, ns.ReplacedPods(uids));
         Assert.All(uids.Keys, server =>
-            Assert.Null(ns.Api.TryAskConsul(HttpMethod.Put, server, "kv/large", Wait.Limit, "more than ten bytes"))
+            Assert.Null(ns.Api.TrySendToConsul(HttpMethod.Put, server, "kv/large", Wait.Timeout, "more than ten bytes"))
         );
         ns.Api.PutConsul("consul-0", "kv/small", "1");
         data.AssertOnEveryServer();
@@ -183,17 +183,17 @@ public sealed class CheapestWayScenario
             } } } }
             """
         );
-        Wait.Until(() => ns.Replaced(uids).Any(), "the server does not stop");
+        Wait.Until(() => ns.ReplacedPods(uids).Any(), "the server does not stop");
         shell.WaitUntilStable();
         shell.None("Compare-ConsulPetSet consul @kube");
         uids = ns.Api.PodUids();
 
         shell.Ok($"{Reload} @kube");
-        Assert.Single(ns.Replaced(uids));
+        Assert.Single(ns.ReplacedPods(uids));
         uids = ns.Api.PodUids();
         shell.Ok("Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'debug' }");
 
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
         data.AssertOnEveryServer();
         shell.None("Compare-ConsulPetSet consul @kube");
     }

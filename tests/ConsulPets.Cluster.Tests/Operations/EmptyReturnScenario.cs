@@ -14,14 +14,14 @@ public sealed class EmptyReturnScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Rollout_stops_at_the_first_server_that_returns_empty(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "emptied", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "emptied", parameters: null);
         set.Apply(new PlainSet { Container = $"command: {Command(Hidden)}" });
-        set.Fill();
+        set.WaitAndWriteKey();
         Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "touch", "/consul/data/armed"));
         Dictionary<string, string> pods = set.Ns.Api.PodUids();
 
         Assert.Equal("ServerReturnedEmpty", set.Shell.Run("Restart-ConsulPetSet consul @kube").ErrorId);
-        Assert.Single(set.Ns.Replaced(pods));
+        Assert.Single(set.Ns.ReplacedPods(pods));
 
         Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "rm", "-f", "/consul/data/armed"));
         Assert.Empty(set.Shell.Ok("Restart-ConsulPetSet consul @kube -Force").Warnings);
@@ -31,27 +31,27 @@ public sealed class EmptyReturnScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Forced_rollout_completes_and_then_names_the_servers_that_returned_empty(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "emptied-all", parameters: null);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "emptied-all", parameters: null);
         set.Apply(new PlainSet { Container = $"command: {Command(Hidden)}" });
-        set.Fill();
+        set.WaitAndWriteKey();
         Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "touch", "/consul/data/armed"));
         Dictionary<string, string> pods = set.Ns.Api.PodUids();
 
         ShellResult result = set.Shell.Run("Restart-ConsulPetSet consul @kube -Force -WarningAction Stop");
 
         Assert.Matches("without their data.*consul-0.*consul-1.*consul-2", Assert.Single(result.Warnings));
-        Assert.Equal(3, set.Ns.Replaced(pods).Count());
+        Assert.Equal(3, set.Ns.ReplacedPods(pods).Count());
         Assert.False(set.Ns.HasOperation());
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Only_server_is_not_restarted_with_a_command_that_empties_it(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "emptied-one", "-Replicas 1");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "emptied-one", "-Replicas 1");
         Patch(set, "containers/0/command", Command("rm -rf /consul/data/*"));
         set.Shell.Ok("Wait-ConsulPetSet consul @kube -For Updated");
         set.Ns.Api.PutKey("consul-0", "kept");
-        set.First("Volumes", "The command of the container 'consul' empties the data folder");
+        set.WaitForFirstCheck("Volumes", "The command of the container 'consul' empties the data folder");
 
         Assert.Equal("DataWouldBeLost", set.Shell.Run("Restart-ConsulPetSet consul @kube").ErrorId);
         Assert.False(set.Ns.HasOperation());
@@ -68,7 +68,7 @@ public sealed class EmptyReturnScenario
     public void Missing_pull_Secret_is_named(ClusterKind cluster)
     {
         const string Missing = "he pull Secret 'mirror-login' does not exist in this namespace";
-        using var set = new BrokenSet(TestCluster.Of(cluster), "pull", "-Replicas 1");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "pull", "-Replicas 1");
         set.Ns.Api.Patch(
             "statefulsets",
             "consul",
@@ -78,7 +78,7 @@ public sealed class EmptyReturnScenario
         Patch(set, "containers/0/image", "\"localhost/mirror/consul:1\"");
         set.Ns.Api.Delete("pods", "consul-0");
 
-        set.First("Image", Missing);
+        set.WaitForFirstCheck("Image", Missing);
         Assert.Matches(
             Missing,
             $"{set.Shell.One("Test-ConsulPetSet consul @kube -ColdStart | Where-Object Name -eq ColdStart")}"

@@ -70,7 +70,7 @@ public sealed class EndedWritesScenario
         shell.Bootstrap("consul", "-Replicas 1 -Acl");
         const string Rules =
             """operator = "write" agent_prefix "" { policy = "write" } node_prefix "" { policy = "read" }""";
-        shell.Set("token", new NetworkCredential(string.Empty, ns.Token("no-keys", Rules)).SecurePassword);
+        shell.Set("token", new NetworkCredential(string.Empty, ns.CreateAclToken("no-keys", Rules)).SecurePassword);
         const string Limited = $"{Update} -Token $token";
         const string Block = "-ServerConfig @{ http_config = @{ block_endpoints = '/v1/txn', '/v1/session' } }";
 

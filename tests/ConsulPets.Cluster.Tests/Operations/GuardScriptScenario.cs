@@ -38,7 +38,7 @@ public sealed class GuardScriptScenario
         shell.Ok("Update-ConsulPetSet consul @kube -StartGuard");
         shell.Ok("Update-ConsulPetSet consul @kube -StartGuard -Image $other");
         shell.Ok("Update-ConsulPetSet consul @kube -Image $image");
-        Assert.Empty(ns.Replaced(pods));
+        Assert.Empty(ns.ReplacedPods(pods));
 
         shell.Ok($"Update-ConsulPetSet consul @kube -Annotation @{{ '{Annotation}' = $null }}");
         Assert.NotEqual(EarlierScript(), ScriptOf(ns.Api.Get("pods", "consul-0")));

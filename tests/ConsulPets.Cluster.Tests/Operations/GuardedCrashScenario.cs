@@ -15,7 +15,7 @@ public sealed class GuardedCrashScenario
         using (SteadyWriter writer = SteadyWriter.WithIntentions(ns, UserData.CurrentServers(ns)))
         {
             ShellResult update = shell.Ok("Update-ConsulPetSet consul @kube -Image $other -Verbose");
-            Assert.Equal((3, 0), (update.Written("RestartInPlace"), update.Written("Rejoin")));
+            Assert.Equal((3, 0), (update.CountWrites("RestartInPlace"), update.CountWrites("Rejoin")));
             Assert.Equal(
                 "0",
                 ns.Api.GetConsul("consul-0", "agent/self").At("Stats.raft.last_snapshot_index").GetString()
@@ -89,14 +89,14 @@ public sealed class SingleCrashScenario
         string follower = shell.LastFollower();
 
         ns.Crash(follower);
-        Assert.Equal([follower], data.Missing(ns).Select(static item => item.Server).Distinct());
+        Assert.Equal([follower], data.FindMissingItems(ns).Select(static item => item.Server).Distinct());
         Wait.Until(
             () => Pods().Contains($"{follower} restarted without the start guard", StringComparison.Ordinal),
             Pods
         );
 
         ns.Crash(UserData.CurrentServers(ns));
-        Assert.Contains(data.Missing(ns), item => item.Server != follower);
+        Assert.Contains(data.FindMissingItems(ns), item => item.Server != follower);
 
         string Pods() => shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Pods").Text("Detail");
     }

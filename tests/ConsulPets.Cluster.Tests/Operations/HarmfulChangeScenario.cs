@@ -50,7 +50,7 @@ public sealed class HarmfulChangeScenario
 
         AssertFails("ChangeRejected", "below current usage", shell.Run($"{Update} {Mistyped} -Force"));
 
-        Assert.Single(ns.Replaced(uids));
+        Assert.Single(ns.ReplacedPods(uids));
         Assert.DoesNotContain("12Mi", Untouched(ns), StringComparison.Ordinal);
         data.AssertOnEveryServer();
     }
@@ -229,7 +229,7 @@ public sealed class HarmfulChangeScenario
         );
         Upgrade("100m");
         shell.Ok(Roll);
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
         Assert.Empty(Annotation(ns.Api.Get("statefulsets", HelmRelease.Set), "operation"));
 
         void Upgrade(string cpu) =>

@@ -90,7 +90,7 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         using var pods = new PodWatch(ns, 3);
         Measure(ns, title, 3, act);
         pods.AssertNeverTwoDown();
-        Assert.Equal(replaced, ns.Replaced(uids));
+        Assert.Equal(replaced, ns.ReplacedPods(uids));
         Assert.All(shell.Servers().ExceptBy(replaced, static server => server.Key), static server =>
             Assert.NotEqual("0", server.Value.Text("Restarts"))
         );

@@ -50,7 +50,7 @@ public sealed class LeavingScenario
             isUnhealthy,
             restart.Verbose.Any(message => message.EndsWith($"JoinGossip {server}", StringComparison.Ordinal))
         );
-        Assert.Equal([server], ns.Replaced(uids));
+        Assert.Equal([server], ns.ReplacedPods(uids));
         shell.WaitForCheck("Members", "Passed");
         AssertRepairNeedsNoRestart(ns, shell, isModern);
         data.AssertOnEveryServer();
@@ -80,6 +80,6 @@ public sealed class LeavingScenario
             "Passed",
             shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Members").Text("Result")
         );
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
     }
 }

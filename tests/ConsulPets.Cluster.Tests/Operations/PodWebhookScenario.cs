@@ -57,7 +57,7 @@ public sealed class PodWebhookScenario
 
         ShellResult result = shell.Ok("Update-ConsulServerCertificate consul @kube -Verbose");
 
-        Assert.NotEqual(0, result.Written("Reload"));
+        Assert.NotEqual(0, result.CountWrites("Reload"));
         Assert.Equal(containers, ns.ServerContainers());
     }
 

@@ -48,7 +48,7 @@ public sealed class ReplaceSetScenario
         // Kubernetes restarts a server without the module's help.
         Dictionary<string, string> before = ns.Api.PodUids();
         ns.Api.Delete("pods", "green-2");
-        Wait.Until(() => ns.Replaced(before).Any(), "the server does not stop");
+        Wait.Until(() => ns.ReplacedPods(before).Any(), "the server does not stop");
         Assert.Equal("3", shell.One("Wait-ConsulPetSet green -For Stable").Text("Voters"));
         writer.AssertNothingLost();
     }

@@ -42,7 +42,7 @@ public sealed class ResizeFaultScenario
         IAsyncResult running = resize.BeginInvoke();
         Wait.Until(() => !ns.Api.PodUids().ContainsKey("consul-4"), "no server is removed");
         ns.Api.DisconnectPods(unhealthy);
-        Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
+        Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Timeout), "the command does not end");
         Assert.StartsWith(
             "WaitTimedOut,",
             Assert.Single(resize.Streams.Error).FullyQualifiedErrorId,

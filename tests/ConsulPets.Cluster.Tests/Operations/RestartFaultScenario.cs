@@ -30,7 +30,7 @@ public sealed class RestartFaultScenario
             IAsyncResult running = restart.BeginInvoke();
             Wait.Until(() => Restarted().Length > 0, $"{first} is not restarted");
             ns.Api.StopNode(node);
-            Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
+            Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Timeout), "the command does not end");
             Assert.StartsWith(
                 "WaitTimedOut,",
                 Assert.Single(restart.Streams.Error).FullyQualifiedErrorId,
@@ -56,7 +56,7 @@ public sealed class RestartFaultScenario
         );
         ns.Api.ConnectPods(restarted);
 
-        Assert.True(continued.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
+        Assert.True(continued.AsyncWaitHandle.WaitOne(Wait.Timeout), "the command does not end");
         Assert.Empty(rest.Streams.Error);
         Assert.Equal(Servers, Restarted());
         Assert.Equal(firstUid, ns.Api.PodUids()[first]);

@@ -17,7 +17,7 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
         Assert.Equal("False", shell.One("Test-ConsulQuorum consul consul-0, consul-1 @kube").ToString());
         Dictionary<string, string> uids = ns.Api.PodUids();
         shell.Ok("Restart-ConsulPetSet consul @kube -WhatIf");
-        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.ReplacedPods(uids));
 
         using var pods = new PodWatch(ns, 3);
         using var leaders = new LeaderWatch(ns, [.. before.Keys]);
@@ -28,7 +28,7 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
         ];
         IAsyncResult[] running = [.. operators.Select(static command => command.BeginInvoke())];
         Assert.All(running, static run =>
-            Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Limit * 2), "a command does not end")
+            Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Timeout * 2), "a command does not end")
         );
         ErrorRecord error = Assert.Single(operators.SelectMany(static command => command.Streams.Error));
         Assert.StartsWith("PetSetIsLocked,", error.FullyQualifiedErrorId, StringComparison.Ordinal);
@@ -78,7 +78,7 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
 
             // A Lease that changes has a living holder.
             ns.Api.Patch("leases", "consul-consulpets", """{"spec":{"leaseTransitions":7}}""");
-            Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
+            Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Timeout), "the command does not end");
             Assert.StartsWith(
                 "PetSetIsLocked,",
                 Assert.Single(waiting.Streams.Error).FullyQualifiedErrorId,
@@ -89,7 +89,7 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
         ns.Api.Patch("leases", "consul-consulpets", """{"spec":{"leaseDurationSeconds":2}}""");
         string canary = shell.LastFollower();
         shell.Ok($"Restart-ConsulPetSet consul @kube -StopAfter {canary}");
-        Assert.Equal([canary], ns.Replaced(uids));
+        Assert.Equal([canary], ns.ReplacedPods(uids));
         Assert.True(ns.HasOperation());
         string canaryUid = ns.Api.PodUids()[canary];
 
@@ -97,13 +97,13 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
         using (PowerShell stopped = shell.Create("Restart-ConsulPetSet consul @kube"))
         {
             IAsyncResult running = stopped.BeginInvoke();
-            Wait.Until(() => ns.Replaced(uids).Count() == 2, "no second server is restarted");
+            Wait.Until(() => ns.ReplacedPods(uids).Count() == 2, "no second server is restarted");
             stopped.Stop();
             Assert.Throws<PipelineStoppedException>(() => stopped.EndInvoke(running));
         }
 
         shell.Ok("Restart-ConsulPetSet consul @kube");
-        Assert.Equal(3, ns.Replaced(uids).Count());
+        Assert.Equal(3, ns.ReplacedPods(uids).Count());
         Assert.Equal(canaryUid, ns.Api.PodUids()[canary]);
         Assert.False(ns.HasOperation());
     }

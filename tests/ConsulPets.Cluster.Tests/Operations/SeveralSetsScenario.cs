@@ -29,7 +29,7 @@ public sealed class SeveralSetsScenario
             writer.AssertNothingLost();
         }
 
-        Assert.Equal(before.Keys.Order(), ns.Replaced(before).Order());
+        Assert.Equal(before.Keys.Order(), ns.ReplacedPods(before).Order());
 
         // The other set loses its leader, and its servers join through this Service.
         string plan = shell.Show("Remove-ConsulPetSet az-a @kube -WhatIf");

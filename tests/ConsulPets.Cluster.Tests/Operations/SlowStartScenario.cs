@@ -25,7 +25,7 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
         using var slow = new SlowStart(ns);
         using SteadyWriter writer = SteadyWriter.WithIntentions(ns, "consul-0", "consul-1", "consul-2");
 
-        Assert.InRange(shell.Ok("Restart-ConsulPetSet consul @kube -InPlace -Verbose").Written("Rejoin"), 1, 3);
+        Assert.InRange(shell.Ok("Restart-ConsulPetSet consul @kube -InPlace -Verbose").CountWrites("Rejoin"), 1, 3);
 
         writer.AssertNothingLost();
     }
@@ -43,7 +43,7 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
             using SteadyWriter writer = SteadyWriter.WithIntentions(ns, "consul-0", "consul-1", "consul-2");
             ShellResult result = shell.Ok($"Update-ConsulPetSet consul @kube {change} -Verbose");
             output.WriteLine($"update {update + 1}: {writer.AssertNothingLost()} writes");
-            Assert.Equal((0, 0), (result.Written("RestartInPlace"), result.Written("Rejoin")));
+            Assert.Equal((0, 0), (result.CountWrites("RestartInPlace"), result.CountWrites("Rejoin")));
             Assert.Empty(result.Warnings);
         }
     }
@@ -87,7 +87,10 @@ public sealed class SlowColdStartScenario
         shell.Bootstrap("consul", $"-Replicas 1 -Acl {Slow} {FailedGuard}");
         shell.Set(
             "token",
-            new System.Net.NetworkCredential(null, ns.Token("without-snapshots", DocumentedPolicy(1))).SecurePassword
+            new System.Net.NetworkCredential(
+                null,
+                ns.CreateAclToken("without-snapshots", DocumentedPolicy(1))
+            ).SecurePassword
         );
         using var slow = new SlowStart(ns);
         _ = new UserData(ns);

@@ -39,7 +39,7 @@ public sealed class StartGuardScenario
 
         RunScript($"cat {PidFile}");
         shell.WaitUntilStable();
-        Assert.StartsWith(Guarded, ns.StartOf("consul-0"), StringComparison.Ordinal);
+        Assert.StartsWith(Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
 
         string RunScript(string script) => ns.Api.Run("consul-0", "sh", "-c", script);
     }
@@ -50,8 +50,8 @@ public sealed class StartGuardScenario
     {
         using var ns = new TestNamespace(cluster, "guard");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 {Limit("200M")}");
-        Assert.Matches(@"^guard=127\.0\.0\.1 memory=1(599|600)\d{5}$", ns.StartOf("consul-0"));
+        shell.Bootstrap("consul", $"-Replicas 1 {MemoryLimitParameter("200M")}");
+        Assert.Matches(@"^guard=127\.0\.0\.1 memory=1(599|600)\d{5}$", ns.ReadStartGuardReport("consul-0"));
         Wait.Until(
             () => !ns.Api.Run("consul-0", "ps").Contains("-node=guard", StringComparison.Ordinal),
             "the agent of the guard does not end"
@@ -70,7 +70,7 @@ public sealed class StartGuardScenario
             "cd /consul/data/raft; touch peers.json; consul agent -help 2>&1; echo $?; rm peers.json";
         Assert.Matches("^==> The guard has failed.*\n1$", ns.Api.Run("consul-0", "sh", "-c", Recovery));
         ns.Crash("consul-0");
-        Assert.StartsWith("guard=none memory=1", ns.StartOf("consul-0"), StringComparison.Ordinal);
+        Assert.StartsWith("guard=none memory=1", ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
         Assert.Equal(
             137,
             ns.Api.Get("pods", "consul-0")
@@ -104,7 +104,7 @@ public sealed class StartGuardScenario
         shell.None("Compare-ConsulPetSet consul @kube");
 
         shell.Ok($"Update-ConsulPetSet consul @kube -StartGuard {Watch("guarded", "consul")}");
-        Assert.StartsWith(Guarded, ns.StartOf("consul-0"), StringComparison.Ordinal);
+        Assert.StartsWith(Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
         AssertAnswered("guarded");
 
         static string Watch(string key, string program = "/bin/consul") =>
@@ -154,14 +154,14 @@ public sealed class StartGuardScenario
         shell.None("Compare-ConsulPetSet consul @kube");
         shell.Bootstrap("consul", "-Replicas 1");
         shell.Ok("Update-ConsulPetSet consul @kube -Image $other");
-        Assert.Empty(ns.Replaced(uids));
-        Assert.Empty(ns.StartOf("consul-0"));
+        Assert.Empty(ns.ReplacedPods(uids));
+        Assert.Empty(ns.ReadStartGuardReport("consul-0"));
 
         ShellResult result = shell.Ok("Update-ConsulPetSet consul @kube -Label @{ team = 'a' } -Verbose");
         Assert.Contains(result.Verbose, static plan =>
             plan.Contains("- start guard is added", StringComparison.Ordinal)
         );
-        Assert.StartsWith(Guarded, ns.StartOf("consul-0"), StringComparison.Ordinal);
+        Assert.StartsWith(Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
         shell.None("Compare-ConsulPetSet consul @kube");
         data.AssertOnEveryServer();
     }
@@ -177,11 +177,11 @@ public sealed class SoftLimitScenario
     {
         using var ns = new TestNamespace(cluster, "soft");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"{Limit("2Gi")} {QuickServers}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("2Gi")} {QuickServers}");
         Wait.Until(() => shell.One(MemoryCheck).Text("Result") == "Passed", "the servers have no metrics");
-        Assert.Equal(0, Resize("1Gi").Written("RestartInPlace"));
-        Assert.Equal(3, Resize("75Mi").Written("RestartInPlace"));
-        Assert.EndsWith($"memory={60 << 20}", ns.StartOf("consul-0"), StringComparison.Ordinal);
+        Assert.Equal(0, Resize("1Gi").CountWrites("RestartInPlace"));
+        Assert.Equal(3, Resize("75Mi").CountWrites("RestartInPlace"));
+        Assert.EndsWith($"memory={60 << 20}", ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
 
         Resize("500Mi");
         using var production = new ProductionData(
@@ -196,9 +196,10 @@ public sealed class SoftLimitScenario
             "the check does not notice the old soft limit"
         );
         shell.Ok($"{check.Text("Fix")} -Confirm:$false");
-        Assert.EndsWith($"memory={400 << 20}", ns.StartOf("consul-0"), StringComparison.Ordinal);
+        Assert.EndsWith($"memory={400 << 20}", ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
         Assert.Equal("Passed", shell.One(MemoryCheck).Text("Result"));
 
-        ShellResult Resize(string limit) => shell.Ok($"Update-ConsulPetSet consul @kube {Limit(limit)} -Verbose");
+        ShellResult Resize(string limit) =>
+            shell.Ok($"Update-ConsulPetSet consul @kube {MemoryLimitParameter(limit)} -Verbose");
     }
 }

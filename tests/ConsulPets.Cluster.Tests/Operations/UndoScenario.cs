@@ -46,9 +46,9 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
                 )
                 .ErrorId
         );
-        Assert.Equal([stuck], ns.Replaced(uids));
+        Assert.Equal([stuck], ns.ReplacedPods(uids));
         shell.Ok("Undo-ConsulPetSet consul @kube");
-        Assert.Equal([stuck], ns.Replaced(uids));
+        Assert.Equal([stuck], ns.ReplacedPods(uids));
 
         IEnumerable<string> Changed() =>
             shell

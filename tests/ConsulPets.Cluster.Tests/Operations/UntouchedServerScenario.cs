@@ -16,13 +16,13 @@ public sealed class UntouchedServerScenario
         Wait.Until(() => Plan().Contains("too little free memory", StringComparison.Ordinal), Plan);
         Dictionary<string, string> pods = ns.Api.PodUids();
         shell.Ok("Update-ConsulPetSet consul @kube -Label @{ team = 'a' } -Canary");
-        string canary = Assert.Single(ns.Replaced(pods));
+        string canary = Assert.Single(ns.ReplacedPods(pods));
 
         ShellResult rollback = shell.Ok("Undo-ConsulPetSet consul @kube -Verbose");
 
-        Assert.Equal([canary], ns.Replaced(pods));
+        Assert.Equal([canary], ns.ReplacedPods(pods));
         Assert.All(pods.Keys.Except([canary]), server => Assert.Equal(0, ns.Restarts(server)));
-        Assert.NotEqual(0, rollback.Written($"Rejoin {canary}"));
+        Assert.NotEqual(0, rollback.CountWrites($"Rejoin {canary}"));
         data.AssertOnEveryServer();
 
         string Plan() => shell.Show("Restart-ConsulPetSet consul @kube -WhatIf");

@@ -28,12 +28,12 @@ public sealed class UpdateScenario(ITestOutputHelper output) : MeasuredScenario(
         // Only a leader that cannot hand over comes last.
         string canary = ns.Cluster.TransfersLeadership ? "consul-2" : shell.LastFollower();
         shell.Ok($"{Update} -StopAfter {canary}");
-        Assert.Equal([canary], ns.Replaced(uids));
+        Assert.Equal([canary], ns.ReplacedPods(uids));
 
         // A server that is replaced now returns with the old template and configuration.
         string waiting = uids.Keys.First(server => server != canary);
         ns.Api.Delete("pods", waiting);
-        Wait.Until(() => ns.Replaced(uids).Contains(waiting), "the server does not stop");
+        Wait.Until(() => ns.ReplacedPods(uids).Contains(waiting), "the server does not stop");
         shell.WaitUntilStable();
         Assert.Equal("consul-server", ns.ConfigMapOf(waiting));
         Assert.NotEqual("consul-server", ns.ConfigMapOf(canary));

@@ -71,7 +71,7 @@ public sealed partial class PipelineScenario
     [SandboxFact]
     public async Task Nightly_cleanup_removes_a_dead_instance()
     {
-        using var mesh = new MeshSet(TestCluster.Of(ClusterKind.Sandbox), "nightly");
+        using var mesh = new MeshSet(TestCluster.Get(ClusterKind.Sandbox), "nightly");
         mesh.AllowCleaning();
         string[] dead = mesh.Register("gone", "old");
         string[] live = mesh.Register("consul-0", uid: null);

@@ -11,11 +11,11 @@ public sealed class DocumentedPolicyScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "policies");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Secure {QuickServers}");
-        string reader = ns.Token("reader", DocumentedPolicy(0));
+        string reader = ns.CreateAclToken("reader", DocumentedPolicy(0));
         string[] others =
         [
-            ns.Token("operator", DocumentedPolicy(1)),
-            ns.Token("auditor", DocumentedPolicy(0) + "acl = \"read\""),
+            ns.CreateAclToken("operator", DocumentedPolicy(1)),
+            ns.CreateAclToken("auditor", DocumentedPolicy(0) + "acl = \"read\""),
         ];
         shell.WaitUntilStable();
 

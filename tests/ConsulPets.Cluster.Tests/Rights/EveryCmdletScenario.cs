@@ -69,12 +69,12 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         nginx.AssertRequestsAreSmall();
         Assert.Equal(Cmdlets(File.ReadAllText(Repository.Manifest)).Order(), used.Distinct().Order());
         ns.AssertNoSecretLeaked();
-        Compare(ClusterRoleFile.Operator, recorder.Of(roles.TokenOf("operator")), OperatorOnOtherClusters);
+        Compare(ClusterRoleFile.Operator, recorder.GetUsedRights(roles.TokenOf("operator")), OperatorOnOtherClusters);
 
         // With -AllNamespaces, the reader also asks for the Secrets of other tests, in vain. The check 'Disk' is
         // skipped without pods/exec.
         IEnumerable<Right> reader = recorder
-            .Of(roles.TokenOf("reader"))
+            .GetUsedRights(roles.TokenOf("reader"))
             .Except([new(string.Empty, "secrets", "get"), new(string.Empty, "pods/exec", "get")]);
         Compare(ClusterRoleFile.Reader, reader, ReaderOnOtherClusters);
 
@@ -181,7 +181,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
 
         // The other commands need the same rights for one server.
         Ok(owner, "Resize-ConsulPetSet consul @kube 1 -VolumePolicy Delete");
-        ns.LeaveRoomForOnePod(servers: 1, hasSidecars: true);
+        ns.SetQuotaWithOneSparePod(servers: 1, hasSidecars: true);
         Ok(owner, "Suspend-ConsulPetSet consul @kube");
         Ok(owner, "Resume-ConsulPetSet consul @kube");
         Ok(owner, "Protect-ConsulPetSet consul @kube");

@@ -12,7 +12,7 @@ public sealed record Right(string Group, string Resource, string Verb)
     /// </summary>
     /// <param name="request">The request.</param>
     /// <returns>None for the discovery of APIs and versions, which every authenticated user may request.</returns>
-    public static IEnumerable<Right> Of(HttpRequestMessage request)
+    public static IEnumerable<Right> FromRequest(HttpRequestMessage request)
     {
         // api/v1/…, apis/GROUP/VERSION/…; then namespaces/NAME/ where the resource is in one.
         string[] path = request.RequestUri!.AbsolutePath.Trim('/').Split('/');

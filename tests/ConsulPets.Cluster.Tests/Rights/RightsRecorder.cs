@@ -19,7 +19,7 @@ public sealed class RightsRecorder
     public RightsRecorder() => subscriptions.Add(DiagnosticListener.AllListeners.Subscribe(this));
 
     /// <summary>Returns the permissions that requests with a bearer token have used so far.</summary>
-    public IReadOnlySet<Right> Of(string bearerToken) =>
+    public IReadOnlySet<Right> GetUsedRights(string bearerToken) =>
         usedRights.Keys.Where(item => item.Token == bearerToken).Select(static item => item.Right).ToHashSet();
 
     public void OnNext(DiagnosticListener value)
@@ -44,7 +44,7 @@ public sealed class RightsRecorder
         var request = value.Value?.GetType().GetProperty("Request")?.GetValue(value.Value) as HttpRequestMessage;
         if (request?.Headers.Authorization is { Scheme: "Bearer", Parameter: { } token })
         {
-            foreach (Right right in Right.Of(request))
+            foreach (Right right in Right.FromRequest(request))
             {
                 usedRights.TryAdd((token, right), true);
             }

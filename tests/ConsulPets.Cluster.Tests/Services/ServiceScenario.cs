@@ -11,7 +11,7 @@ public sealed class ServiceScenario(ITestOutputHelper output)
     [Trait(Tier.Trait, Tier.CI)]
     public void First_result_is_the_cause(ClusterKind cluster)
     {
-        using var mesh = new MeshSet(TestCluster.Of(cluster), "service");
+        using var mesh = new MeshSet(TestCluster.Get(cluster), "service");
         mesh.Register("web-old", null, node: "node-9");
         First(
             mesh,
@@ -42,7 +42,7 @@ public sealed class ServiceScenario(ITestOutputHelper output)
     [Scenario(ClusterKind.Sandbox, NeedsConsul = "1.17")]
     public void Denials_and_Pods_are_explained(ClusterKind cluster)
     {
-        using var mesh = new MeshSet(TestCluster.Of(cluster), "service-pods");
+        using var mesh = new MeshSet(TestCluster.Get(cluster), "service-pods");
         JsonElement token = Put(mesh, "acl/token", """{"NodeIdentities":[{"NodeName":"node-1","Datacenter":"dc1"}]}""");
         const string Registration =
             "Invoke-ConsulApi agent/service/register consul @kube @acl -Method Put -Body @{ Name = 'orders' }";
@@ -93,7 +93,7 @@ public sealed class ServiceScenario(ITestOutputHelper output)
     [Scenario(ClusterKind.Sandbox, NeedsConsul = "1.17")]
     public void Routes_and_intentions_are_explained(ClusterKind cluster)
     {
-        using var mesh = new MeshSet(TestCluster.Of(cluster), "service-routes");
+        using var mesh = new MeshSet(TestCluster.Get(cluster), "service-routes");
         Register(mesh, "db", upstreams: "[]");
         Register(mesh, "web", upstreams: "[]");
         Put(mesh, "config", """{"Kind":"service-intentions","Name":"*","Sources":[{"Name":"web","Action":"deny"}]}""");

@@ -84,7 +84,7 @@ public sealed class SessionScenario
         Wait.Until(() => outputs.Sum(static output => output.Count) > 50, "the requests do not continue");
         ns.Api.KillPods(server);
         Assert.All(running, static run =>
-            Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Limit), "the requests do not end")
+            Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Timeout), "the requests do not end")
         );
         Assert.All(requests, static request => Assert.Empty(request.Streams.Error));
         Assert.All(outputs, static output => Assert.Equal(20, output.Count));

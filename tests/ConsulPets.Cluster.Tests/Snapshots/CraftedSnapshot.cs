@@ -9,7 +9,7 @@ namespace ConsulPets.Cluster.Tests;
 internal static class CraftedSnapshot
 {
     /// <param name="state">The header and the records, in MessagePack.</param>
-    public static byte[] Of(byte[] state)
+    public static byte[] Create(byte[] state)
     {
         byte[] meta = Encoding.UTF8.GetBytes(
             $$"""{"Version":1,"ID":"2-55-1798222962997","Index":55,"Term":2,"Size":{{state.Length}}}"""
@@ -48,7 +48,7 @@ internal static class CraftedSnapshot
             entry.DataStream!.CopyTo(entry.Name == "state.bin" ? state : Stream.Null);
         }
 
-        return Of([.. state.ToArray(), .. records]);
+        return Create([.. state.ToArray(), .. records]);
     }
 
     /// <summary>Returns a map in MessagePack, with up to 15 fields.</summary>

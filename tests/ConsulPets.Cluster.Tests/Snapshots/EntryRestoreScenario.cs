@@ -17,7 +17,7 @@ public sealed class EntryRestoreScenario
     {
         using var mesh = new Mesh(cluster, "entries");
         Shell shell = mesh.Shell;
-        string[] entries = SampleEntries.Of(variant: 1, mesh.IsModern);
+        string[] entries = SampleEntries.Create(variant: 1, mesh.IsModern);
         string[] paths =
         [
             .. entries
@@ -33,7 +33,7 @@ public sealed class EntryRestoreScenario
         string[] saved = [.. paths.Select(mesh.Read)];
         Assert.Empty(mesh.Changes());
 
-        mesh.Put(SampleEntries.Of(variant: 2, mesh.IsModern));
+        mesh.Put(SampleEntries.Create(variant: 2, mesh.IsModern));
         Assert.Equal(names.Select(static name => $"Changed {name}").Order(), mesh.Changes());
         AssertRestored();
 

@@ -14,7 +14,7 @@ internal static class SampleEntries
 
     private static readonly Lazy<string> Certificate = new(CreateCertificate);
 
-    public static string[] Of(int variant, bool isModern) =>
+    public static string[] Create(int variant, bool isModern) =>
         [.. CreateBasicEntries(variant), .. isModern ? CreateModernEntries(variant) : []];
 
     private static string[] CreateBasicEntries(int variant) =>

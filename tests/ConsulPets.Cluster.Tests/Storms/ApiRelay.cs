@@ -81,7 +81,7 @@ internal sealed class ApiRelay : IDisposable
     public string KubeConfig { get; }
 
     /// <summary>Returns whether and how a request fails.</summary>
-    public Func<ApiRequest, ApiFailure> Fails { get; set; } = static _ => ApiFailure.None;
+    public Func<ApiRequest, ApiFailure> ChooseFailure { get; set; } = static _ => ApiFailure.None;
 
     /// <summary>
     /// Called before a request is sent. The action that it returns is called if the API server accepts the request.
@@ -113,13 +113,13 @@ internal sealed class ApiRelay : IDisposable
             Uri.UnescapeDataString($"{context.Request.QueryString}"),
             body
         );
-        ApiFailure failure = Fails(request);
+        ApiFailure failure = ChooseFailure(request);
         if (failure != ApiFailure.Refused)
         {
             var transformer = new ResponseTransformer(OnRequest(request), forwardsResponse: failure == ApiFailure.None);
             var requestConfig = new ForwarderRequestConfig
             {
-                ActivityTimeout = Wait.Limit,
+                ActivityTimeout = Wait.Timeout,
                 Version = HttpVersion.Version11,
             };
             await application

@@ -32,7 +32,7 @@ internal sealed class Healer : IDisposable
     public bool Run(string script)
     {
         string name = $"H{++commandCount}";
-        relay.OnRequest = referee.Follow(name, isRunning: static () => false);
+        relay.OnRequest = referee.CreateRequestCheck(name, isRunning: static () => false);
         timeline.Add($"{name}: {script}");
         ShellResult result = shell.Run(script);
         string outcome = result.Errors is [var error, ..] ? $"error: {result.ErrorId}: {error}" : "confirmed";

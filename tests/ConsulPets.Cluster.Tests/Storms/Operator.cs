@@ -16,7 +16,7 @@ internal sealed class Operator : IDisposable
     {
         (Name, Command) = (name, command);
         Relay = new ApiRelay(ns, name);
-        Func<ApiRequest, Action?> checkRequest = referee.Follow(
+        Func<ApiRequest, Action?> checkRequest = referee.CreateRequestCheck(
             name,
             () => outputTask is { IsCompleted: false },
             command.TakesLease
@@ -38,7 +38,7 @@ internal sealed class Operator : IDisposable
             catch { "error: $($_.FullyQualifiedErrorId): $_" }
             exit 0
             """;
-        ProcessStartInfo start = OwnSession.For(
+        ProcessStartInfo start = OwnSession.CreateStartInfo(
             JobStep.PowerShell.GetAwaiter().GetResult(),
             "-NoProfile",
             "-NonInteractive",
@@ -98,7 +98,7 @@ internal sealed class Operator : IDisposable
     }
 
     /// <summary>Waits for the end, and returns whether the command reported success.</summary>
-    public bool IsConfirmed()
+    public bool WaitForSuccess()
     {
         Assert.True(process.WaitForExit(CommandTimeout), $"{Name} does not end");
         Assert.True(isKilled || process.ExitCode == 0, $"{Name} has crashed with exit code {process.ExitCode}");

@@ -25,12 +25,12 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
     ];
 
     private readonly ConcurrentDictionary<string, TimeSpan> stopTimes = new();
-    private readonly Turns writeChecker = new();
+    private readonly ConcurrentWriteChecker writeChecker = new();
 
     /// <summary>
     /// Returns the function that checks the requests of one command. Each command needs its own name.
     /// </summary>
-    public Func<ApiRequest, Action?> Follow(string name, Func<bool> isRunning, bool takesLease = true)
+    public Func<ApiRequest, Action?> CreateRequestCheck(string name, Func<bool> isRunning, bool takesLease = true)
     {
         TimeSpan observedAt = timeline.Now;
         TimeSpan? leaseRenewedAt = null;
@@ -51,7 +51,7 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
                 return () =>
                 {
                     leaseRenewedAt = now;
-                    writeChecker.WroteLease(name);
+                    writeChecker.RecordLeaseWrite(name);
                 };
             }
 
@@ -72,7 +72,7 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
             {
                 bool needsLease =
                     takesLease && (stoppedServer is not null || PathsThatNeedLease.Any(request.Path.Contains));
-                if (needsLease && writeChecker.Judge(name, isRunning) is { } violation)
+                if (needsLease && writeChecker.CheckWrite(name, isRunning) is { } violation)
                 {
                     timeline.AddViolation($"{violation}: {request.Method} {request.Path}");
                 }
@@ -117,7 +117,9 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
     {
         ServerSample[] samples =
         [
-            .. watch.Since(observedAt - FailureDetectionTime).Where(static sample => sample.Voters.Length > 0),
+            .. watch
+                .GetSamplesSince(observedAt - FailureDetectionTime)
+                .Where(static sample => sample.Voters.Length > 0),
         ];
         string[] recentVoters =
         [
@@ -132,10 +134,10 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
                 sample.Time,
                 [.. sample.Voters.Union(recentVoters)],
                 [.. sample.Working.Union(recentVoters)]
-            ).Needs(server);
+            ).NeedsForQuorum(server);
 
         // A server can have become a voter since the last sample.
-        return samples.Length > 0 && NeedsServer(samples[^1]) && NeedsServer(watch.Ask());
+        return samples.Length > 0 && NeedsServer(samples[^1]) && NeedsServer(watch.TakeSample());
     }
 
     private string? FindStoppedServer(ApiRequest request) =>

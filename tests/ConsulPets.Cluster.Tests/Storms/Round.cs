@@ -21,7 +21,7 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
         List<Task> faultTasks = [.. faults.Where(static fault => fault.AfterWrites == 0).Select(Start)];
         try
         {
-            Thread.Sleep(faultTasks.Count > 0 ? StormFault.Lead : TimeSpan.Zero);
+            Thread.Sleep(faultTasks.Count > 0 ? StormFault.LeadTime : TimeSpan.Zero);
             firstOperator = new Operator(ns, $"A{number}", command, timeline, referee);
             faultTasks.AddRange(faults.Where(static fault => fault.AfterWrites > 0).Select(Start));
         }
@@ -32,7 +32,7 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
 
         return
         [
-            .. Operators.Select(static commandOperator => (commandOperator.Command, commandOperator.IsConfirmed())),
+            .. Operators.Select(static commandOperator => (commandOperator.Command, commandOperator.WaitForSuccess())),
         ];
     }
 
@@ -54,13 +54,13 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
     {
         SpinWait.SpinUntil(
             () => fault.AfterWrites == 0 || firstOperator!.Writes >= fault.AfterWrites || firstOperator.HasEnded,
-            Wait.Limit
+            Wait.Timeout
         );
         Thread.Sleep(fault.Delay);
         if (fault.Kind >= FaultKind.CrashServer)
         {
             // On a busy machine, the start of a command can outlast an early fault.
-            serverFaults.Cause(fault, () =>
+            serverFaults.Inject(fault, () =>
             {
                 Wait.IsTrueWithin(StartTimeout, () => firstOperator is { Writes: > 0 } or { HasEnded: true });
                 Thread.Sleep(fault.Duration);
@@ -91,7 +91,7 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
             case FaultKind.FailRequests:
                 // Writes are rare, and the cases that matter. So they fail more often than reads.
                 var random = new Random(fault.Pick);
-                victim.Relay.Fails = request =>
+                victim.Relay.ChooseFailure = request =>
                 {
                     lock (random)
                     {
@@ -101,7 +101,7 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
                     }
                 };
                 Wait.IsTrueWithin(fault.Duration, () => victim.HasEnded);
-                victim.Relay.Fails = static _ => ApiFailure.None;
+                victim.Relay.ChooseFailure = static _ => ApiFailure.None;
                 break;
             case FaultKind.FreezeCommand:
                 victim.Signal("STOP");

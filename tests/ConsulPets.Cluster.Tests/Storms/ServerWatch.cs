@@ -12,7 +12,7 @@ internal sealed record ServerSample(TimeSpan Time, string[] Voters, string[] Wor
     /// Whether quorum ends without a server, even if the server leaves Raft first. A single voter does not count as a
     /// quorum.
     /// </summary>
-    public bool Needs(string server)
+    public bool NeedsForQuorum(string server)
     {
         if (!Voters.Contains(server) || !Working.Contains(server))
         {
@@ -46,7 +46,7 @@ internal sealed class ServerWatch : IDisposable
         watchTask = Task.Factory.StartNew(Watch, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    public ServerSample Ask()
+    public ServerSample TakeSample()
     {
         string[] servers = [.. Enumerable.Range(0, 5).Select(static ordinal => $"consul-{ordinal}")];
         Task<string?>[] leaders = Array.ConvertAll(servers, server => Task.Run(() => ns.Api.Leader(server, Timeout)));
@@ -54,7 +54,9 @@ internal sealed class ServerWatch : IDisposable
         JsonElement[] peers =
         [
             .. workingServers
-                .Select(server => ns.Api.TryAskConsul(HttpMethod.Get, server, "operator/raft/configuration", Timeout))
+                .Select(server =>
+                    ns.Api.TrySendToConsul(HttpMethod.Get, server, "operator/raft/configuration", Timeout)
+                )
                 .OfType<JsonElement>()
                 .Take(1)
                 .SelectMany(static raft => raft.At("Servers").EnumerateArray()),
@@ -68,7 +70,7 @@ internal sealed class ServerWatch : IDisposable
             [.. peers.Where(peer => peer.At(role).GetBoolean()).Select(static peer => $"{peer.At("Node")}").Order()];
     }
 
-    public ServerSample[] Since(TimeSpan time) => [.. samples.Where(sample => sample.Time >= time)];
+    public ServerSample[] GetSamplesSince(TimeSpan time) => [.. samples.Where(sample => sample.Time >= time)];
 
     public void Dispose()
     {
@@ -82,7 +84,7 @@ internal sealed class ServerWatch : IDisposable
         string? previousText = null;
         while (!stopSource.Token.WaitHandle.WaitOne(Pause))
         {
-            ServerSample sample = Ask();
+            ServerSample sample = TakeSample();
             samples.Enqueue(sample);
             if ($"{sample}" != previousText)
             {

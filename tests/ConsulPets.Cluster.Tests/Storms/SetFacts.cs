@@ -12,8 +12,8 @@ internal static class SetFacts
 {
     public const string Image = "image";
     public const string Setting = "kv_max_value_size";
-    public const string Reloaded = "node_meta";
-    public const string Unread = "upgrade_version_tag in the ConfigMap";
+    public const string ReloadedSetting = "node_meta";
+    public const string UnreadSetting = "upgrade_version_tag in the ConfigMap";
     public const string Memory = "memory";
     public const string Annotation = "annotation";
     public const string Size = "voters";
@@ -24,12 +24,20 @@ internal static class SetFacts
     public const string Key = "the key 'storm'";
 
     /// <summary>The claim of a value that differs from the previous one.</summary>
-    public const string Other = "(another)";
+    public const string ChangedValue = "(another)";
 
-    public const string Any = "(any)";
+    public const string AnyValue = "(any)";
 
     /// <summary>The facts that an undo can change. A set that is created again keeps only the first two.</summary>
-    public static readonly string[] OfTemplate = [Image, Setting, Reloaded, Unread, Memory, Annotation];
+    public static readonly string[] TemplateFacts =
+    [
+        Image,
+        Setting,
+        ReloadedSetting,
+        UnreadSetting,
+        Memory,
+        Annotation,
+    ];
 
     // These describe the set. All others belong to an unfinished command.
     private static readonly string[] PermanentAnnotations =
@@ -67,8 +75,8 @@ internal static class SetFacts
                 pods.Select(pod => ImageOf(ImageOf(pod).GetString() == mirroredImage ? template : pod))
             ),
             [Setting] = JoinDistinct(agents.Select(static agent => agent.At("DebugConfig.KVMaxValueSize"))),
-            [Reloaded] = JoinDistinct(agents.Select(static agent => GetEntryOrDefault(agent, "Meta", "storm"))),
-            [Unread] = $"{GetEntryOrDefault(ReadConfiguration(ns), "autopilot", "upgrade_version_tag")}",
+            [ReloadedSetting] = JoinDistinct(agents.Select(static agent => GetEntryOrDefault(agent, "Meta", "storm"))),
+            [UnreadSetting] = $"{GetEntryOrDefault(ReadConfiguration(ns), "autopilot", "upgrade_version_tag")}",
             [Memory] = JoinDistinct(
                 pods.Select(static pod => pod.At("status.containerStatuses")[0].At("resources.requests.memory"))
             ),
@@ -113,7 +121,7 @@ internal static class SetFacts
     /// Returns the facts that the commands do not explain. One that did not report success can have taken effect or
     /// not.
     /// </summary>
-    public static IEnumerable<string> Unexplained(
+    public static IEnumerable<string> FindUnexplainedFacts(
         IReadOnlyDictionary<string, string> before,
         IReadOnlyDictionary<string, string> after,
         IReadOnlyList<(StormCommand Command, bool IsConfirmed)> commands
@@ -128,7 +136,7 @@ internal static class SetFacts
             bool isSame = value == before[fact];
             bool isRestart = !isSame && fact.StartsWith(ContainerOf(string.Empty), StringComparison.Ordinal);
             bool isClaimed = claims.Any(claim =>
-                claim.Value == value || claim.Value == Any || (claim.Value == Other && !isSame)
+                claim.Value == value || claim.Value == AnyValue || (claim.Value == ChangedValue && !isSame)
             );
             bool mayStaySame = !claims.Any(static claim => claim.IsConfirmed);
             bool isExplained = isRestart || isClaimed || (isSame && mayStaySame);
@@ -141,7 +149,7 @@ internal static class SetFacts
     }
 
     /// <summary>Returns the annotations of unfinished commands.</summary>
-    public static IEnumerable<string> Annotations(TestNamespace ns) =>
+    public static IEnumerable<string> ListLeftoverAnnotations(TestNamespace ns) =>
         from item in ns.Api.List("statefulsets").Concat(ns.Api.List("secrets")).Concat(ns.Api.List("configmaps"))
         where item.At("metadata").TryGetProperty("annotations", out _)
         from annotation in item.At("metadata.annotations").EnumerateObject()

@@ -44,7 +44,10 @@ internal sealed class Storm : IDisposable
         StormCommand rival = random.Next(3) == 0 ? command : commands[random.Next(commands.Length)];
 
         // After a removal, wrong arguments can be right.
-        if ((command.Sequel is not null && rival.MustFail) || (rival.Sequel is not null && command.MustFail))
+        if (
+            (command.RecreateScript is not null && rival.MustFail)
+            || (rival.RecreateScript is not null && command.MustFail)
+        )
         {
             rival = command;
         }
@@ -59,9 +62,9 @@ internal sealed class Storm : IDisposable
             [SetFacts.Size] = "3",
             [SetFacts.Setting] = "10000",
             [SetFacts.GossipKey] = string.Empty,
-            [SetFacts.CA] = int.IsOddInteger(seed) ? SetFacts.Any : string.Empty,
+            [SetFacts.CA] = int.IsOddInteger(seed) ? SetFacts.AnyValue : string.Empty,
         };
-        Assert.True(healer.Run(StormCommand.Creation(desiredFacts, ns.Name)), "Cannot create the set.");
+        Assert.True(healer.Run(StormCommand.GetCreationScript(desiredFacts, ns.Name)), "Cannot create the set.");
         ns.Api.PutKey("consul-0", "storm");
         var data = new UserData(ns);
         witness = new Witness(ns);
@@ -72,11 +75,11 @@ internal sealed class Storm : IDisposable
             if (number == Math.Max(rounds / 2, RoundsWithoutMirror) + 1)
             {
                 string image = facts[SetFacts.Image];
-                mirror = new RegistryMirror(ns, "pods", image, StormCommand.OtherName(image));
+                mirror = new RegistryMirror(ns, "pods", image, StormCommand.GetOtherImageName(image));
                 timeline.Add($"MIRROR replaces {image} with {mirror.MirroredImage} in Pods");
             }
 
-            StormCommand[] commands = StormCommand.All(
+            StormCommand[] commands = StormCommand.CreateAll(
                 facts,
                 random,
                 ns.Name,
@@ -98,7 +101,7 @@ internal sealed class Storm : IDisposable
     {
         // Faster clients would take the processor from the storms that run at the same time.
         using var clients = new Applications(ns, pause: 800);
-        if (command.Prequel is { } setupScript)
+        if (command.SetupScript is { } setupScript)
         {
             healer.Run(setupScript);
             witness!.AssertWorks(setupScript);
@@ -121,7 +124,7 @@ internal sealed class Storm : IDisposable
         }
 
         if (
-            results.Select(static result => result.Command.Sequel).OfType<string>().FirstOrDefault() is
+            results.Select(static result => result.Command.RecreateScript).OfType<string>().FirstOrDefault() is
             { } recreateScript
         )
         {
@@ -131,19 +134,19 @@ internal sealed class Storm : IDisposable
             results = [.. results.Select(static result => (result.Command, false))];
         }
 
-        TimeSpan deadline = timeline.Now + Wait.Limit;
+        TimeSpan deadline = timeline.Now + Wait.Timeout;
 
         // Nobody can know yet of a fault that has only just happened.
         do
         {
             healer.Heal();
-        } while (!HasAllVoters(watch.Ask()) && timeline.Now < deadline);
+        } while (!HasAllVoters(watch.TakeSample()) && timeline.Now < deadline);
 
         witness ??= new Witness(ns);
         witness.AssertWorks($"round {number}");
         data.AssertOnEveryServer();
         Dictionary<string, string> newFacts = SetFacts.Read(ns, mirror?.MirroredImage);
-        SetFacts.Unexplained(facts, newFacts, results).ToList().ForEach(timeline.AddViolation);
+        SetFacts.FindUnexplainedFacts(facts, newFacts, results).ToList().ForEach(timeline.AddViolation);
         AssertNothingIsLeft(round);
         string history = clients.AssertValid();
         Assert.True(timeline.Violations.Count == 0, string.Join('\n', timeline.Violations));
@@ -181,7 +184,7 @@ internal sealed class Storm : IDisposable
         string[] leftovers = [];
         bool isClean = Wait.IsTrueWithin(TimeSpan.FromMinutes(1), () =>
         {
-            leftovers = [.. SetFacts.Annotations(ns)];
+            leftovers = [.. SetFacts.ListLeftoverAnnotations(ns)];
             if (holder.Length == 0)
             {
                 leftovers = [.. leftovers, .. SetFacts.HelperPods(ns)];

@@ -12,10 +12,10 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     private const string TooManyCores = "900";
 
     /// <summary>The command that must run before this one. It runs without faults.</summary>
-    public string? Prequel { get; init; }
+    public string? SetupScript { get; init; }
 
     /// <summary>The command that creates the set again after a removal. It runs without faults.</summary>
-    public string? Sequel { get; init; }
+    public string? RecreateScript { get; init; }
 
     public bool TakesLease { get; init; } = true;
 
@@ -34,11 +34,11 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         || pod.Contains($"\"cpu\":\"{TooManyCores}\"", StringComparison.Ordinal);
 
     /// <summary>Returns the other name of the test cluster's Consul image.</summary>
-    public static string OtherName(string image) =>
+    public static string GetOtherImageName(string image) =>
         image.EndsWith("-b", StringComparison.Ordinal) ? image[..^2] : $"{image}-b";
 
     /// <summary>Returns the command that creates a set with these facts.</summary>
-    public static string Creation(IReadOnlyDictionary<string, string> facts, string label)
+    public static string GetCreationScript(IReadOnlyDictionary<string, string> facts, string label)
     {
         string protection = string.Empty;
         if (facts[SetFacts.CA].Length > 0)
@@ -63,14 +63,14 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     /// depend on the facts.
     /// </summary>
     /// <param name="canThrottle">False for a Consul that no setting makes refuse all reads.</param>
-    public static StormCommand[] All(
+    public static StormCommand[] CreateAll(
         IReadOnlyDictionary<string, string> facts,
         Random random,
         string label,
         bool canThrottle
     )
     {
-        string image = OtherName(facts[SetFacts.Image]);
+        string image = GetOtherImageName(facts[SetFacts.Image]);
         string size = facts[SetFacts.Size] == "3" ? "5" : "3";
         int randomNumber = random.Next(10_000, 20_000);
         string number = $"{randomNumber}";
@@ -82,7 +82,7 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             CreateUpdate(randomNumber, method: randomNumber % 5),
             new(
                 "Undo-ConsulPetSet consul -SkipSnapshot",
-                [.. SetFacts.OfTemplate.Select(static fact => (fact, SetFacts.Any))]
+                [.. SetFacts.TemplateFacts.Select(static fact => (fact, SetFacts.AnyValue))]
             ),
             new(
                 $"Restart-ConsulPetSet consul {(random.Next(2) == 0 ? "-InPlace" : null)}",
@@ -90,7 +90,7 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             ),
             new($"Restart-ConsulPet {server} -Wait", ClaimRestarts(server)),
             new($"Restart-ConsulPet {server}, {nextServer}", ClaimRestarts(server, nextServer)),
-            new($"Reset-ConsulPet {server}", (SetFacts.VolumeOf(server), SetFacts.Other)),
+            new($"Reset-ConsulPet {server}", (SetFacts.VolumeOf(server), SetFacts.ChangedValue)),
             new(
                 $"Resize-ConsulPetSet consul {size} -VolumePolicy {(random.Next(2) == 0 ? "Delete" : "Retain")}",
                 (SetFacts.Size, size)
@@ -106,32 +106,41 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new("Resume-ConsulPetSet consul"),
             new(
                 "Remove-ConsulPetSet consul",
-                [.. SetFacts.OfTemplate[2..].Append(SetFacts.Certificate).Select(static fact => (fact, SetFacts.Any))]
+                [
+                    .. SetFacts
+                        .TemplateFacts[2..]
+                        .Append(SetFacts.Certificate)
+                        .Select(static fact => (fact, SetFacts.AnyValue)),
+                ]
             )
             {
-                Sequel = $"{Creation(facts, label)} -AdoptVolumes",
+                RecreateScript = $"{GetCreationScript(facts, label)} -AdoptVolumes",
                 TakesLease = false,
                 StopsSet = true,
             },
             new(
                 "Protect-ConsulPetSet consul -Gossip -Enforce",
-                (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.Other)
+                (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.ChangedValue)
             )
             {
                 RequiresGossipKey = true,
             },
-            new("Update-ConsulGossipKey consul", (SetFacts.GossipKey, SetFacts.Other)),
-            new("Update-ConsulServerCertificate consul", (SetFacts.Certificate, SetFacts.Other)),
-            new("Update-ConsulCA consul", (SetFacts.CA, SetFacts.Other), (SetFacts.Certificate, SetFacts.Other))
+            new("Update-ConsulGossipKey consul", (SetFacts.GossipKey, SetFacts.ChangedValue)),
+            new("Update-ConsulServerCertificate consul", (SetFacts.Certificate, SetFacts.ChangedValue)),
+            new(
+                "Update-ConsulCA consul",
+                (SetFacts.CA, SetFacts.ChangedValue),
+                (SetFacts.Certificate, SetFacts.ChangedValue)
+            )
             {
-                Prequel = "Update-ConsulCA consul -TrustOnly",
+                SetupScript = "Update-ConsulCA consul -TrustOnly",
             },
             new($"Move-ConsulLeader consul -To {server}"),
             new($"Set-ConsulAutopilot consul -MaxTrailingLogs {number[..3]}", (SetFacts.MaxTrailingLogs, number[..3])),
             new($"Invoke-ConsulApi kv/storm consul -Method Put -Body {number}", (SetFacts.Key, number)),
             new(
                 "Save-ConsulSnapshot consul $folder | Restore-ConsulSnapshot -Key storm -PreviousPath $folder",
-                (SetFacts.Key, SetFacts.Any)
+                (SetFacts.Key, SetFacts.AnyValue)
             ),
             new("Enable-ConsulBackup consul -StorageSize 1Gi -RunNow"),
             new("Disable-ConsulBackup consul -PurgeVolumes") { TakesLease = false },
@@ -178,10 +187,10 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         {
             0 => (
                 $"-ServerConfig @{{ autopilot = @{{ upgrade_version_tag = 'tag{number}' }} }}",
-                SetFacts.Unread,
+                SetFacts.UnreadSetting,
                 $"tag{number}"
             ),
-            1 => ($"-ServerConfig @{{ node_meta = @{{ storm = '{number}' }} }}", SetFacts.Reloaded, $"{number}"),
+            1 => ($"-ServerConfig @{{ node_meta = @{{ storm = '{number}' }} }}", SetFacts.ReloadedSetting, $"{number}"),
             2 => ($"-Resources @{{ requests = @{{ cpu = '100m'; memory = '{memory}' }} }}", SetFacts.Memory, memory),
             3 => ($"-ServerConfig @{{ limits = @{{ kv_max_value_size = {number} }} }}", SetFacts.Setting, $"{number}"),
             _ => ($"-Annotation @{{ storm = '{number}' }}", SetFacts.Annotation, $"{number}"),
@@ -191,5 +200,5 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     }
 
     private static (string, string)[] ClaimRestarts(params string[] servers) =>
-        [.. servers.Select(static server => (SetFacts.ContainerOf(server), SetFacts.Other))];
+        [.. servers.Select(static server => (SetFacts.ContainerOf(server), SetFacts.ChangedValue))];
 }

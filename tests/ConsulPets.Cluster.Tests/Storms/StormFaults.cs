@@ -30,7 +30,7 @@ internal enum FaultKind
 internal sealed record StormFault(FaultKind Kind, int AfterWrites, TimeSpan Delay, TimeSpan Duration, int Pick)
 {
     /// <summary>How long before the command a fault starts, so that Consul knows of it.</summary>
-    public static readonly TimeSpan Lead = TimeSpan.FromSeconds(14);
+    public static readonly TimeSpan LeadTime = TimeSpan.FromSeconds(14);
 
     public static StormFault Draw(Random random)
     {
@@ -62,7 +62,7 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
 
     /// <param name="fault">The fault.</param>
     /// <param name="waitForFaultEnd">Returns when the fault is to end.</param>
-    public void Cause(StormFault fault, Action waitForFaultEnd)
+    public void Inject(StormFault fault, Action waitForFaultEnd)
     {
         JsonElement[] pods = [.. ns.Api.List("pods").Where(static pod => IsServer(ClusterApi.NameOf(pod)))];
         JsonElement pod = pods.Length == 0 ? default : pods[fault.Pick % pods.Length];

@@ -20,7 +20,9 @@ public sealed class StormRuleTests
         using var shell = new Shell();
         string scripts = string.Join(
             ' ',
-            StormCommand.All(Facts, new Random(0), "label", canThrottle: true).Select(static command => command.Script)
+            StormCommand
+                .CreateAll(Facts, new Random(0), "label", canThrottle: true)
+                .Select(static command => command.Script)
         );
 
         IEnumerable<string> missing = shell
@@ -47,7 +49,7 @@ public sealed class StormRuleTests
                 TimeSpan.Zero,
                 [.. voters.Select(char.ToString)],
                 [.. working.Select(char.ToString)]
-            ).Needs("a")
+            ).NeedsForQuorum("a")
         );
 
     // A capital letter writes the Lease, and a small letter changes the set.
@@ -63,18 +65,18 @@ public sealed class StormRuleTests
         bool isAllowed
     )
     {
-        var turns = new Turns();
+        var turns = new ConcurrentWriteChecker();
         List<string?> violations = [];
 
         foreach (char write in writes)
         {
             if (char.IsUpper(write))
             {
-                turns.WroteLease($"{char.ToLowerInvariant(write)}");
+                turns.RecordLeaseWrite($"{char.ToLowerInvariant(write)}");
             }
             else
             {
-                violations.Add(turns.Judge($"{write}", () => isFirstRunning));
+                violations.Add(turns.CheckWrite($"{write}", () => isFirstRunning));
             }
         }
 
@@ -87,15 +89,15 @@ public sealed class StormRuleTests
     [InlineData("5", false, "3", true)]
     [InlineData("5", false, "5", true)]
     [InlineData("5", false, "4", false)]
-    [InlineData(SetFacts.Other, true, "3", false)]
-    [InlineData(SetFacts.Any, true, "3 and 5", false)]
+    [InlineData(SetFacts.ChangedValue, true, "3", false)]
+    [InlineData(SetFacts.AnyValue, true, "3 and 5", false)]
     public void Fact_changes_only_as_a_command_claims(string claim, bool isConfirmed, string found, bool isExplained)
     {
         Dictionary<string, string> after = new(Facts) { [SetFacts.Size] = found };
 
         Assert.Equal(
             isExplained,
-            !SetFacts.Unexplained(Facts, after, [(new("command", (SetFacts.Size, claim)), isConfirmed)]).Any()
+            !SetFacts.FindUnexplainedFacts(Facts, after, [(new("command", (SetFacts.Size, claim)), isConfirmed)]).Any()
         );
     }
 }

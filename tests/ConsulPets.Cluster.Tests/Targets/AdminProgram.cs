@@ -6,7 +6,7 @@ namespace ConsulPets.Cluster.Tests;
 internal sealed class Kubectl(TestNamespace ns) : AdminProgram(ns, "kubectl")
 {
     /// <summary>Why there is no kubectl, or null if there is one.</summary>
-    public static string? SkipReason { get; } = Try("kubectl", "version", "--client");
+    public static string? SkipReason { get; } = CheckProgram("kubectl", "version", "--client");
 }
 
 internal sealed class Helm(TestNamespace ns, string program) : AdminProgram(ns, program)
@@ -15,7 +15,7 @@ internal sealed class Helm(TestNamespace ns, string program) : AdminProgram(ns, 
     public static string[] Programs { get; } =
         (Environment.GetEnvironmentVariable("CONSULPETS_TEST_HELM") ?? "helm").Split(Path.PathSeparator);
 
-    public static string? SkipReason { get; } = Try(Programs[0], "version") ?? Kubectl.SkipReason;
+    public static string? SkipReason { get; } = CheckProgram(Programs[0], "version") ?? Kubectl.SkipReason;
 }
 
 /// <summary>A real program, as an administrator runs it in the namespace of a test.</summary>
@@ -45,7 +45,7 @@ internal abstract class AdminProgram(TestNamespace ns, string program)
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         process.StandardInput.Write(input ?? string.Empty);
         process.StandardInput.Close();
-        if (!process.WaitForExit(Wait.Limit))
+        if (!process.WaitForExit(Wait.Timeout))
         {
             process.Kill(entireProcessTree: true);
             throw new TimeoutException($"{program} {command} does not end");
@@ -57,7 +57,7 @@ internal abstract class AdminProgram(TestNamespace ns, string program)
             : throw new InvalidOperationException($"{program} {command}: {text}{errors.GetAwaiter().GetResult()}");
     }
 
-    protected static string? Try(string program, params string[] arguments)
+    protected static string? CheckProgram(string program, params string[] arguments)
     {
         try
         {

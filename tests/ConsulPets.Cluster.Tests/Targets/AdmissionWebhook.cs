@@ -84,7 +84,7 @@ internal sealed class AdmissionWebhook : IDisposable
     private bool IsActive()
     {
         isCalled = false;
-        ns.Api.TryCreate("podtemplates", """{ "metadata": { "name": "trial" } }""");
+        ns.Api.DryRunCreate("podtemplates", """{ "metadata": { "name": "trial" } }""");
         return isCalled;
     }
 

@@ -13,7 +13,7 @@ internal static class Background
     /// Returns how to start a program that logs to <c>name.log</c>. It ends with the standard input of its shell, also
     /// if this process is killed. For setsid, see OwnSession.
     /// </summary>
-    public static ProcessStartInfo Program(string name, string folder, string[] command)
+    public static ProcessStartInfo CreateStartInfo(string name, string folder, string[] command)
     {
         const string Script = "\"$@\" </dev/null >\"$0.log\" 2>&1 & read -r _; kill -KILL $! 2>/dev/null; wait";
         return new ProcessStartInfo("setsid", ["sh", "-c", Script, name, .. command])
@@ -41,7 +41,7 @@ internal static class Background
         return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
-    public static bool Accepts(int port)
+    public static bool IsListening(int port)
     {
         try
         {

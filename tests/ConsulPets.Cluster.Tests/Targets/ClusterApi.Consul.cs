@@ -42,7 +42,7 @@ public sealed partial class ClusterApi
     /// </summary>
     public string? Leader(string pod, TimeSpan timeout)
     {
-        if (TryAskConsul(HttpMethod.Get, pod, "status/leader", timeout) is not { } response)
+        if (TrySendToConsul(HttpMethod.Get, pod, "status/leader", timeout) is not { } response)
         {
             return null;
         }
@@ -55,7 +55,13 @@ public sealed partial class ClusterApi
     /// Sends one request to the agent of a Pod, and returns the response, or null if the request fails or takes too
     /// long.
     /// </summary>
-    public JsonElement? TryAskConsul(HttpMethod method, string pod, string path, TimeSpan timeout, string? body = null)
+    public JsonElement? TrySendToConsul(
+        HttpMethod method,
+        string pod,
+        string path,
+        TimeSpan timeout,
+        string? body = null
+    )
     {
         using var timeoutSource = new CancellationTokenSource(timeout);
         try
@@ -224,7 +230,7 @@ public sealed partial class ClusterApi
     /// <summary>The ACL token of a set of this module or of a Helm release, or null if it has none.</summary>
     public string? ConsulToken(string set)
     {
-        string helmSecret = HelmRelease.SecretOf(set, "bootstrap-acl-token");
+        string helmSecret = HelmRelease.GetSecretName(set, "bootstrap-acl-token");
         string? secret = Names("secrets").FirstOrDefault(name => name == $"{set}-token" || name == helmSecret);
         return secret is null ? null : Secret(secret, "token");
     }
@@ -242,7 +248,8 @@ public sealed partial class ClusterApi
     private bool HasTls(string set) =>
         List("secrets")
             .Where(secret =>
-                NameOf(secret) == $"{set}-server-secrets" || NameOf(secret) == HelmRelease.SecretOf(set, "server-cert")
+                NameOf(secret) == $"{set}-server-secrets"
+                || NameOf(secret) == HelmRelease.GetSecretName(set, "server-cert")
             )
             .Any(static secret => secret.GetProperty("data").TryGetProperty("tls.key", out _));
 

@@ -97,15 +97,15 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     }
 
     /// <summary>Returns the answer to a dry run that creates a Pod without any settings.</summary>
-    public string TryPod()
+    public string DryRunPod()
     {
         const string Pod =
             """{ "metadata": { "name": "trial" }, "spec": { "containers": [{ "name": "trial", "image": "busybox" }] } }""";
-        return TryCreate("pods", Pod);
+        return DryRunCreate("pods", Pod);
     }
 
     /// <summary>Returns the answer to a dry run that creates an object.</summary>
-    public string TryCreate(string resource, string json) =>
+    public string DryRunCreate(string resource, string json) =>
         SendUnchecked(HttpMethod.Post, $"{GetCollectionPath(resource)}?dryRun=All", json, "application/json").Text;
 
     /// <summary>Creates a service account and returns a token of it.</summary>

@@ -56,10 +56,14 @@ public static class KilledProcess
             + $"Import-Module '{Repository.Manifest}'; "
             + $"{command} -KubeConfig '{ns.KubeConfig}' -Confirm:$false -Verbose";
         using Process process = Process.Start(
-            OwnSession.For("ConsulPets.FreshProcess.dll", $"--kill-after-write={string.Join(',', skipped)}", script)
+            OwnSession.CreateStartInfo(
+                "ConsulPets.FreshProcess.dll",
+                $"--kill-after-write={string.Join(',', skipped)}",
+                script
+            )
         )!;
         Task<string> output = process.StandardOutput.ReadToEndAsync();
-        if (!process.WaitForExit(Wait.Limit))
+        if (!process.WaitForExit(Wait.Timeout))
         {
             process.Kill(entireProcessTree: true);
             throw new TimeoutException($"'{command}' neither writes nor ends:\n{output.GetAwaiter().GetResult()}");

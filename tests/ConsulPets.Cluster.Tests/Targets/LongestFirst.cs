@@ -92,7 +92,7 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
                 }
 
                 bool canStartWhenIdle = Tier.IsAll && OperatingSystem.IsLinux() && runningTasks.Length < MaxParallelism;
-                Processors? timesBefore = canStartWhenIdle ? Processors.Read() : null;
+                ProcessorTimes? timesBefore = canStartWhenIdle ? ProcessorTimes.Read() : null;
                 Task period = Task.Delay(IdlePeriod);
                 await Task.WhenAny([period, .. runningTasks]);
                 if (!period.IsCompleted || timesBefore is null)
@@ -100,7 +100,7 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
                     continue;
                 }
 
-                if (Processors.Read().IdleShareSince(timesBefore.Value) > MinIdleShare)
+                if (ProcessorTimes.Read().IdleShareSince(timesBefore.Value) > MinIdleShare)
                 {
                     return;
                 }

@@ -53,10 +53,10 @@ internal sealed class Nginx : IDisposable
             """
         );
         process = Process.Start(
-            Background.Program("nginx", folder, [Program, "-p", folder, "-c", "nginx.conf", "-e", "stderr"])
+            Background.CreateStartInfo("nginx", folder, [Program, "-p", folder, "-c", "nginx.conf", "-e", "stderr"])
         )!;
         Wait.Until(
-            () => Background.Accepts(port),
+            () => Background.IsListening(port),
             () => $"nginx does not listen\n{File.ReadAllText(Path.Combine(folder, "nginx.log"))}"
         );
     }

@@ -8,7 +8,7 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 internal static class OwnSession
 {
-    public static ProcessStartInfo For(string assembly, params string[] arguments) =>
+    public static ProcessStartInfo CreateStartInfo(string assembly, params string[] arguments) =>
         new("setsid", ["dotnet", Path.Combine(AppContext.BaseDirectory, assembly), .. arguments])
         {
             RedirectStandardOutput = true,

@@ -8,14 +8,19 @@ internal static class SandboxProcess
     /// <returns>The administrator's kubeconfig, and an action that ends the sandbox earlier.</returns>
     public static (string KubeConfig, Action End) Start()
     {
-        ProcessStartInfo start = OwnSession.For("ConsulPets.Sandbox.dll", "start", "--quiet", "--until-input-ends");
+        ProcessStartInfo start = OwnSession.CreateStartInfo(
+            "ConsulPets.Sandbox.dll",
+            "start",
+            "--quiet",
+            "--until-input-ends"
+        );
         start.RedirectStandardInput = start.RedirectStandardError = true;
         Process process = Process.Start(start)!;
         Task<string> errors = process.StandardError.ReadToEndAsync();
         EventHandler atExit = (_, _) => End(process);
         AppDomain.CurrentDomain.ProcessExit += atExit;
         Task<string?> line = process.StandardOutput.ReadLineAsync();
-        if (line.Wait(Wait.Limit) && line.GetAwaiter().GetResult() is { Length: > 0 } kubeConfig)
+        if (line.Wait(Wait.Timeout) && line.GetAwaiter().GetResult() is { Length: > 0 } kubeConfig)
         {
             return (kubeConfig, EndNow);
         }

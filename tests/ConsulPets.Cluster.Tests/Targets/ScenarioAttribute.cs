@@ -125,7 +125,7 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
 
     private static string? CheckConsulVersion(ClusterKind kind, string? minimumVersion) =>
         Version.TryParse(minimumVersion, out Version? version)
-        && !TestCluster.Of(kind).HasConsul(version.Major, version.Minor)
+        && !TestCluster.Get(kind).HasConsul(version.Major, version.Minor)
             ? $"needs Consul {minimumVersion} or later: see CONSULPETS_CONSUL_VERSION in tests/cluster/README.md"
             : null;
 

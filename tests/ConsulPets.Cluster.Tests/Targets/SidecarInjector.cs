@@ -14,7 +14,7 @@ internal sealed class SidecarInjector : IDisposable
     public const int Cpu = 50;
 
     /// <summary>The sidecar's request and limit, in MiB.</summary>
-    public const int Memory = StrictNamespace.LeastMemory;
+    public const int Memory = StrictNamespace.MinMemory;
 
     private static readonly string Sidecar = $$"""
         {

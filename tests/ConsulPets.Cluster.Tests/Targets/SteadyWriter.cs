@@ -52,7 +52,7 @@ public sealed class SteadyWriter : IDisposable
         {
             string entry =
                 $$"""{"Kind":"service-intentions","Name":"{{GetServiceName(key)}}","Sources":[{"Name":"web","Action":"deny"}]}""";
-            return ns.Api.TryAskConsul(HttpMethod.Put, server, "config", TimeSpan.FromSeconds(10), entry) is not null
+            return ns.Api.TrySendToConsul(HttpMethod.Put, server, "config", TimeSpan.FromSeconds(10), entry) is not null
                 && ns.Api.TryPutKey(server, key);
         }
     }

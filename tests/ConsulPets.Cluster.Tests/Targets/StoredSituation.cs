@@ -29,7 +29,7 @@ public sealed class StoredSituation
     public string? Command => (string?)situation["command"];
 
     /// <summary>The servers that the killed command had replaced or removed.</summary>
-    public IReadOnlyList<string> Replaced =>
+    public IReadOnlyList<string> ReplacedServers =>
         [.. situation["replaced"]!.AsArray().Select(static server => (string)server!)];
 
     /// <summary>
@@ -102,7 +102,9 @@ public sealed class StoredSituation
             }
         }
 
-        foreach (string server in Replaced.Where(server => ns.Api.PodUids().GetValueOrDefault(server) == uids[server]))
+        foreach (
+            string server in ReplacedServers.Where(server => ns.Api.PodUids().GetValueOrDefault(server) == uids[server])
+        )
         {
             ns.Api.Delete("pods", server);
         }
@@ -111,9 +113,9 @@ public sealed class StoredSituation
             () =>
             {
                 Dictionary<string, string> currentUids = ns.Api.PodUids();
-                return Replaced.All(server => currentUids.GetValueOrDefault(server) != uids[server]);
+                return ReplacedServers.All(server => currentUids.GetValueOrDefault(server) != uids[server]);
             },
-            () => $"not all of these servers are replaced: {string.Join(", ", Replaced)}"
+            () => $"not all of these servers are replaced: {string.Join(", ", ReplacedServers)}"
         );
     }
 

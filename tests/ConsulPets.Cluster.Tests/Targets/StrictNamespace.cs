@@ -10,26 +10,27 @@ internal static class StrictNamespace
         "-Resources @{ requests = @{ cpu = '200m'; memory = '512Mi' }; limits = @{ cpu = '800m'; memory = '1Gi' } }";
 
     /// <summary>The least memory of a container in <see cref="MakeStrict"/>, in MiB.</summary>
-    public const int LeastMemory = 144;
+    public const int MinMemory = 144;
 
     private const string Name = "strict";
 
     /// <summary>
-    /// Sets the Pod Security Standard "restricted", a LimitRange, and the quota of <see cref="LeaveRoomForOnePod"/>.
+    /// Sets the Pod Security Standard "restricted", a LimitRange, and the quota of
+    /// <see cref="SetQuotaWithOneSparePod"/>.
     /// </summary>
     public static void MakeStrict(this TestNamespace ns, int servers, bool hasSidecars)
     {
         ns.EnforceRestricted();
         ns.SetLimitRange(
-            $"min: {{ cpu: 50m, memory: {LeastMemory}Mi }}, maxLimitRequestRatio: {{ cpu: '4', memory: '2' }}"
+            $"min: {{ cpu: 50m, memory: {MinMemory}Mi }}, maxLimitRequestRatio: {{ cpu: '4', memory: '2' }}"
         );
-        ns.LeaveRoomForOnePod(servers, hasSidecars);
+        ns.SetQuotaWithOneSparePod(servers, hasSidecars);
     }
 
     /// <summary>
     /// Sets a quota for servers with <see cref="ServerResources"/>, and one more Pod with the limits 500m and 256Mi.
     /// </summary>
-    public static void LeaveRoomForOnePod(this TestNamespace ns, int servers, bool hasSidecars)
+    public static void SetQuotaWithOneSparePod(this TestNamespace ns, int servers, bool hasSidecars)
     {
         int sidecars = hasSidecars ? servers + 1 : 0;
         ns.SetQuota(
@@ -47,7 +48,7 @@ internal static class StrictNamespace
             """{ "metadata": { "labels": { "pod-security.kubernetes.io/enforce": "restricted" } } }"""
         );
         Wait.Until(
-            () => ns.Api.TryPod().Contains("violates PodSecurity", StringComparison.Ordinal),
+            () => ns.Api.DryRunPod().Contains("violates PodSecurity", StringComparison.Ordinal),
             "the Pod Security Standard has no effect"
         );
     }

@@ -77,7 +77,7 @@ public sealed partial class TestCluster
     /// <summary>Creates the API for a namespace.</summary>
     public Func<string, ClusterApi> ApiFor { get; }
 
-    public static TestCluster Of(ClusterKind kind) => kind == ClusterKind.Real ? Real.Value : Sandbox.Value;
+    public static TestCluster Get(ClusterKind kind) => kind == ClusterKind.Real ? Real.Value : Sandbox.Value;
 
     /// <summary>
     /// Starts a sandbox for one scenario, whose faults would disturb others. It ends with its last namespace.

@@ -92,8 +92,8 @@ public sealed class UserData
         {
             Wait.Until(
                 () =>
-                    ns.Api.TryAskConsul(HttpMethod.Get, server, "kv/user/mark?stale&raw", RequestTimeout)?.GetString()
-                    == marker,
+                    ns.Api.TrySendToConsul(HttpMethod.Get, server, "kv/user/mark?stale&raw", RequestTimeout)
+                        ?.GetString() == marker,
                 $"{server} does not receive writes"
             );
         }
@@ -109,13 +109,16 @@ public sealed class UserData
     {
         string[] missingItems =
         [
-            .. Missing(targetNamespace, sets).Select(static item => $"{item.Server} lacks {item.Path}"),
+            .. FindMissingItems(targetNamespace, sets).Select(static item => $"{item.Server} lacks {item.Path}"),
         ];
         Assert.True(missingItems.Length == 0, string.Join('\n', missingItems));
     }
 
     /// <summary>Returns the items that running servers of the sets lack.</summary>
-    public IEnumerable<(string Server, string Path)> Missing(TestNamespace targetNamespace, params string[] sets)
+    public IEnumerable<(string Server, string Path)> FindMissingItems(
+        TestNamespace targetNamespace,
+        params string[] sets
+    )
     {
         return from server in CurrentServers(targetNamespace, sets)
             from item in items

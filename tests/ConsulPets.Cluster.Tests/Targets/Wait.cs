@@ -7,13 +7,13 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 public static class Wait
 {
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     public static void Until(Func<bool> condition, string failure) => Until(condition, () => failure);
 
     public static void Until(Func<bool> condition, Func<string> failure)
     {
-        if (!IsTrueWithin(Limit, condition))
+        if (!IsTrueWithin(Timeout, condition))
         {
             Assert.Fail(failure());
         }

@@ -252,7 +252,7 @@ public class PetSetCreatorTests : FakeClusterTest
     [Fact]
     public async Task Creation_does_not_change_a_set_whose_Raft_data_is_unreadable()
     {
-        Lab.Set.Consul.LackedPermissions.Add("operator:read");
+        Lab.Set.Consul.MissingPermissions.Add("operator:read");
         await FailsAsync(ErrorId.PetSetExists, () => CreateAsync("consul", new() { Replicas = 5 }));
         Assert.Empty(Lab.Server.Writes);
     }
@@ -294,7 +294,7 @@ public class PetSetCreatorTests : FakeClusterTest
             "POST",
             "/api/v1/namespaces/default/pods",
             403,
-            KubernetesStatus.Make(403, "Forbidden", "failed quota: q").ToJsonString()
+            KubernetesStatus.Create(403, "Forbidden", "failed quota: q").ToJsonString()
         );
         var creator = new PetSetCreator(Lab.Cluster);
         var adopt = new CreationOptions(AdoptVolumes: true, PurgeVolumes: false, Force: false);
@@ -395,7 +395,7 @@ public class PetSetCreatorTests : FakeClusterTest
             "GET",
             ".*/storageclasses/.*",
             403,
-            KubernetesStatus.Make(403, "Forbidden", "User \"creator\" cannot get it").ToJsonString()
+            KubernetesStatus.Create(403, "Forbidden", "User \"creator\" cannot get it").ToJsonString()
         );
         await CreateAsync(new SpecifiedSettings { StorageClass = "standard" });
         Assert.Contains(Lab.Details, static detail =>

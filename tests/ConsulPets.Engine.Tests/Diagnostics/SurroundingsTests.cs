@@ -189,7 +189,7 @@ public class SurroundingsTests : FakeClusterTest
     [Fact]
     public async Task Missing_permission_for_members_is_reported()
     {
-        Lab.Set.Consul.LackedPermissions.Add("node:read");
+        Lab.Set.Consul.MissingPermissions.Add("node:read");
         ConsulPetSetCheck check = (await CheckWithRetryAsync()).Single(static candidate => candidate.Name == "Consul");
         Assert.Equal(CheckResult.Unknown, check.Result);
         Assert.Contains("node:read", check.Detail, StringComparison.Ordinal);

@@ -184,7 +184,7 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
 
         void Answer(string user, DateTime? expirationTimestamp)
         {
-            using X509Certificate2 pair = server.CA.Client(user, isExpired: false);
+            using X509Certificate2 pair = server.CA.IssueClientCertificate(user, isExpired: false);
             (string clientCertificateData, string clientKeyData) = (
                 pair.ExportCertificatePem(),
                 pair.GetECDsaPrivateKey()!.ExportECPrivateKeyPem()
@@ -228,7 +228,7 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
 
         void Export(bool isExpired)
         {
-            using X509Certificate2 pair = server.CA.Client("me", isExpired);
+            using X509Certificate2 pair = server.CA.IssueClientCertificate("me", isExpired);
             File.WriteAllBytes(files[0], X509Certificate2.CreateFromPem(server.CA.Pem).RawData);
             File.WriteAllBytes(files[1], pair.RawData);
             File.WriteAllBytes(

@@ -53,7 +53,9 @@ public sealed class KubeConfigLimitTests : IDisposable
             "later anchor" => $"{Valid}x: *y\ny: &y a",
             _ => Valid + new string(' ', 16 * 1024 * 1024),
         };
-        ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() => EndsAsync(() => Load(text)));
+        ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() =>
+            RunWithTimeoutAsync(() => Load(text))
+        );
         Assert.Equal(ErrorId.KubeConfigInvalid, error.ErrorId);
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
     }
@@ -74,7 +76,7 @@ public sealed class KubeConfigLimitTests : IDisposable
     public Task Mutated_kubeconfig_is_loaded_or_refused()
     {
         Assert.Equal("a", Load(Valid).Context);
-        return CheckAsync(1000, random => Task.FromResult(Load(Of(Valid, random))));
+        return CheckAsync(1000, random => Task.FromResult(Load(Mutate(Valid, random))));
     }
 
     private ClusterAccess Load(string text)

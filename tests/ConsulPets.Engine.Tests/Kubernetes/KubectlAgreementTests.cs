@@ -131,7 +131,7 @@ public sealed class KubectlAgreementTests
 
         string[] User()
         {
-            using X509Certificate2 pair = server.CA.Client("me", isExpired: false);
+            using X509Certificate2 pair = server.CA.IssueClientCertificate("me", isExpired: false);
             string key = pair.GetECDsaPrivateKey()!.ExportECPrivateKeyPem();
             return
             [

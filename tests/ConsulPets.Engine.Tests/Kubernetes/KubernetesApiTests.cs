@@ -131,7 +131,7 @@ public class KubernetesApiTests : FakeClusterTest
             ".*/eviction",
             429,
             KubernetesStatus
-                .Make(429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.")
+                .Create(429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.")
                 .ToJsonString()
         );
         string uid = (string)Lab.Set.Cluster.Find("default", "pods", "consul-1")!["metadata"]!["uid"]!;
@@ -201,7 +201,7 @@ public class KubernetesApiTests : FakeClusterTest
             "GET",
             "/api/v1/namespaces/default/pods",
             410,
-            KubernetesStatus.Make(410, "Expired", "too old resource version").ToJsonString()
+            KubernetesStatus.Create(410, "Expired", "too old resource version").ToJsonString()
         );
         await FailsAsync(ErrorId.KubernetesRequestFailed, async () =>
         {
@@ -244,7 +244,7 @@ public class KubernetesApiTests : FakeClusterTest
             ".*/proxy/v1/.*",
             code,
             isStatus
-                ? KubernetesStatus.Make(code, "Reason", "User \"reader\" cannot do this").ToJsonString()
+                ? KubernetesStatus.Create(code, "Reason", "User \"reader\" cannot do this").ToJsonString()
                 : "Permission denied"
         );
         Task<ConsulResponse> call() => Agent(Lab.Api).SendAsync(HttpMethod.Put, "v1/agent/reload", null, Token);

@@ -41,7 +41,7 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
             connection,
             Call,
             (HttpStatusCode)code,
-            KubernetesStatus.Make(code, "Reason", "User \"reader\" has an error because of this").ToJsonString()
+            KubernetesStatus.Create(code, "Reason", "User \"reader\" has an error because of this").ToJsonString()
         );
         Assert.Equal((errorId, kind), (exception.ErrorId, exception.Kind));
         Assert.True(code == 401 || exception.Message.Contains("because of this", StringComparison.Ordinal));
@@ -58,7 +58,7 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     public void Rejection_by_a_policy_is_not_reported_as_a_missing_permission(string reason)
     {
         string body = KubernetesStatus
-            .Make(403, "Forbidden", $"pods \"consul-0\" is forbidden: {reason}")
+            .Create(403, "Forbidden", $"pods \"consul-0\" is forbidden: {reason}")
             .ToJsonString();
         ConsulPetsException exception = KubernetesErrors.FromStatus(connection, Call, HttpStatusCode.Forbidden, body);
         Assert.Equal(ErrorId.KubernetesInvalid, exception.ErrorId);
@@ -136,7 +136,7 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     public void Rejection_has_the_reason_without_the_body_of_the_request(string body)
     {
         string message = $" \"\" is invalid: patch: Invalid value: \"{body}\": quantities must match";
-        string status = KubernetesStatus.Make(422, "Invalid", message).ToJsonString();
+        string status = KubernetesStatus.Create(422, "Invalid", message).ToJsonString();
         ConsulPetsException exception = KubernetesErrors.FromStatus(
             connection,
             Call,
@@ -154,7 +154,7 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     public void Very_long_rejection_keeps_its_start_and_its_reason()
     {
         string status = KubernetesStatus
-            .Make(422, "Invalid", $"spec: Invalid value: {new string('x', 50_000)}: the field is immutable")
+            .Create(422, "Invalid", $"spec: Invalid value: {new string('x', 50_000)}: the field is immutable")
             .ToJsonString();
         string message = KubernetesErrors
             .FromStatus(connection, Call, HttpStatusCode.UnprocessableEntity, status)

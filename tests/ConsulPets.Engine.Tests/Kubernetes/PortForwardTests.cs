@@ -40,7 +40,7 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
             Assert.Equal(200, (await LeaderAsync()).Status);
         }
 
-        Assert.Equal((1, 1), (kubelet.Dialled, kubelet.Open));
+        Assert.Equal((1, 1), (kubelet.TotalConnections, kubelet.OpenConnections));
         FakeRequest put = pod.Requests.Single(static request => request.Method == "PUT");
         Assert.Equal(("secret", "?flags=1"), (put.Headers["x-consul-token"], put.Query));
         Assert.Contains(
@@ -56,11 +56,11 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => LeaderAsync())), static answer =>
             Assert.Equal(200, answer.Status)
         );
-        Assert.InRange(kubelet.Most, 1, AgentHttpClient.MaxPortForwards);
+        Assert.InRange(kubelet.PeakConnections, 1, AgentHttpClient.MaxPortForwards);
         http.Dispose();
         Assert.True(
-            SpinWait.SpinUntil(() => kubelet.Open == 0, TimeSpan.FromSeconds(10)),
-            $"{kubelet.Open} connections are left"
+            SpinWait.SpinUntil(() => kubelet.OpenConnections == 0, TimeSpan.FromSeconds(10)),
+            $"{kubelet.OpenConnections} connections are left"
         );
         Assert.Equal(ErrorId.PodUnreachable, (await Assert.ThrowsAsync<ConsulPetsException>(LeaderAsync)).ErrorId);
     }
@@ -70,9 +70,9 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
     {
         await LeaderAsync();
         kubelet.BreakAll();
-        Assert.True(SpinWait.SpinUntil(() => kubelet.Open == 0, TimeSpan.FromSeconds(10)));
+        Assert.True(SpinWait.SpinUntil(() => kubelet.OpenConnections == 0, TimeSpan.FromSeconds(10)));
         Assert.Equal(200, (await LeaderAsync()).Status);
-        Assert.Equal(2, kubelet.Dialled);
+        Assert.Equal(2, kubelet.TotalConnections);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
             "GET",
             ".*/portforward",
             status,
-            KubernetesStatus.Make(status, reason, "User \"reader\" cannot do this").ToJsonString()
+            KubernetesStatus.Create(status, reason, "User \"reader\" cannot do this").ToJsonString()
         );
         ConsulPetsException failure = await Assert.ThrowsAsync<ConsulPetsException>(LeaderAsync);
         Assert.Equal(errorId, failure.ErrorId);
@@ -132,7 +132,7 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
         pod.Delay("GET", "/v1/status/leader", Task.Delay(Timeout.Infinite, Token));
         using var giveUp = new CancellationTokenSource();
         Task<ConsulResponse> asked = agent.SendAsync(HttpMethod.Get, "v1/status/leader", null, giveUp.Token);
-        await pod.ReceivedAsync(static request => request.Path == "/v1/status/leader");
+        await pod.WaitForRequestsAsync(static request => request.Path == "/v1/status/leader");
         await giveUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked);
     }

@@ -121,12 +121,15 @@ public sealed class ManifestLimitTests
     public Task Mutated_manifest_is_converted_or_refused() =>
         CheckAsync(1000, static random =>
             Task.FromResult(
-                ManifestConverter.Convert(Of(random.Next(2) == 0 ? Examples.PetSet : Examples.DaemonSet, random), null)
+                ManifestConverter.Convert(
+                    Mutate(random.Next(2) == 0 ? Examples.PetSet : Examples.DaemonSet, random),
+                    null
+                )
             )
         );
 
     private static string Nested(int levels, string value) => $"{Repeat("[", levels)}{value}{Repeat("]", levels)}";
 
     private static Task<ConvertedManifest> ConvertAsync(string text) =>
-        EndsAsync(() => ManifestConverter.Convert(text, null));
+        RunWithTimeoutAsync(() => ManifestConverter.Convert(text, null));
 }

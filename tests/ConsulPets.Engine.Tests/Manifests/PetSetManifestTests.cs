@@ -331,7 +331,7 @@ public class PetSetManifestTests
                 .Range(0, 200)
                 .Select(static seed =>
                     PodTemplate.Build(
-                        RandomSpecification.Make(seed) with
+                        RandomSpecification.Create(seed) with
                         {
                             ReadyWhenVoting = false,
                             PrefersZones = false,

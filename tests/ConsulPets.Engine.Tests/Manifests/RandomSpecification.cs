@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Tests.Manifests;
 /// <summary>Creates random parameters for New-ConsulPetSet.</summary>
 internal static class RandomSpecification
 {
-    public static PetSetSpecification Make(int seed)
+    public static PetSetSpecification Create(int seed)
     {
         var random = new Random(seed);
         bool NextBoolean() => random.Next(2) == 0;

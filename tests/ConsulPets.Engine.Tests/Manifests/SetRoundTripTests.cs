@@ -21,7 +21,7 @@ public class SetRoundTripTests
         {
             try
             {
-                Check(RandomSpecification.Make(seed));
+                Check(RandomSpecification.Create(seed));
             }
             catch (Exception failure)
             {

@@ -134,7 +134,7 @@ public class MeshTests : RecordedMeshTest
             string.Join(
                 '\n',
                 MeshRestoreRules.DescribeResult(
-                    await FaultsAsync(),
+                    await FindFaultsAsync(),
                     await Lab.WorkloadAsync() with
                     {
                         Release = "consul",
@@ -148,7 +148,7 @@ public class MeshTests : RecordedMeshTest
     [Fact]
     public async Task Plan_for_a_backup_names_the_Pods_that_started_after_it()
     {
-        MeshView view = (await FaultsAsync()).View;
+        MeshView view = (await FindFaultsAsync()).View;
         Assert.Empty(
             MeshRestoreRules.DescribePlan(MeshRestoreRules.Predict(view, view.Pods.Max(static pod => pod.Started)))
         );
@@ -162,7 +162,7 @@ public class MeshTests : RecordedMeshTest
     [Fact]
     public async Task Rotation_is_refused_while_a_Pod_or_a_template_lacks_the_new_CA()
     {
-        MeshView view = (await FaultsAsync()).View;
+        MeshView view = (await FindFaultsAsync()).View;
         var trust = new MeshTrust(view.Templates[0].CAKeys!, "chart/consul-ca-cert", default);
         var rotation = new CAObservation(
             await Lab.ObserveAsync(),
@@ -190,7 +190,7 @@ public class MeshTests : RecordedMeshTest
     [Fact]
     public async Task Restored_entry_names_its_resource_and_the_values_that_are_not_secret()
     {
-        IReadOnlyList<MeshResource>? resources = (await FaultsAsync()).View.Resources;
+        IReadOnlyList<MeshResource>? resources = (await FindFaultsAsync()).View.Resources;
         ObservedWorkload set = await Lab.WorkloadAsync();
         Assert.Empty(Notes("service-intentions", resources));
         Entry("service-intentions", "db")["Sources"]![0]!["Name"] = "old";
@@ -251,7 +251,7 @@ public class MeshTests : RecordedMeshTest
     {
         Pods["web"]["metadata"]!["ownerReferences"]![0]!["kind"] = "Job";
         Sidecar["state"] = JsonNode.Parse("""{"terminated":{"exitCode":0}}""");
-        MeshView view = (await FaultsAsync()).View with { Trust = new(["new"], "other", default) };
+        MeshView view = (await FindFaultsAsync()).View with { Trust = new(["new"], "other", default) };
         Assert.Equal(["chart-app/edge"], MeshFaults.GetWorkloadNames(MeshFaults.Evaluate(view).PodsWithoutCA));
     }
 
@@ -260,7 +260,7 @@ public class MeshTests : RecordedMeshTest
     {
         ForgetWeb();
         Pods.Remove("injector");
-        Assert.Empty(MeshRemedy.GetRestartCommands(await FaultsAsync(), withInjector: true));
+        Assert.Empty(MeshRemedy.GetRestartCommands(await FindFaultsAsync(), withInjector: true));
     }
 
     [Theory]
@@ -273,7 +273,7 @@ public class MeshTests : RecordedMeshTest
         string expected
     )
     {
-        MeshView view = (await FaultsAsync()).View with { BrokenAuthMethods = ["method"] };
+        MeshView view = (await FindFaultsAsync()).View with { BrokenAuthMethods = ["method"] };
         ObservedWorkload set = await Lab.WorkloadAsync() with { Release = release, IsRolledOut = isRolledOut };
         Assert.Matches(expected, string.Join(' ', MeshRestoreRules.DescribeResult(MeshFaults.Evaluate(view), set)));
     }
@@ -297,7 +297,7 @@ public class MeshTests : RecordedMeshTest
         Assert.IsType<Suggestion.Restart>((await AssertAsync("Failed", @"from before a restore: consul-1\.")).Fix);
         Assert.Matches(
             "\nRestart-ConsulPetSet consul",
-            string.Join('\n', MeshRestoreRules.DescribeResult(await FaultsAsync(), await Lab.WorkloadAsync()))
+            string.Join('\n', MeshRestoreRules.DescribeResult(await FindFaultsAsync(), await Lab.WorkloadAsync()))
         );
     }
 

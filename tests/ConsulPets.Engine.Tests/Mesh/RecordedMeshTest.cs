@@ -35,7 +35,7 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
         Lab.Server.On("GET", path, status, body);
     }
 
-    private protected async Task<MeshFaults> FaultsAsync()
+    private protected async Task<MeshFaults> FindFaultsAsync()
     {
         Serve();
         return await new MeshReader(Lab.Cluster, await Lab.ObserveAsync()).FindFaultsAsync(Token);
@@ -44,7 +44,7 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
     /// <param name="minutes">How long the injector has been running.</param>
     private protected async Task<CheckVerdict> CheckAsync(int minutes = 60)
     {
-        MeshFaults faults = await FaultsAsync();
+        MeshFaults faults = await FindFaultsAsync();
         DateTimeOffset now = faults.View.Injectors.FirstOrDefault()?.Started?.AddMinutes(minutes) ?? faults.View.Taken;
         var surroundings = new PetSetSurroundings
         {

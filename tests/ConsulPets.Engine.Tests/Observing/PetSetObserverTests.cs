@@ -38,7 +38,7 @@ public class PetSetObserverTests : FakeClusterTest
                 consul.Members.ForEach(member => consul.Views[member.Name] = [member]);
                 break;
             case "hidden without operator:read":
-                consul.LackedPermissions.Add("operator:read");
+                consul.MissingPermissions.Add("operator:read");
                 goto default;
             default:
                 consul.HiddenMember = "consul-2";
@@ -180,7 +180,7 @@ public class PetSetObserverTests : FakeClusterTest
     [Fact]
     public async Task Members_are_read_without_the_permission_for_Raft()
     {
-        Lab.Set.Consul.LackedPermissions.Add("operator:read");
+        Lab.Set.Consul.MissingPermissions.Add("operator:read");
         PetSetObservation observation = await Lab.ObserveAsync();
         Assert.Equal(3, observation.Consul!.Members.Count);
         Assert.Null(observation.Consul.Peers);
@@ -237,7 +237,7 @@ public class PetSetObserverTests : FakeClusterTest
         }
         else if (agent == "may not be asked")
         {
-            Lab.Set.Consul.LackedPermissions.Add("agent:read");
+            Lab.Set.Consul.MissingPermissions.Add("agent:read");
         }
 
         PetSetObservation observation = await Lab.ObserveAsync();

@@ -39,7 +39,7 @@ public class PetSetWaiterTests
         ClusterConnection cluster = lab.Cluster with { OnWaiting = text => missing.TrySetResult(text) };
         Task<PetSetObservation> wait = WaitAsync(cluster, await lab.WorkloadAsync(), seconds: 60);
         Assert.Equal("consul-1 runs, but is not ready", await missing.Task.WaitAsync(TimeSpan.FromSeconds(30)));
-        await lab.Server.Watches.OpenedAsync(watched);
+        await lab.Server.Watches.WaitUntilOpenedAsync(watched);
         System.Text.Json.Nodes.JsonObject pod = lab.Set.Cluster.Find("default", "pods", "consul-1")!;
         pod["status"]!["conditions"]![0]!["status"] = "True";
         lab.Server.Watches.Push(watched, "MODIFIED", lab.Set.Cluster.Put("pods", pod));
@@ -72,7 +72,7 @@ public class PetSetWaiterTests
             "GET",
             ".*/statefulsets/consul",
             429,
-            KubernetesStatus.Make(429, "TooManyRequests", "slow down").ToJsonString()
+            KubernetesStatus.Create(429, "TooManyRequests", "slow down").ToJsonString()
         );
         var reasons = new List<string>();
         await WaitAsync(lab.Cluster with { OnWaiting = reasons.Add }, workload, seconds: 60);
@@ -102,7 +102,7 @@ public class PetSetWaiterTests
                 "GET",
                 "/api/v1/namespaces/default/pods",
                 410,
-                KubernetesStatus.Make(410, "Expired", "too old").ToJsonString()
+                KubernetesStatus.Create(410, "Expired", "too old").ToJsonString()
             );
         }
         else if (how == "it is broken off")
@@ -117,11 +117,11 @@ public class PetSetWaiterTests
             },
             "default"
         ).Watch(KubernetesResource.Pods, null, null);
-        await lab.Server.Watches.OpenedAsync("pods");
+        await lab.Server.Watches.WaitUntilOpenedAsync("pods");
         if (how == "it ends")
         {
             lab.Server.Watches.EndAll();
-            await lab.Server.Watches.OpenedAsync("pods", 2);
+            await lab.Server.Watches.WaitUntilOpenedAsync("pods", 2);
         }
 
         lab.Set.SetReady("consul-1", true);

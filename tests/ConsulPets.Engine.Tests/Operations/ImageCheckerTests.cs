@@ -35,7 +35,7 @@ public class ImageCheckerTests
     public async Task Image_is_tried_in_a_Pod_that_is_deleted(string image, string end, ErrorId? error)
     {
         await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.RemakesPods = false;
+        lab.Set.RecreatesPods = false;
 
         // An interrupted command has left a Pod.
         lab.Set.Cluster.Put(

@@ -101,7 +101,7 @@ public sealed class InterruptedHolderTests : FakeClusterTest
     [Fact]
     public async Task Helper_Pod_is_deleted_although_the_first_attempt_fails()
     {
-        Lab.Set.RemakesPods = false;
+        Lab.Set.RecreatesPods = false;
         Lab.Server.FailNext(1, "DELETE", "/api/v1/namespaces/default/pods/helper", 500, "{}");
 
         await new TemporaryPod(Lab.Cluster).UseAsync(
@@ -124,7 +124,7 @@ public sealed class InterruptedHolderTests : FakeClusterTest
             "PUT",
             ".*/leases/consul-consulpets",
             status,
-            KubernetesStatus.Make(status, "Conflict", "not now").ToJsonString()
+            KubernetesStatus.Create(status, "Conflict", "not now").ToJsonString()
         );
 
         await new StepRunner(Lab.Cluster with { Clock = clock }, await Lab.WorkloadAsync(), "The test of").RunAsync(

@@ -50,7 +50,7 @@ public class NamedRestartTests : FakeClusterTest
             "POST",
             ".*/eviction",
             429,
-            KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
         );
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart with { Kind = OperationKind.Reset }));
         Assert.DoesNotContain(Lab.Server.Writes, static write =>
@@ -141,7 +141,7 @@ public class NamedRestartTests : FakeClusterTest
             "POST",
             ".*/eviction",
             429,
-            KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
         );
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, timeoutSeconds: 300));
         Assert.False(IsMarked());
@@ -161,7 +161,7 @@ public class NamedRestartTests : FakeClusterTest
             "POST",
             ".*/eviction",
             429,
-            KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
         );
         string uid = Uid("consul-1");
         await RunAsync(Restart);
@@ -177,7 +177,7 @@ public class NamedRestartTests : FakeClusterTest
             "POST",
             ".*/eviction",
             429,
-            KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
         );
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, timeoutSeconds: 12));
         Assert.False(IsMarked());

@@ -54,7 +54,7 @@ public class OperationObserverTests : FakeClusterTest
 
         if (what.Contains("token", StringComparison.Ordinal))
         {
-            Lab.Set.Consul.LackedPermissions.Add("agent:read");
+            Lab.Set.Consul.MissingPermissions.Add("agent:read");
         }
 
         Assert.Equal(
@@ -80,7 +80,7 @@ public class OperationObserverTests : FakeClusterTest
     public async Task Single_server_leads_after_a_change_of_its_address()
     {
         await UseNewClusterAsync(1);
-        Lab.Set.Consul.Peers[0] = Lab.Set.Consul.Peers[0] with { FormerAddress = "10.9.9.9:8300" };
+        Lab.Set.Consul.Peers[0] = Lab.Set.Consul.Peers[0] with { PreviousAddress = "10.9.9.9:8300" };
         OperationObservation observation = await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Resume));
         ConsulPetSet set = observation.Set.ToPetSet();
         Assert.Equal((PetSetStatus.Healthy, "consul-0"), (set.Status, set.Leader));

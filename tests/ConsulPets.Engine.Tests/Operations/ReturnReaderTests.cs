@@ -47,7 +47,7 @@ public class ReturnReaderTests : FakeClusterTest
     )]
     public async Task Server_stops_only_if_its_new_Pod_is_accepted(int status, string message, bool isRefused)
     {
-        Lab.Server.On("POST", Pods, status, KubernetesStatus.Make(status, "Forbidden", message).ToJsonString());
+        Lab.Server.On("POST", Pods, status, KubernetesStatus.Create(status, "Forbidden", message).ToJsonString());
         if (isRefused)
         {
             ConsulPetsException refusal = await FailsAsync(ErrorId.PodRejected, () => RunAsync());

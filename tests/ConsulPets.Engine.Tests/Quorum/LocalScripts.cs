@@ -35,12 +35,12 @@ internal sealed class LocalScripts
         }
     }
 
-    public string SnapshotsOf(string pod) => Path.Combine(folder, pod, "raft", "snapshots");
+    public string GetSnapshotFolder(string pod) => Path.Combine(folder, pod, "raft", "snapshots");
 
     /// <returns>The output, or null if the script fails.</returns>
     public async Task<string?> RunAsync(string pod, string[] command, WebSocket socket)
     {
-        Directory.CreateDirectory(SnapshotsOf(pod));
+        Directory.CreateDirectory(GetSnapshotFolder(pod));
         var startInfo = new ProcessStartInfo("sh", ["-c", command[2], Path.Combine(folder, pod), .. command[4..]])
         {
             RedirectStandardInput = true,

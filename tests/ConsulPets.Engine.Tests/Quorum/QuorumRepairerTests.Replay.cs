@@ -33,7 +33,7 @@ public sealed partial class QuorumRepairerTests
 
         await CancelAfterAsync(QuorumRepairStep.RestartServer);
 
-        string snapshot = Path.Combine(servers.Scripts.SnapshotsOf("consul-1"), "2-42-repair");
+        string snapshot = Path.Combine(servers.Scripts.GetSnapshotFolder("consul-1"), "2-42-repair");
         Assert.Equal("2-42-repair", await File.ReadAllTextAsync(Path.Combine(snapshot, "meta.json"), Token));
         Assert.EndsWith(
             "connect-proxy",
@@ -221,7 +221,7 @@ public sealed partial class QuorumRepairerTests
 
     private FakeSurvivors LoseMajority(string build = "2.1.0", string limit = "200Mi")
     {
-        Lab.Set.RemakesPods = false;
+        Lab.Set.RecreatesPods = false;
         Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Build = build };
         Lab.Set.Cluster.Change("default", "pods", "consul-1", pod =>
             pod["spec"]!["containers"]![0]!["resources"] = Json($$"""{"limits":{"memory":"{{limit}}"} }""")

@@ -77,7 +77,7 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
     public async Task Repair_is_refused_while_a_server_can_return_with_its_data()
     {
         FakeSurvivors servers = LoseLeader(0, 42, 50);
-        Lab.Set.RemakesPods = false;
+        Lab.Set.RecreatesPods = false;
         Lab.Set.Cluster.Remove("default", "pods", "consul-2");
 
         await FailsAsync(ErrorId.ServersCanReturn, () => RunAsync());
@@ -492,7 +492,7 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
 
     private void Crash(string server)
     {
-        Lab.Set.RemakesPods = false;
+        Lab.Set.RecreatesPods = false;
         Lab.Set.SetReady(server, isReady: false);
         Lab.Set.Cluster.Change("default", "pods", server, static pod =>
             pod["status"]!["containerStatuses"]![0]!["state"] = Json("""{"waiting":{"reason":"CrashLoopBackOff"}}""")

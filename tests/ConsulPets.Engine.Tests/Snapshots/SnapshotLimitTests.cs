@@ -158,9 +158,9 @@ public sealed class SnapshotLimitTests
         return Mutations.CheckAsync(600, random => VerifyAsync(
                 random.Next(4) switch
                 {
-                    0 => Mutations.Of(Recorded, random),
-                    1 => Gzip([.. Mutations.Of(archive[..1536], random), .. archive[1536..]]),
-                    _ => Snapshot(Mutations.Of(state, random)),
+                    0 => Mutations.Mutate(Recorded, random),
+                    1 => Gzip([.. Mutations.Mutate(archive[..1536], random), .. archive[1536..]]),
+                    _ => Snapshot(Mutations.Mutate(state, random)),
                 }
             ));
     }

@@ -8,7 +8,9 @@ public class ActivityTests
     private const string SteppedDown = "[WARN]  agent.server.raft: failed to contact quorum of nodes, stepping down";
     private const string Won = "[INFO]  agent.server.raft: election won: term=4 tally=2";
 
-    private static readonly CheckInput Healthy = CheckInput.Healthy().See(static set => set.Reporting(static _ => []));
+    private static readonly CheckInput Healthy = CheckInput
+        .Healthy()
+        .WithObservation(static set => set.Reporting(static _ => []));
 
     [Theory]
     [InlineData(900, 400, 400, 400, "Warning: The disk of consul-0, consul-1, consul-2 needs up to 400 ms")]
@@ -24,7 +26,7 @@ public class ActivityTests
         string expected
     )
     {
-        CheckInput input = Healthy.Where(read =>
+        CheckInput input = Healthy.WithSurroundings(read =>
             read with
             {
                 Loads = new(Loads(900)),
@@ -61,12 +63,12 @@ public class ActivityTests
         CheckInput input = Elections(GivenLog.Of("consul-0", SteppedDown, secondsAgo));
         ObservedPod[] pods =
         [
-            .. input.Look.Pods.Select(pod =>
+            .. input.Observation.Pods.Select(pod =>
                 restarted.Split(' ').Contains(pod.Name) ? pod with { Containers = [container] } : pod
             ),
         ];
 
-        Assert.Matches(expected, $"{input.See(set => set with { Pods = pods })["Elections"]}");
+        Assert.Matches(expected, $"{input.WithObservation(set => set with { Pods = pods })["Elections"]}");
     }
 
     [Theory]
@@ -89,7 +91,7 @@ public class ActivityTests
 
         Assert.Matches(
             expected,
-            $"{input.See(static set => set.Peer("consul-1", static peer => peer with { Address = "10.0.0.1:8300" }))["Elections"]}"
+            $"{input.WithObservation(static set => set.Peer("consul-1", static peer => peer with { Address = "10.0.0.1:8300" }))["Elections"]}"
         );
     }
 
@@ -117,7 +119,7 @@ public class ActivityTests
 
         Assert.Matches(
             expected,
-            $"{Healthy.Where(read => read with { Serving = log, Activity = activity })["Peerings"]}"
+            $"{Healthy.WithSurroundings(read => read with { Serving = log, Activity = activity })["Peerings"]}"
         );
     }
 
@@ -143,10 +145,10 @@ public class ActivityTests
 
         Assert.Matches(
             expected,
-            $"{Healthy.Where(read => read with { Serving = GivenLog.Of("consul-2", lines) })["Members"]}"
+            $"{Healthy.WithSurroundings(read => read with { Serving = GivenLog.Of("consul-2", lines) })["Members"]}"
         );
     }
 
     private static CheckInput Elections(ObservedServing serving) =>
-        Healthy.Where(read => read with { Activity = new() { ElectionLogs = serving.Logs } });
+        Healthy.WithSurroundings(read => read with { Activity = new() { ElectionLogs = serving.Logs } });
 }

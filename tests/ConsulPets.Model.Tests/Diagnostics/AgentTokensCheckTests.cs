@@ -8,14 +8,14 @@ public class AgentTokensCheckTests
 {
     private static readonly CheckInput Incomplete = CheckInput
         .Healthy()
-        .Where(static s =>
+        .WithSurroundings(static s =>
             s with
             {
                 Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]),
             }
         );
 
-    private static readonly CheckInput Rejected = Incomplete.Where(static s =>
+    private static readonly CheckInput Rejected = Incomplete.WithSurroundings(static s =>
         s with
         {
             Serving = GivenLog.Of("consul-1", GivenLog.Blocked, 5),
@@ -32,7 +32,9 @@ public class AgentTokensCheckTests
         Assert.Equal(
             CheckResult.Passed,
             Rejected
-                .See(static set => set.Member("consul-1", static member => member.Tagged("acls", "0")))["AgentTokens"]
+                .WithObservation(static set => set.Member("consul-1", static member => member.Tagged("acls", "0")))[
+                    "AgentTokens"
+                ]
                 .Result
         );
 
@@ -52,7 +54,10 @@ public class AgentTokensCheckTests
         );
         Assert.Equal(
             result,
-            CheckInput.Healthy().Where(s => s with { Catalog = new([]), Serving = log })["AgentTokens"].Result
+            CheckInput
+                .Healthy()
+                .WithSurroundings(s => s with { Catalog = new([]), Serving = log })["AgentTokens"]
+                .Result
         );
     }
 
@@ -73,7 +78,7 @@ public class AgentTokensCheckTests
         var credentials = new CredentialReferences { Token = new("Secret", "consul-token", "token") };
         CheckInput input = CheckInput
             .Healthy()
-            .See(set =>
+            .WithObservation(set =>
                 set.Workload(workload =>
                     workload with
                     {
@@ -83,7 +88,7 @@ public class AgentTokensCheckTests
                     }
                 )
             )
-            .Where(s => s with { Serving = log with { ClientService = clientService } });
+            .WithSurroundings(s => s with { Serving = log with { ClientService = clientService } });
         Assert.Equal(hasFix, input["AgentTokens"].Fix is not null);
     }
 
@@ -92,9 +97,9 @@ public class AgentTokensCheckTests
     [InlineData("consul")]
     public void Only_a_Helm_release_gets_advice_for_Helm(string? release)
     {
-        ConsulPetSetCheck check = Rejected.See(set => set.Workload(workload => workload with { Release = release }))[
-            "AgentTokens"
-        ];
+        ConsulPetSetCheck check = Rejected.WithObservation(set =>
+            set.Workload(workload => workload with { Release = release })
+        )["AgentTokens"];
         Assert.Equal(
             (CheckResult.Warning, release is not null),
             (check.Result, check.Detail.Contains("helm upgrade", StringComparison.Ordinal))
@@ -115,14 +120,14 @@ public class AgentTokensCheckTests
         ObservedServing log = GivenLog.Of("consul-1", GivenLog.Blocked, secondsAgo);
         CheckInput input = CheckInput
             .Healthy()
-            .Where(s => s with { Catalog = new(readsCatalog ? [] : null, null), Serving = log });
+            .WithSurroundings(s => s with { Catalog = new(readsCatalog ? [] : null, null), Serving = log });
         Assert.Equal(result, input["AgentTokens"].Result);
     }
 
     [Fact]
     public void New_server_that_waits_for_its_token_neither_passes_nor_warns()
     {
-        CheckInput input = Rejected.See(static set =>
+        CheckInput input = Rejected.WithObservation(static set =>
             set.Pod("consul-1", static pod => pod with { Created = Given.Now.AddSeconds(-20) })
         );
         Assert.Equal(CheckResult.Skipped, input["AgentTokens"].Result);
@@ -132,7 +137,7 @@ public class AgentTokensCheckTests
     public void Advice_for_the_chart_names_the_partition()
     {
         var labels = new Dictionary<string, string> { ["chart"] = "consul-helm" };
-        ConsulPetSetCheck check = Rejected.See(set =>
+        ConsulPetSetCheck check = Rejected.WithObservation(set =>
             set.Workload(workload => workload with { Release = "mesh", TemplateLabels = labels })
         )["AgentTokens"];
         Assert.Contains("server.updatePartition=0", check.Detail, StringComparison.Ordinal);

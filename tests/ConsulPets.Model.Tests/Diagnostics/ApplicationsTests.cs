@@ -73,7 +73,7 @@ public sealed class ApplicationsTests
 
         ConsulPetSetCheck first = CheckInput
             .Healthy()
-            .Where(around => around with { Deep = deep })
+            .WithSurroundings(around => around with { Deep = deep })
             .Run()
             .First(static check => check.Result == CheckResult.Passed);
 
@@ -89,7 +89,12 @@ public sealed class ApplicationsTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .Where(static around => around with { Deep = new() { Applications = new(null, CheckInput.Forbidden) } });
+            .WithSurroundings(static around =>
+                around with
+                {
+                    Deep = new() { Applications = new(null, CheckInput.Forbidden) },
+                }
+            );
 
         Assert.False(PetSetChecks.IsSuccess([input["Applications"]]));
     }
@@ -116,7 +121,9 @@ public sealed class ApplicationsTests
         CheckInput ours = CheckInput
             .Healthy()
             .Tls(100, 100)
-            .See(static set => set.Workload(static workload => workload with { CAConfigMap = "consul-ca" }));
+            .WithObservation(static set =>
+                set.Workload(static workload => workload with { CAConfigMap = "consul-ca" })
+            );
 
         Assert.Equal(CheckResult.Failed, Check(applications, ours).Result);
         Assert.Equal(CheckResult.Passed, Check(applications with { PublishedService = null }, ours).Result);
@@ -145,14 +152,14 @@ public sealed class ApplicationsTests
 
         Assert.Equal(
             tried,
-            string.Join(' ', ClientEndpoints.Find(Running("DNSPort", dnsPort).Look, services, [Client.Name]))
+            string.Join(' ', ClientEndpoints.Find(Running("DNSPort", dnsPort).Observation, services, [Client.Name]))
         );
     }
 
     private static CheckInput Running(string setting, string value) =>
         CheckInput
             .Healthy()
-            .See(set =>
+            .WithObservation(set =>
                 set with
                 {
                     Servers =
@@ -173,7 +180,7 @@ public sealed class ApplicationsTests
         new([Client]) { PublishedService = Client.Name, Results = results };
 
     private static ConsulPetSetCheck Check(ObservedApplications applications, CheckInput? input = null) =>
-        (input ?? CheckInput.Healthy()).Where(around =>
+        (input ?? CheckInput.Healthy()).WithSurroundings(around =>
             around with
             {
                 Deep = new() { Applications = new(applications) },

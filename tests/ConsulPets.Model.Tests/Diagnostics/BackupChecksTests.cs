@@ -13,7 +13,7 @@ public class BackupChecksTests
         PetSet = "consul",
         CronJob = "consul-backup",
         Schedule = new BackupSchedule("0 3 * * *", 7),
-        Image = CheckInput.Healthy().Look.Workload.Image,
+        Image = CheckInput.Healthy().Observation.Workload.Image,
         LastRun = Given.Now.AddHours(-5),
         Report = new BackupReport([Backup(hours: 5)], null),
     };
@@ -194,7 +194,7 @@ public class BackupChecksTests
         (ObservedBackups? backups, string result, string detail, string? fix) = Cases[name];
         ConsulPetSetCheck check = CheckInput
             .Healthy()
-            .Where(around =>
+            .WithSurroundings(around =>
                 around with
                 {
                     Backups = new Fact<IReadOnlyList<ObservedBackups>>(backups is null ? [] : [backups]),
@@ -209,7 +209,7 @@ public class BackupChecksTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .Where(static around =>
+            .WithSurroundings(static around =>
                 around with
                 {
                     Backups = new Fact<IReadOnlyList<ObservedBackups>>(null, CheckInput.Forbidden),

@@ -18,7 +18,14 @@ public class CapacityChecksTests
         var failure = new ObservedFailure(error, "It failed", "Ask");
         CheckInput input = CheckInput
             .Healthy()
-            .Where(s => s with { Disks = new([], failure), Loads = new([], failure), MeshCA = new(null, failure) });
+            .WithSurroundings(s =>
+                s with
+                {
+                    Disks = new([], failure),
+                    Loads = new([], failure),
+                    MeshCA = new(null, failure),
+                }
+            );
         Assert.All(Checks, name =>
             Assert.Equal(
                 (CheckResult.Skipped, CheckResult.Skipped),
@@ -42,13 +49,15 @@ public class CapacityChecksTests
     ) =>
         Assert.Equal(
             result,
-            Disk(size, free).Where(s => s with { Loads = new([new("consul-0", heap * Mi, heap * Mi)]) })["Disk"].Result
+            Disk(size, free)
+                .WithSurroundings(s => s with { Loads = new([new("consul-0", heap * Mi, heap * Mi)]) })["Disk"]
+                .Result
         );
 
     [Fact]
     public void Full_disk_is_reported_without_a_leader()
     {
-        ConsulPetSetCheck check = Disk(10_000, 0).See(static set => set.NoLeader())["Disk"];
+        ConsulPetSetCheck check = Disk(10_000, 0).WithObservation(static set => set.NoLeader())["Disk"];
         Assert.Equal(
             "No space is left for consul-1, so Consul cannot write. consul-1 has 0Mi of 9.8Gi free in /consul/data. "
                 + CapacityChecks.MeasureDataAdvice,
@@ -65,7 +74,7 @@ public class CapacityChecksTests
         Assert.Null(Disk(200, 10, isDataFolder: false)["Disk"].Fix);
         Assert.Null(
             Disk(10_000, 10)
-                .See(static set => set.Pod("consul-1", static pod => pod with { DataClaim = null }))["Disk"]
+                .WithObservation(static set => set.Pod("consul-1", static pod => pod with { DataClaim = null }))["Disk"]
                 .Fix
         );
         Assert.Null(Disk(10_000, 10).Unfinished(OperationKind.Resize, 3, 5)["Disk"].Fix);
@@ -98,13 +107,13 @@ public class CapacityChecksTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(static set =>
+            .WithObservation(static set =>
                 set.Pod("consul-1", static pod => pod with { MemoryLimit = new(560 * Mi) { Soft = 450 * Mi } })
             );
         Assert.Equal(
             CheckResult.Passed,
             input
-                .Where(static s =>
+                .WithSurroundings(static s =>
                     s with
                     {
                         Limits = new(MemoryLimit: 560 * Mi),
@@ -147,8 +156,8 @@ public class CapacityChecksTests
             {
                 Loads = new([new("consul-0", heap * Mi, heap * Mi, log)]),
             };
-        Assert.Equal(result, CheckInput.Healthy().Where(Loaded)["CatchUp"].Result);
-        Assert.Equal(CheckResult.Skipped, CheckInput.Healthy(1).Where(Loaded)["CatchUp"].Result);
+        Assert.Equal(result, CheckInput.Healthy().WithSurroundings(Loaded)["CatchUp"].Result);
+        Assert.Equal(CheckResult.Skipped, CheckInput.Healthy(1).WithSurroundings(Loaded)["CatchUp"].Result);
     }
 
     [Theory]
@@ -183,8 +192,8 @@ public class CapacityChecksTests
     private static CheckInput Disk(long size, long free, bool isDataFolder = true) =>
         CheckInput
             .Healthy()
-            .See(static set => set.Pod("consul-1", static pod => pod with { DataClaim = "data-consul-1" }))
-            .Where(s =>
+            .WithObservation(static set => set.Pod("consul-1", static pod => pod with { DataClaim = "data-consul-1" }))
+            .WithSurroundings(s =>
                 s with
                 {
                     Limits = new(Storage: 10_240 * Mi),
@@ -198,7 +207,7 @@ public class CapacityChecksTests
     private static ConsulPetSetCheck Memory(long heap, long reserved, ObservedLimits limits) =>
         CheckInput
             .Healthy()
-            .Where(s =>
+            .WithSurroundings(s =>
                 s with
                 {
                     Limits = limits,
@@ -210,5 +219,7 @@ public class CapacityChecksTests
         new(key, Given.Now.AddDays(daysLeft - days), Given.Now.AddDays(daysLeft));
 
     private static ConsulPetSetCheck Mesh(MeshCertificate root, params MeshCertificate[] intermediates) =>
-        CheckInput.Healthy().Where(s => s with { MeshCA = new(new ObservedMeshCA(root, intermediates)) })["MeshCA"];
+        CheckInput.Healthy().WithSurroundings(s => s with { MeshCA = new(new ObservedMeshCA(root, intermediates)) })[
+            "MeshCA"
+        ];
 }

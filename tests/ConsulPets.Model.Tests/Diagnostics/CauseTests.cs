@@ -125,7 +125,7 @@ public sealed class CauseTests
 
         CheckInput input = CheckInput
             .Healthy()
-            .See(set => set.Pod("consul-1", pod => pod with { Containers = [container] }))
+            .WithObservation(set => set.Pod("consul-1", pod => pod with { Containers = [container] }))
             .Diagnosed();
 
         Assert.Equal(first, input.Run()[0].Result);
@@ -320,10 +320,12 @@ public sealed class CauseTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(static set =>
+            .WithObservation(static set =>
                 set.Outdated("consul-0", "consul-1").Workload(static workload => workload with { Partition = 2 })
             )
-            .See(static set => set.Pod("consul-2", static pod => pod with { Ready = false, Created = Given.Now }));
+            .WithObservation(static set =>
+                set.Pod("consul-2", static pod => pod with { Ready = false, Created = Given.Now })
+            );
 
         Assert.DoesNotContain(input.Run(), static check =>
             check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true

@@ -5,7 +5,7 @@ using ConsulPets.Model.Tests.Observing;
 namespace ConsulPets.Model.Tests.Diagnostics;
 
 /// <summary>A pet set with its surroundings, and methods that return a copy with a problem.</summary>
-internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Surroundings)
+internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundings Surroundings)
 {
     public static readonly ObservedFailure Forbidden = new(
         ErrorId.KubernetesForbidden,
@@ -15,7 +15,7 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
 
     public static CheckInput Healthy(int replicas = 3) => Of(PlaceOnSeparateNodes(Given.Healthy(replicas)));
 
-    public static CheckInput Cattle() =>
+    public static CheckInput HealthyDaemonSet() =>
         Of(PlaceOnSeparateNodes(Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm", "cattle-npqrs")));
 
     public static CheckInput Of(PetSetObservation observation) =>
@@ -63,16 +63,20 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
             maxUnavailable
         );
 
-    public CheckInput See(Func<PetSetObservation, PetSetObservation> change) => this with { Look = change(Look) };
+    public CheckInput WithObservation(Func<PetSetObservation, PetSetObservation> change) =>
+        this with
+        {
+            Observation = change(Observation),
+        };
 
-    public CheckInput Where(Func<PetSetSurroundings, PetSetSurroundings> change) =>
+    public CheckInput WithSurroundings(Func<PetSetSurroundings, PetSetSurroundings> change) =>
         this with
         {
             Surroundings = change(Surroundings),
         };
 
     public CheckInput Nodes(Func<ObservedNode, ObservedNode?> change) =>
-        Where(surroundings =>
+        WithSurroundings(surroundings =>
             surroundings with
             {
                 Nodes = new Fact<IReadOnlyList<ObservedNode>>([
@@ -82,21 +86,31 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
         );
 
     public CheckInput NoNodes() =>
-        Where(static surroundings =>
+        WithSurroundings(static surroundings =>
             surroundings with
             {
                 Nodes = new Fact<IReadOnlyList<ObservedNode>>(null, Forbidden),
             }
         );
 
-    public CheckInput Apart(params SpreadingRule[] rules) =>
-        Where(surroundings => surroundings with { Placement = surroundings.Placement with { Rules = rules } });
+    public CheckInput WithSpreading(params SpreadingRule[] rules) =>
+        WithSurroundings(surroundings =>
+            surroundings with
+            {
+                Placement = surroundings.Placement with { Rules = rules },
+            }
+        );
 
     public CheckInput Budgets(params ObservedBudget[] budgets) =>
-        Where(surroundings => surroundings with { Budgets = new Fact<IReadOnlyList<ObservedBudget>>(budgets) });
+        WithSurroundings(surroundings =>
+            surroundings with
+            {
+                Budgets = new Fact<IReadOnlyList<ObservedBudget>>(budgets),
+            }
+        );
 
     public CheckInput MinQuorum(int number, bool cleansUp = true) =>
-        Where(surroundings =>
+        WithSurroundings(surroundings =>
             surroundings with
             {
                 Autopilot = new Fact<AutopilotConfiguration>(CreateAutopilotConfiguration(number, cleansUp)),
@@ -104,7 +118,7 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
         );
 
     public CheckInput Bootstrap(int[] configured, int? argument) =>
-        Where(surroundings =>
+        WithSurroundings(surroundings =>
             surroundings with
             {
                 Bootstrap = new Fact<ObservedBootstrap>(new ObservedBootstrap(configured, argument)),
@@ -112,25 +126,25 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
         );
 
     public CheckInput Strategy(string strategy, string? current = "new") =>
-        Where(surroundings => surroundings with { Update = new ObservedUpdate(strategy, current) });
+        WithSurroundings(surroundings => surroundings with { Update = new ObservedUpdate(strategy, current) });
 
     public CheckInput Unfinished(OperationKind kind, int from, int to)
     {
         OperationState state = Given.State(kind, new WorkloadShape(from, 0, false, "template"), from, to);
-        return See(observation =>
+        return WithObservation(observation =>
             observation.Workload(workload => workload with { HasOperation = true, Operation = state })
         );
     }
 
     /// <summary>Uses TLS, with certificates that expire in some days.</summary>
     public CheckInput Tls(int days, int daysOfCA) =>
-        See(static observation =>
+        WithObservation(static observation =>
                 observation with
                 {
                     Pods = [.. observation.Pods.Select(static pod => pod with { TlsPort = 8501 })],
                 }
             )
-            .See(static observation =>
+            .WithObservation(static observation =>
                 observation.Workload(static workload =>
                     workload with
                     {
@@ -141,22 +155,27 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
                     }
                 )
             )
-            .Where(surroundings =>
+            .WithSurroundings(surroundings =>
                 surroundings with
                 {
                     Certificates = new([
-                        .. Look.Pods.Select(pod => new ObservedCertificate(pod.Name, Look.ObservedAt.AddDays(days))),
+                        .. Observation.Pods.Select(pod => new ObservedCertificate(
+                            pod.Name,
+                            Observation.ObservedAt.AddDays(days)
+                        )),
                     ]),
-                    CACertificates = new([new ObservedCertificate("CN=Consul CA", Look.ObservedAt.AddDays(daysOfCA))]),
+                    CACertificates = new([
+                        new ObservedCertificate("CN=Consul CA", Observation.ObservedAt.AddDays(daysOfCA)),
+                    ]),
                 }
             );
 
     /// <summary>Adds the cause, as the commands do.</summary>
     public CheckInput Diagnosed(Evidence? evidence = null) =>
-        See(set => set with { Cause = Causes.Find(set, evidence ?? new()) })
-            .Where(surroundings => surroundings with { Evidence = evidence ?? new() });
+        WithObservation(set => set with { Cause = Causes.Find(set, evidence ?? new()) })
+            .WithSurroundings(surroundings => surroundings with { Evidence = evidence ?? new() });
 
-    public IReadOnlyList<ConsulPetSetCheck> Run() => PetSetChecks.Run(Look, Surroundings);
+    public IReadOnlyList<ConsulPetSetCheck> Run() => PetSetChecks.Run(Observation, Surroundings);
 
     public ConsulPetSetCheck this[string check] => Run().Single(candidate => candidate.Name == check);
 

@@ -86,7 +86,7 @@ public sealed class ColdStartTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(static set => set.Workload(static workload => workload with { StartsInOrder = true }));
+            .WithObservation(static set => set.Workload(static workload => workload with { StartsInOrder = true }));
 
         Assert.Equal(result, Check(Sound with { Probes = [Leader with { Text = probe }] }, input).Result);
     }
@@ -157,7 +157,7 @@ public sealed class ColdStartTests
         };
         ConsulPetSetCheck check = Check(
             denied,
-            CheckInput.Healthy().Where(around => around with { Deep = deep ? new() : null })
+            CheckInput.Healthy().WithSurroundings(around => around with { Deep = deep ? new() : null })
         );
         var report = new Report([new("default/consul", [check], null)], default, default, WarningAsError: true);
 
@@ -175,9 +175,9 @@ public sealed class ColdStartTests
     public void DaemonSet_of_the_module_passes_a_deep_gate_with_a_note_about_its_data(bool deep, string pattern)
     {
         CheckInput input = CheckInput
-            .Cattle()
-            .See(static set => set.Workload(static workload => workload with { IsCreatedByModule = true }))
-            .Where(around => around with { Deep = deep ? new() : null });
+            .HealthyDaemonSet()
+            .WithObservation(static set => set.Workload(static workload => workload with { IsCreatedByModule = true }))
+            .WithSurroundings(around => around with { Deep = deep ? new() : null });
 
         Assert.Matches(pattern, $"{Check(Sound with { TemporaryData = "/consul/data", JoinAddresses = [] }, input)}");
     }
@@ -199,7 +199,9 @@ public sealed class ColdStartTests
     [Fact]
     public void Start_of_all_Pods_is_not_promised_without_the_nodes()
     {
-        CheckInput input = CheckInput.Healthy().Where(static around => around with { Nodes = new(null, null) });
+        CheckInput input = CheckInput
+            .Healthy()
+            .WithSurroundings(static around => around with { Nodes = new(null, null) });
 
         Assert.Matches("^A trial Pod started.*nodes cannot be read", Check(Sound, input).Detail);
     }
@@ -248,5 +250,5 @@ public sealed class ColdStartTests
     }
 
     private static ConsulPetSetCheck Check(ObservedStart start, CheckInput? input = null) =>
-        (input ?? CheckInput.Healthy()).Where(around => around with { ColdStart = start })["ColdStart"];
+        (input ?? CheckInput.Healthy()).WithSurroundings(around => around with { ColdStart = start })["ColdStart"];
 }

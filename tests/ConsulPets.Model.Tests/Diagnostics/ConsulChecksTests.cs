@@ -60,7 +60,7 @@ public class ConsulChecksTests
 
     [Fact]
     public void Healthy_DaemonSet_passes_every_check() =>
-        Assert.All(CheckInput.Cattle().Run(), static check => Assert.Matches("Passed|Skipped", check.Result));
+        Assert.All(CheckInput.HealthyDaemonSet().Run(), static check => Assert.Matches("Passed|Skipped", check.Result));
 
     private static readonly Dictionary<string, int> Key = new() { ["old"] = 3 };
 
@@ -70,7 +70,7 @@ public class ConsulChecksTests
     > Problems = new()
     {
         ["unreachable"] = (
-            static a => a.See(static observation => observation.NoConsul("connection refused")),
+            static a => a.WithObservation(static observation => observation.NoConsul("connection refused")),
             "Consul",
             CheckResult.Failed,
             "connection refused",
@@ -78,7 +78,7 @@ public class ConsulChecksTests
         ),
         ["without a valid token"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Consul(static c => c with { FilteredByAcls = true }) with
                     {
                         TokenProblem = "The Secret 's' is empty.",
@@ -91,21 +91,21 @@ public class ConsulChecksTests
             "Test-ConsulPetSet consul -Token (Read-Host -AsSecureString)"
         ),
         ["no leader because of expired certificates"] = (
-            static a => a.Tls(-1, 100).See(static observation => observation.NoLeader()),
+            static a => a.Tls(-1, 100).WithObservation(static observation => observation.NoLeader()),
             "Leader",
             CheckResult.Failed,
             "The certificate of consul-0, consul-1, consul-2 expired on",
             "Update-ConsulServerCertificate consul"
         ),
         ["server that runs alone"] = (
-            static a => a.See(static observation => Alone(observation, "consul-2")),
+            static a => a.WithObservation(static observation => Alone(observation, "consul-2")),
             "Members",
             CheckResult.Failed,
             "consul-2 runs, but is not connected to the others. When it starts, consul-2 joins only 'consul-2.consul'.",
             "Repair-ConsulQuorum consul"
         ),
         ["server that left and did not return"] = (
-            static a => a.See(static observation => observation.Is("consul-2", ConsulMemberStatus.Left)),
+            static a => a.WithObservation(static observation => observation.Is("consul-2", ConsulMemberStatus.Left)),
             "Members",
             CheckResult.Failed,
             "Alive in gossip: 2 of 3 servers. Missing: consul-2.",
@@ -113,7 +113,7 @@ public class ConsulChecksTests
         ),
         ["another gossip key in the Secret"] = (
             static a =>
-                a.Where(static s =>
+                a.WithSurroundings(static s =>
                     s with
                     {
                         GossipKeys = new(new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Key, Key, null)])),
@@ -126,7 +126,7 @@ public class ConsulChecksTests
         ),
         ["server without an agent token"] = (
             static a =>
-                a.Where(static s =>
+                a.WithSurroundings(static s =>
                     s with
                     {
                         Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]),
@@ -140,7 +140,7 @@ public class ConsulChecksTests
         ),
         ["scaled to zero by kubectl"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Workload(static w => w with { Replicas = 0 }) with
                     {
                         Pods = [],
@@ -169,7 +169,7 @@ public class ConsulChecksTests
             static a =>
                 a.Tls(days: -1, daysOfCA: 300)
                     .Unfinished(OperationKind.Restart, from: 3, to: 3)
-                    .See(static observation => observation.NoLeader()),
+                    .WithObservation(static observation => observation.NoLeader()),
             "Operation",
             CheckResult.Warning,
             "The operation cannot continue without a leader.",
@@ -185,7 +185,7 @@ public class ConsulChecksTests
         ["interrupted update to a template that does not start"] = (
             static a =>
                 a.Unfinished(OperationKind.Update, from: 3, to: 3)
-                    .See(static observation =>
+                    .WithObservation(static observation =>
                         observation
                             .Outdated("consul-0")
                             .Pod("consul-2", static pod =>
@@ -204,7 +204,8 @@ public class ConsulChecksTests
             "Undo-ConsulPetSet consul"
         ),
         ["interrupted restore"] = (
-            static a => a.See(static observation => observation.Workload(static w => w with { Restore = "{}" })),
+            static a =>
+                a.WithObservation(static observation => observation.Workload(static w => w with { Restore = "{}" })),
             "Operation",
             CheckResult.Warning,
             "run the same Restore-ConsulSnapshot command again",
@@ -212,7 +213,7 @@ public class ConsulChecksTests
         ),
         ["scaled to zero during a restore"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Workload(static w => w with { Replicas = 0, Restore = "{}" }) with
                     {
                         Pods = [],
@@ -225,7 +226,10 @@ public class ConsulChecksTests
             "Resume-ConsulPetSet consul -Replicas 3"
         ),
         ["operation of a later version"] = (
-            static a => a.See(static observation => observation.Workload(static w => w with { HasOperation = true })),
+            static a =>
+                a.WithObservation(static observation =>
+                    observation.Workload(static w => w with { HasOperation = true })
+                ),
             "Operation",
             CheckResult.Unknown,
             "Install the latest version",
@@ -234,7 +238,7 @@ public class ConsulChecksTests
         ["scaled to zero by Suspend-ConsulPetSet"] = (
             static a =>
                 a.Unfinished(OperationKind.Suspend, from: 3, to: 0)
-                    .See(static observation =>
+                    .WithObservation(static observation =>
                         observation.Workload(static w => w with { Replicas = 0 }) with
                         {
                             Pods = [],
@@ -248,21 +252,29 @@ public class ConsulChecksTests
         ),
         ["token without node:read"] = (
             static a =>
-                a.See(static observation => observation.NoConsul() with { ConsulRefusal = TokenWithout("node:read") }),
+                a.WithObservation(static observation =>
+                    observation.NoConsul() with
+                    {
+                        ConsulRefusal = TokenWithout("node:read"),
+                    }
+                ),
             "Consul",
             CheckResult.Unknown,
             "node:read",
             "Test-ConsulPetSet consul -Token (Read-Host -AsSecureString)"
         ),
         ["results hidden by ACLs"] = (
-            static a => a.See(static observation => observation.Consul(static c => c with { FilteredByAcls = true })),
+            static a =>
+                a.WithObservation(static observation =>
+                    observation.Consul(static c => c with { FilteredByAcls = true })
+                ),
             "Consul",
             CheckResult.Unknown,
             "node:read",
             "Test-ConsulPetSet consul -Token (Read-Host -AsSecureString)"
         ),
         ["There is no leader"] = (
-            static a => a.See(static observation => observation.NoLeader()),
+            static a => a.WithObservation(static observation => observation.NoLeader()),
             "Leader",
             CheckResult.Failed,
             "There is no leader",
@@ -270,7 +282,7 @@ public class ConsulChecksTests
         ),
         ["no leader without quorum"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .NoLeader()
                         .Is("consul-1", ConsulMemberStatus.Failed)
@@ -283,7 +295,9 @@ public class ConsulChecksTests
         ),
         ["before the first election"] = (
             static a =>
-                a.See(static observation => observation.Consul(static c => c with { Peers = [], Health = null })),
+                a.WithObservation(static observation =>
+                    observation.Consul(static c => c with { Peers = [], Health = null })
+                ),
             "Leader",
             CheckResult.Failed,
             "3 of 3 servers have joined",
@@ -291,7 +305,7 @@ public class ConsulChecksTests
         ),
         ["Quorum is lost"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .NoLeader()
                         .Is("consul-1", ConsulMemberStatus.Failed)
@@ -303,7 +317,8 @@ public class ConsulChecksTests
             null
         ),
         ["leader with slow followers"] = (
-            static a => a.See(static observation => observation.Unhealthy("consul-1").Unhealthy("consul-2")),
+            static a =>
+                a.WithObservation(static observation => observation.Unhealthy("consul-1").Unhealthy("consul-2")),
             "Quorum",
             CheckResult.Failed,
             "According to Autopilot, 1 of 3 voters are healthy, and 2 are required. There is still a leader",
@@ -311,7 +326,7 @@ public class ConsulChecksTests
         ),
         ["non-voter beside two voters of which one is unhealthy"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Peer("consul-1", static peer => peer with { IsVoter = false }).Unhealthy("consul-2")
                 ),
             "Voters",
@@ -320,7 +335,7 @@ public class ConsulChecksTests
             null
         ),
         ["no failure tolerated"] = (
-            static a => a.See(static observation => observation.Unhealthy("consul-2")),
+            static a => a.WithObservation(static observation => observation.Unhealthy("consul-2")),
             "Quorum",
             CheckResult.Failed,
             "If one more fails, quorum is lost.",
@@ -328,7 +343,7 @@ public class ConsulChecksTests
         ),
         ["no health report"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Consul(static c => c with { Health = null, Problem = "rate limited." })
                 ),
             "Consul",
@@ -337,14 +352,14 @@ public class ConsulChecksTests
             "Test-ConsulPetSet consul"
         ),
         ["token without operator:read"] = (
-            static a => a.See(static observation => observation.Denied()),
+            static a => a.WithObservation(static observation => observation.Denied()),
             "Consul",
             CheckResult.Unknown,
             "operator:read",
             "Test-ConsulPetSet consul -Token (Read-Host -AsSecureString)"
         ),
         ["unhealthy voter"] = (
-            static a => a.See(static observation => observation.Unhealthy("consul-2")),
+            static a => a.WithObservation(static observation => observation.Unhealthy("consul-2")),
             "Voters",
             CheckResult.Failed,
             "Not healthy: consul-2",
@@ -352,7 +367,9 @@ public class ConsulChecksTests
         ),
         ["server that is not a voter"] = (
             static a =>
-                a.See(static observation => observation.Peer("consul-1", static peer => peer with { IsVoter = false })),
+                a.WithObservation(static observation =>
+                    observation.Peer("consul-1", static peer => peer with { IsVoter = false })
+                ),
             "Voters",
             CheckResult.Failed,
             "Not a voter: consul-1",
@@ -360,7 +377,7 @@ public class ConsulChecksTests
         ),
         ["server that has just started"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .Peer("consul-1", static peer => peer with { IsVoter = false })
                         .Pod("consul-1", static pod => pod with { Created = Given.Now.AddSeconds(-20) })
@@ -371,21 +388,21 @@ public class ConsulChecksTests
             "Wait-ConsulPetSet consul -For Stable"
         ),
         ["missing server"] = (
-            static a => a.See(static observation => observation.WithoutPod("consul-2")),
+            static a => a.WithObservation(static observation => observation.WithoutPod("consul-2")),
             "Voters",
             CheckResult.Failed,
             "2 of 3",
             null
         ),
         ["failed member with a Pod"] = (
-            static a => a.See(static observation => observation.Is("consul-2", ConsulMemberStatus.Failed)),
+            static a => a.WithObservation(static observation => observation.Is("consul-2", ConsulMemberStatus.Failed)),
             "Members",
             CheckResult.Failed,
             "Failed in gossip: consul-2",
             "Restart-ConsulPet consul-2 -PetSet consul -Wait"
         ),
         ["running server reported as leaving"] = (
-            static a => a.See(static observation => observation.Is("consul-2", ConsulMemberStatus.Leaving)),
+            static a => a.WithObservation(static observation => observation.Is("consul-2", ConsulMemberStatus.Leaving)),
             "Members",
             CheckResult.Failed,
             "consul-2 runs, but consul-0 reports it as leaving",
@@ -393,7 +410,7 @@ public class ConsulChecksTests
         ),
         ["running server reported as leaving by the leader"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Consul(static consul => consul with { ReportedAsLeavingByLeader = ["consul-2"] })
                 ),
             "Members",
@@ -403,7 +420,7 @@ public class ConsulChecksTests
         ),
         ["running server reported as leaving that quorum needs"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Is("consul-2", ConsulMemberStatus.Leaving).Unhealthy("consul-1")
                 ),
             "Members",
@@ -413,7 +430,7 @@ public class ConsulChecksTests
         ),
         ["failed member without a Pod"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7"))
                         .Plus(Given.Claim("data-consul-7", 7))
@@ -425,7 +442,7 @@ public class ConsulChecksTests
         ),
         ["failed member of another set"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.244.1.7"))
                         .Plus(Given.Claim("data-consul-7", 7))
@@ -437,7 +454,7 @@ public class ConsulChecksTests
         ),
         ["stale member that left"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Left, address: "10.1.1.7"))
                 ),
             "Members",
@@ -446,7 +463,7 @@ public class ConsulChecksTests
             "Find-StalePet consul | Remove-StalePet"
         ),
         ["stale Raft peer"] = (
-            static a => a.See(static observation => observation.Plus(Given.Peer("(unknown)", id: "ghost"))),
+            static a => a.WithObservation(static observation => observation.Plus(Given.Peer("(unknown)", id: "ghost"))),
             "RaftPeers",
             CheckResult.Failed,
             "Raft peers without a server: ghost. Voters among them still count toward quorum.",
@@ -454,7 +471,7 @@ public class ConsulChecksTests
         ),
         ["stale Raft peer with a failed member"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7"))
                         .Plus(Given.Claim("data-consul-7", 7))
@@ -467,7 +484,7 @@ public class ConsulChecksTests
         ),
         ["Raft peer that can be a joining server"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .Member("consul-2", static _ => null)
                         .Plus(Given.Peer("(unknown)", id: "ghost"))
@@ -480,7 +497,7 @@ public class ConsulChecksTests
         ),
         ["duplicate node ID"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .Member("consul-2", SameId)
                         .Peer("consul-1", static peer => peer with { Address = "10.244.0.49:8300" })
@@ -492,7 +509,7 @@ public class ConsulChecksTests
         ),
         ["duplicate node ID, with the other server as the copy"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .Member("consul-2", SameId)
                         .Peer("consul-1", static peer => peer with { Address = "10.244.0.50:8300" })
@@ -503,7 +520,7 @@ public class ConsulChecksTests
             "Reset-ConsulPet consul-1 -PetSet consul"
         ),
         ["duplicate node ID, with an unknown address in Raft"] = (
-            static a => a.See(static observation => observation.Member("consul-2", SameId)),
+            static a => a.WithObservation(static observation => observation.Member("consul-2", SameId)),
             "NodeIds",
             CheckResult.Failed,
             "consul-1 and consul-2",
@@ -511,7 +528,7 @@ public class ConsulChecksTests
         ),
         ["duplicate node ID of a failed member"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, Given.Id("consul-1"), "10.1.1.7"))
                 ),
             "NodeIds",
@@ -521,7 +538,7 @@ public class ConsulChecksTests
         ),
         ["duplicate node ID of another set"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation
                         .Plus(Given.Member("vm-1", ConsulMemberStatus.Alive, Given.Id("consul-1"), "10.1.1.7"))
                         .Peer("consul-1", static peer => peer with { Address = "10.244.0.49:8300" })
@@ -533,7 +550,9 @@ public class ConsulChecksTests
         ),
         ["different versions"] = (
             static a =>
-                a.See(static observation => observation.Member("consul-1", static m => m.Tagged("build", "1.9.2:abc"))),
+                a.WithObservation(static observation =>
+                    observation.Member("consul-1", static m => m.Tagged("build", "1.9.2:abc"))
+                ),
             "Versions",
             CheckResult.Warning,
             "1.9.2 on consul-1; 1.21.4 on consul-0, consul-2",
@@ -555,7 +574,8 @@ public class ConsulChecksTests
         ),
         ["MinQuorum with two virtual machines"] = (
             static a =>
-                a.See(static observation => Given.Healthy(5) with { Workload = observation.Workload }).MinQuorum(3),
+                a.WithObservation(static observation => Given.Healthy(5) with { Workload = observation.Workload })
+                    .MinQuorum(3),
             "MinQuorum",
             CheckResult.Passed,
             "MinQuorum is 3 for 5 servers",
@@ -570,7 +590,7 @@ public class ConsulChecksTests
         ),
         ["Consul without MinQuorum"] = (
             static a =>
-                a.Where(static s =>
+                a.WithSurroundings(static s =>
                     s with
                     {
                         Autopilot = s.Autopilot with
@@ -585,7 +605,7 @@ public class ConsulChecksTests
             null
         ),
         ["unreadable MinQuorum"] = (
-            static a => a.Where(static s => s with { Autopilot = new(null, TokenWithout("operator:read")) }),
+            static a => a.WithSurroundings(static s => s with { Autopilot = new(null, TokenWithout("operator:read")) }),
             "MinQuorum",
             CheckResult.Skipped,
             "operator:read",
@@ -593,7 +613,7 @@ public class ConsulChecksTests
         ),
         ["more voters than servers"] = (
             static a =>
-                a.See(static observation =>
+                a.WithObservation(static observation =>
                     observation.Plus(Given.Member("vm-1", address: "10.1.1.7")).Plus(Given.Peer("vm-1"))
                 ),
             "Size",
@@ -602,7 +622,8 @@ public class ConsulChecksTests
             "Get-ConsulRaftPeer -PetSet consul"
         ),
         ["being deleted"] = (
-            static a => a.See(static observation => observation.Workload(static w => w with { Deleting = true })),
+            static a =>
+                a.WithObservation(static observation => observation.Workload(static w => w with { Deleting = true })),
             "Size",
             CheckResult.Failed,
             "is being deleted",
@@ -628,8 +649,8 @@ public class ConsulChecksTests
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
-            .See(static observation => observation.NoConsul("refused"))
-            .Where(static s =>
+            .WithObservation(static observation => observation.NoConsul("refused"))
+            .WithSurroundings(static s =>
                 s with
                 {
                     Autopilot = new Fact<AutopilotConfiguration>(
@@ -655,8 +676,8 @@ public class ConsulChecksTests
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
-            .See(static observation => observation.NoLeader())
-            .Where(static s =>
+            .WithObservation(static observation => observation.NoLeader())
+            .WithSurroundings(static s =>
                 s with
                 {
                     Autopilot = new Fact<AutopilotConfiguration>(
@@ -677,8 +698,8 @@ public class ConsulChecksTests
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
-            .See(static observation => observation.Denied())
-            .Where(static s =>
+            .WithObservation(static observation => observation.Denied())
+            .WithSurroundings(static s =>
                 s with
                 {
                     Autopilot = new Fact<AutopilotConfiguration>(
@@ -718,7 +739,7 @@ public class ConsulChecksTests
             CheckResult.Passed,
             CheckInput
                 .Healthy()
-                .See(static observation =>
+                .WithObservation(static observation =>
                     observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Left, Given.Id("consul-1"), "10.1.1.7"))
                 )["NodeIds"]
                 .Result
@@ -731,9 +752,9 @@ public class ConsulChecksTests
         [
             .. CheckInput
                 .Healthy()
-                .Where(static around => around with { Nodes = new(null, null) })
+                .WithSurroundings(static around => around with { Nodes = new(null, null) })
                 .Budgets()
-                .See(static observation =>
+                .WithObservation(static observation =>
                     observation.Unhealthy("consul-2") with
                     {
                         Pods = [.. observation.Pods.Select(static pod => pod with { Node = "worker-1" })],

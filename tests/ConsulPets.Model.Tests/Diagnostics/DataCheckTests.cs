@@ -151,7 +151,7 @@ public class DataCheckTests
     {
         var input = CheckInput.Of(set ?? Given.Healthy());
         return PetSetChecks
-            .Run(input.Look, input.Surroundings with { Deep = new() { Data = survey } })
+            .Run(input.Observation, input.Surroundings with { Deep = new() { Data = survey } })
             .Single(static check => check.Name == DataCheck.Name);
     }
 }

@@ -181,10 +181,10 @@ public sealed class LastingTroubleTests
     [Fact]
     public void Wait_is_withheld_with_a_reason_if_nothing_advances()
     {
-        CheckInput input = CheckInput.Healthy().See(static set => set.Outdated("consul-0"));
+        CheckInput input = CheckInput.Healthy().WithObservation(static set => set.Outdated("consul-0"));
 
         CheckVerdict update = PetSetChecks
-            .Evaluate(input.Look, input.Surroundings)
+            .Evaluate(input.Observation, input.Surroundings)
             .Single(static check => check.Name == "Update")
             .Verdict;
 

@@ -29,7 +29,10 @@ public class NetworkChecksTests
             );
         var wan = new ObservedWan("dc1", primary, ["west"], [Given.Member("consul-0.dc1"), .. others]);
         Assert.Equal(status, wan.ToDatacenter("dc2", null).Wan);
-        Assert.Equal(result, CheckInput.Healthy().Where(around => around with { Wan = new(wan) })["Wan"].Result);
+        Assert.Equal(
+            result,
+            CheckInput.Healthy().WithSurroundings(around => around with { Wan = new(wan) })["Wan"].Result
+        );
     }
 
     [Fact]

@@ -154,8 +154,8 @@ public sealed class RecordedCauseTests
         Assert.Matches(detail, checks[0].Detail);
         Assert.DoesNotMatch("revision is|already present on machine", checks[0].Detail);
         Assert.Matches(fix, checks[0].Fix ?? string.Empty);
-        Assert.StartsWith(input.Look.ToPetSet().Message, checks[0].Detail, StringComparison.Ordinal);
-        Assert.NotEqual(PetSetStatus.Healthy, input.Look.ToPetSet().Status);
+        Assert.StartsWith(input.Observation.ToPetSet().Message, checks[0].Detail, StringComparison.Ordinal);
+        Assert.NotEqual(PetSetStatus.Healthy, input.Observation.ToPetSet().Status);
         Assert.DoesNotContain(checks.Skip(1), static other =>
             other.Fix is not null
             && (other.Result == CheckResult.Failed || other.Fix.StartsWith("Wait-", StringComparison.Ordinal))
@@ -170,7 +170,7 @@ public sealed class RecordedCauseTests
     [InlineData("volume-not-writable-2.1.0", OperationKind.Restart, false)]
     public void Command_warns_if_it_cannot_bring_a_server_back(string recording, OperationKind kind, bool warns)
     {
-        PetSetObservation set = Diagnose(Read(recording)).Look;
+        PetSetObservation set = Diagnose(Read(recording)).Observation;
 
         Assert.Equal(warns, ServerRestart.FindWarning(Given.Request(kind), set.Workload, set.Cause) is not null);
         Assert.Null(
@@ -184,7 +184,7 @@ public sealed class RecordedCauseTests
         string text = File.ReadAllText(Path.Combine(Folder, "join-name-does-not-resolve-1.22.7.json"))
             .Replace("no such host", "i/o timeout", StringComparison.Ordinal);
 
-        Cause cause = Diagnose(JsonSerializer.Deserialize<Recording>(text, Options)!).Look.Cause!;
+        Cause cause = Diagnose(JsonSerializer.Deserialize<Recording>(text, Options)!).Observation.Cause!;
 
         Assert.Matches("cannot reach the address in 'retry_join'.*i/o timeout", cause.Detail);
     }

@@ -70,7 +70,7 @@ public class RepeatedLineTests
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
-            .Where(s => s with { Serving = GivenLog.Of("consul-1", line, Steady) })
+            .WithSurroundings(s => s with { Serving = GivenLog.Of("consul-1", line, Steady) })
             .Run();
 
         Assert.Equal(("Serving", result), (checks[0].Name, checks[0].Result));
@@ -120,8 +120,10 @@ public class RepeatedLineTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(static set => set.Pod("consul-2", static pod => pod with { ReadyChanged = Given.Now.AddSeconds(-4) }))
-            .Where(static s =>
+            .WithObservation(static set =>
+                set.Pod("consul-2", static pod => pod with { ReadyChanged = Given.Now.AddSeconds(-4) })
+            )
+            .WithSurroundings(static s =>
                 s with
                 {
                     Serving = GivenLog.Of(
@@ -154,5 +156,5 @@ public class RepeatedLineTests
     }
 
     private static ConsulPetSetCheck Check(ObservedServing serving) =>
-        CheckInput.Healthy().Where(s => s with { Serving = serving })["Serving"];
+        CheckInput.Healthy().WithSurroundings(s => s with { Serving = serving })["Serving"];
 }

@@ -127,7 +127,7 @@ public class ServingCheckTests
         Assert.Equal(
             result,
             Input(Fine with { Throttling = [new("consul-1", 20, throttled)] })
-                .Where(static s => s with { Limits = Small })["Serving"]
+                .WithSurroundings(static s => s with { Limits = Small })["Serving"]
                 .Result
         );
 
@@ -136,7 +136,7 @@ public class ServingCheckTests
     {
         var evidence = new Evidence { Throttling = [new("consul-1", 20, 20)], Limits = Small };
         ConsulPetSetCheck first = Input(Fine)
-            .See(static set => set.NotReadyFor(90, "consul-1").Unhealthy("consul-1"))
+            .WithObservation(static set => set.NotReadyFor(90, "consul-1").Unhealthy("consul-1"))
             .Diagnosed(evidence)
             .Run()[0];
 
@@ -152,7 +152,7 @@ public class ServingCheckTests
         Assert.Equal(
             result,
             Input(Fine)
-                .Where(s =>
+                .WithSurroundings(s =>
                     s with
                     {
                         Loads = new([new("consul-0", 1, 1) { RefusedReads = reads, RefusedWrites = writes }]),
@@ -171,7 +171,7 @@ public class ServingCheckTests
         );
         ConsulPetSetCheck first = CheckInput
             .Healthy()
-            .Where(s => s with { MeshCA = new(new ObservedMeshCA(null, [])), Serving = log })
+            .WithSurroundings(s => s with { MeshCA = new(new ObservedMeshCA(null, [])), Serving = log })
             .Run()[0];
         Assert.Matches("^MeshCA: Failed: No service can get a mesh certificate.*unknown CA provider", $"{first}");
     }
@@ -180,8 +180,8 @@ public class ServingCheckTests
     public void Unreachable_primary_comes_first_and_no_check_asks_for_a_token()
     {
         IReadOnlyList<ConsulPetSetCheck> checks = Input(Fine)
-            .See(static set => set with { Consul = set.Consul! with { FilteredByAcls = true } })
-            .Where(static s => s with { Replication = new("dc1", "No path to datacenter") })
+            .WithObservation(static set => set with { Consul = set.Consul! with { FilteredByAcls = true } })
+            .WithSurroundings(static s => s with { Replication = new("dc1", "No path to datacenter") })
             .Run();
 
         Assert.Matches("^Wan: Failed: .*primary datacenter dc1", $"{checks[0]}");
@@ -196,14 +196,14 @@ public class ServingCheckTests
         CheckInput input = Input(Fine)
             .MinQuorum(0)
             .Budgets()
-            .See(static set =>
+            .WithObservation(static set =>
                 set with
                 {
                     Claims = [],
                     Pods = [.. set.Pods.Select(static pod => pod with { DataClaim = null, KeepsData = false })],
                 }
             )
-            .See(static set => set.Workload(static workload => workload with { ClaimTemplates = [] }));
+            .WithObservation(static set => set.Workload(static workload => workload with { ClaimTemplates = [] }));
         Assert.Equal(["Volumes", "MinQuorum", "Budget"], input.Run().Take(3).Select(static check => check.Name));
     }
 
@@ -221,7 +221,9 @@ public class ServingCheckTests
             ["consul-0"] = new(ReadResult.Answered) { BlockedEndpoints = ["/v1/kv"], BlocksAll = true },
         };
         CheckInput input = Input(Fine with { Reads = reads })
-            .See(static set => set.Plus(Given.Member("worker-7", ConsulMemberStatus.Alive).Tagged("role", "node")));
+            .WithObservation(static set =>
+                set.Plus(Given.Member("worker-7", ConsulMemberStatus.Alive).Tagged("role", "node"))
+            );
         Assert.Equal(CheckResult.Passed, input["Serving"].Result);
     }
 
@@ -230,8 +232,8 @@ public class ServingCheckTests
     private static CheckInput Input(ObservedServing serving) =>
         CheckInput
             .Healthy()
-            .See(static set => set.Workload(static workload => workload with { ServiceName = "consul" }))
-            .See(static set =>
+            .WithObservation(static set => set.Workload(static workload => workload with { ServiceName = "consul" }))
+            .WithObservation(static set =>
                 set.Reporting(static _ =>
                     new()
                     {
@@ -241,5 +243,5 @@ public class ServingCheckTests
                     }
                 )
             )
-            .Where(s => s with { Serving = serving });
+            .WithSurroundings(s => s with { Serving = serving });
 }

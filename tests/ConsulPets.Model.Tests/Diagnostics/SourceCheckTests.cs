@@ -19,9 +19,12 @@ public class SourceCheckTests
     {
         ConsulPetSetCheck check = CheckInput
             .Healthy()
-            .Where(around => around with { Source = new("Helm", value is null ? [] : [value], isRead, holdsFields) })[
-            Check
-        ];
+            .WithSurroundings(around =>
+                around with
+                {
+                    Source = new("Helm", value is null ? [] : [value], isRead, holdsFields),
+                }
+            )[Check];
         Assert.Equal((result, fix), (check.Result, check.Fix));
     }
 }

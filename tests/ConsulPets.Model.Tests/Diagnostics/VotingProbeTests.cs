@@ -12,14 +12,14 @@ public class VotingProbeTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(static set =>
+            .WithObservation(static set =>
                 set.Workload(static workload => workload with { IsReadyWhenVoting = true })
                     .Peer("consul-1", static peer => peer with { IsVoter = false })
                     .Pod("consul-1", static pod => pod with { Ready = false, ReadyChanged = Given.Now.AddMinutes(-5) })
             )
             .Diagnosed();
 
-        Assert.Equal(CauseKind.NotKnown, input.Look.Cause?.Kind);
+        Assert.Equal(CauseKind.NotKnown, input.Observation.Cause?.Kind);
         Assert.Equal("Restart-ConsulPet consul-1 -PetSet consul -Wait", input["Voters"].Fix);
         Assert.Null(input["Pods"].Fix);
     }
@@ -34,8 +34,8 @@ public class VotingProbeTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(set => set.Workload(workload => workload with { IsCreatedByModule = isOurs }))
-            .Apart(
+            .WithObservation(set => set.Workload(workload => workload with { IsCreatedByModule = isOurs }))
+            .WithSpreading(
                 new(SpreadingForm.Preferred, PlacementRules.HostnameLabel),
                 new(SpreadingForm.Preferred, PlacementRules.ZoneLabel)
             );

@@ -15,7 +15,7 @@ public class WorkloadChecksTests
     {
         ["unschedulable Pod"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.Pod("consul-1", static p => Waiting(p, "Unschedulable", "0/3 nodes are available"))
                 ),
             "Pods",
@@ -25,7 +25,7 @@ public class WorkloadChecksTests
         ),
         ["crash loop on the only revision"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.Pod("consul-1", static p => Waiting(p, "CrashLoopBackOff", "code 1") with { Restarts = 7 })
                 ),
             "Pods",
@@ -34,7 +34,7 @@ public class WorkloadChecksTests
             "Get-ConsulPetLog consul -Pet consul-1 -Previous -Tail 50"
         ),
         ["server that refuses old data, while it runs again"] = (
-            static a => a.See(static l => l.Pod("consul-1", RefusesData)),
+            static a => a.WithObservation(static l => l.Pod("consul-1", RefusesData)),
             "Pods",
             CheckResult.Failed,
             "Do not delete the data",
@@ -42,7 +42,7 @@ public class WorkloadChecksTests
         ),
         ["servers that refuse old data, without a leader"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.NoConsul() with
                     {
                         Pods = [.. l.Pods.Select(static p => Waiting(RefusesData(p), "CrashLoopBackOff", "code 1"))],
@@ -56,7 +56,7 @@ public class WorkloadChecksTests
         ["crash loop after an update"] = (
             static a =>
                 Old(a, "consul-0", "consul-1")
-                    .See(static l =>
+                    .WithObservation(static l =>
                         l.Pod("consul-2", static p => Waiting(p, "CrashLoopBackOff", "code 1") with { Restarts = 7 })
                     ),
             "Pods",
@@ -65,7 +65,7 @@ public class WorkloadChecksTests
             "Undo-ConsulPetSet consul"
         ),
         ["running Pod that is not ready"] = (
-            static a => a.See(static l => l.Pod("consul-1", static p => p with { Ready = false })),
+            static a => a.WithObservation(static l => l.Pod("consul-1", static p => p with { Ready = false })),
             "Pods",
             CheckResult.Failed,
             "consul-1 runs, but is not ready",
@@ -73,7 +73,7 @@ public class WorkloadChecksTests
         ),
         ["starting Pod"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.Pod("consul-1", static p =>
                         p with
                         {
@@ -91,7 +91,7 @@ public class WorkloadChecksTests
         ),
         ["stopping Pod"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.Pod("consul-1", static p => p with { Ready = false, Deleting = true, Phase = "Terminating" })
                 ),
             "Pods",
@@ -100,7 +100,7 @@ public class WorkloadChecksTests
             Wait
         ),
         ["missing Pod"] = (
-            static a => a.See(static l => l.WithoutPod("consul-1")),
+            static a => a.WithObservation(static l => l.WithoutPod("consul-1")),
             "Pods",
             CheckResult.Failed,
             "Missing: consul-1",
@@ -108,8 +108,8 @@ public class WorkloadChecksTests
         ),
         ["rejected Pod"] = (
             static a =>
-                a.See(static l => l.WithoutPod("consul-1"))
-                    .Where(static s =>
+                a.WithObservation(static l => l.WithoutPod("consul-1"))
+                    .WithSurroundings(static s =>
                         s with
                         {
                             Evidence = new()
@@ -131,14 +131,14 @@ public class WorkloadChecksTests
             "kubectl describe node worker-2"
         ),
         ["Pod with many restarts"] = (
-            static a => a.See(static l => l.Pod("consul-1", static p => p with { Restarts = 4 })),
+            static a => a.WithObservation(static l => l.Pod("consul-1", static p => p with { Restarts = 4 })),
             "Pods",
             CheckResult.Warning,
             "consul-1 restarted 4 times",
             "Get-ConsulPetLog consul -Pet consul-1 -Previous -Tail 50"
         ),
         ["Pod without its image"] = (
-            static a => a.See(static l => l.Pod("consul-2", static p => Pulling(p, "consul:none"))),
+            static a => a.WithObservation(static l => l.Pod("consul-2", static p => Pulling(p, "consul:none"))),
             "Pods",
             CheckResult.Warning,
             "Not ready yet: consul-2 (ImagePullBackOff)",
@@ -147,7 +147,7 @@ public class WorkloadChecksTests
         ["update to a missing image"] = (
             static a =>
                 Old(
-                    a.See(static l =>
+                    a.WithObservation(static l =>
                         l.Workload(static w => w with { Image = "consul:none" })
                             .Pod("consul-2", static p => Pulling(p, "consul:none"))
                     ),
@@ -161,7 +161,7 @@ public class WorkloadChecksTests
         ),
         ["new set with a missing image"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.NoConsul()
                         .Workload(static w => w with { Image = "consul:none", Created = Given.Now.AddHours(-1) })
                         .Pod("consul-0", static p => Pulling(p, "consul:none"))
@@ -174,7 +174,7 @@ public class WorkloadChecksTests
             $"Update-ConsulPetSet consul -Image {ConsulRelease.Image} -UnhealthyFirst"
         ),
         ["Pod with a missing image that the template no longer has"] = (
-            static a => a.See(static l => l.Pod("consul-2", static p => Pulling(p, "consul:none"))),
+            static a => a.WithObservation(static l => l.Pod("consul-2", static p => Pulling(p, "consul:none"))),
             "Image",
             CheckResult.Failed,
             "consul:none",
@@ -182,7 +182,7 @@ public class WorkloadChecksTests
         ),
         ["missing image of an init container"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.Pod("consul-2", static p =>
                         Waiting(p, "PodInitializing", null) with
                         {
@@ -197,7 +197,11 @@ public class WorkloadChecksTests
         ),
         ["rollout paused by a partition"] = (
             static a =>
-                Old(a.See(static l => l.Workload(static w => w with { Partition = 2 })), "consul-0", "consul-1"),
+                Old(
+                    a.WithObservation(static l => l.Workload(static w => w with { Partition = 2 })),
+                    "consul-0",
+                    "consul-1"
+                ),
             "Update",
             CheckResult.Warning,
             "paused by partition 2. Still on the previous revision: consul-0, consul-1",
@@ -206,7 +210,7 @@ public class WorkloadChecksTests
         ["rollout paused by a partition, first ordinal 1"] = (
             static a =>
                 Old(
-                    a.See(static l => l.Workload(static w => w with { Partition = 2, FirstOrdinal = 1 })),
+                    a.WithObservation(static l => l.Workload(static w => w with { Partition = 2, FirstOrdinal = 1 })),
                     "consul-1",
                     "consul-2"
                 ),
@@ -216,7 +220,7 @@ public class WorkloadChecksTests
             "Update-ConsulPetSet consul"
         ),
         ["leftover partition"] = (
-            static a => a.See(static l => l.Workload(static w => w with { Partition = 3 })),
+            static a => a.WithObservation(static l => l.Workload(static w => w with { Partition = 3 })),
             "Update",
             CheckResult.Warning,
             "partition: 3",
@@ -239,7 +243,9 @@ public class WorkloadChecksTests
         ["rollout in progress"] = (
             static a =>
                 Old(a.Strategy("RollingUpdate", "old"), "consul-0")
-                    .See(static l => l.Pod("consul-1", static p => p with { Created = Given.Now.AddSeconds(-9) })),
+                    .WithObservation(static l =>
+                        l.Pod("consul-1", static p => p with { Created = Given.Now.AddSeconds(-9) })
+                    ),
             "Update",
             CheckResult.Warning,
             "Still on the previous revision: consul-0. The Pod consul-1 was created 9 seconds ago.",
@@ -248,7 +254,7 @@ public class WorkloadChecksTests
         ["blocked rollout"] = (
             static a =>
                 Old(a, "consul-0", "consul-1")
-                    .See(static l => l.Pod("consul-2", static p => Pulling(p, "hashicorp/consul:1.21.4"))),
+                    .WithObservation(static l => l.Pod("consul-2", static p => Pulling(p, "hashicorp/consul:1.21.4"))),
             "Update",
             CheckResult.Warning,
             "consul-2 blocks the rollout: ImagePullBackOff",
@@ -262,7 +268,7 @@ public class WorkloadChecksTests
             "kubectl rollout status statefulset/consul"
         ),
         ["change that Kubernetes has not processed"] = (
-            static a => a.See(static l => l.Workload(static w => w with { ControllerIsCurrent = false })),
+            static a => a.WithObservation(static l => l.Workload(static w => w with { ControllerIsCurrent = false })),
             "Update",
             CheckResult.Warning,
             "has not processed",
@@ -271,7 +277,7 @@ public class WorkloadChecksTests
         ["different versions in a paused rollout"] = (
             static a =>
                 Old(
-                    a.See(static l =>
+                    a.WithObservation(static l =>
                         l.Workload(static w => w with { Partition = 2 })
                             .Member("consul-0", static m => m.Tagged("build", "1.20.0"))
                     ),
@@ -284,7 +290,7 @@ public class WorkloadChecksTests
         ),
         ["too few nodes for a required rule"] = (
             static a =>
-                a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
+                a.WithSpreading(new SpreadingRule(SpreadingForm.Required, Hostname))
                     .Nodes(static n => n.Name == "worker-3" ? null : n),
             "Nodes",
             CheckResult.Failed,
@@ -293,7 +299,7 @@ public class WorkloadChecksTests
         ),
         ["too few nodes, one cordoned"] = (
             static a =>
-                a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
+                a.WithSpreading(new SpreadingRule(SpreadingForm.Required, Hostname))
                     .Nodes(static n => n.Name == "worker-3" ? n with { Cordoned = true } : n),
             "Nodes",
             CheckResult.Failed,
@@ -302,7 +308,7 @@ public class WorkloadChecksTests
         ),
         ["too few nodes, one not ready"] = (
             static a =>
-                a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
+                a.WithSpreading(new SpreadingRule(SpreadingForm.Required, Hostname))
                     .Nodes(static n => n.Name == "worker-3" ? n with { Ready = false } : n),
             "Nodes",
             CheckResult.Failed,
@@ -311,7 +317,7 @@ public class WorkloadChecksTests
         ),
         ["tainted node"] = (
             static a =>
-                a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
+                a.WithSpreading(new SpreadingRule(SpreadingForm.Required, Hostname))
                     .Nodes(static n =>
                         n.Name == "worker-3" ? n with { Taints = [new("dedicated", "db", "NoSchedule")] } : n
                     ),
@@ -321,7 +327,7 @@ public class WorkloadChecksTests
             "kubectl get nodes --show-labels"
         ),
         ["too few zones"] = (
-            static a => a.Apart(new SpreadingRule(SpreadingForm.Required, "zone")),
+            static a => a.WithSpreading(new SpreadingRule(SpreadingForm.Required, "zone")),
             "Nodes",
             CheckResult.Failed,
             "1 value of zone for 3 servers",
@@ -329,7 +335,7 @@ public class WorkloadChecksTests
         ),
         ["too few nodes for an even spread"] = (
             static a =>
-                a.Apart(new SpreadingRule(SpreadingForm.Even, Hostname))
+                a.WithSpreading(new SpreadingRule(SpreadingForm.Even, Hostname))
                     .Nodes(static n => n.Name == "worker-3" ? null : n),
             "Nodes",
             CheckResult.Warning,
@@ -337,7 +343,7 @@ public class WorkloadChecksTests
             "kubectl get nodes --show-labels"
         ),
         ["too few nodes without a rule"] = (
-            static a => a.Apart().Nodes(static n => n.Name == "worker-3" ? null : n),
+            static a => a.WithSpreading().Nodes(static n => n.Name == "worker-3" ? null : n),
             "Nodes",
             CheckResult.Warning,
             "2 nodes for 3 servers. Some servers share a node.",
@@ -346,7 +352,7 @@ public class WorkloadChecksTests
         ["unreadable nodes and an unscheduled Pod"] = (
             static a =>
                 a.NoNodes()
-                    .See(static l =>
+                    .WithObservation(static l =>
                         l.Pod("consul-2", static p => Waiting(p, "Unschedulable", "") with { Node = null })
                     ),
             "Nodes",
@@ -363,7 +369,7 @@ public class WorkloadChecksTests
         ),
         ["protection that is not enforced"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.Workload(static w =>
                         w with
                         {
@@ -377,7 +383,7 @@ public class WorkloadChecksTests
             "Protect-ConsulPetSet consul -Tls -Enforce -WhatIf"
         ),
         ["two servers on one node"] = (
-            static a => a.See(static l => l.Pod("consul-2", static p => p with { Node = "worker-1" })),
+            static a => a.WithObservation(static l => l.Pod("consul-2", static p => p with { Node = "worker-1" })),
             "Spread",
             CheckResult.Warning,
             "consul-0, consul-2 run on the same node worker-1, and would fail together. worker-3 has no server.",
@@ -386,7 +392,12 @@ public class WorkloadChecksTests
         ["all servers on one node"] = (
             static a =>
                 a.NoNodes()
-                    .See(static l => l with { Pods = [.. l.Pods.Select(static p => p with { Node = "worker-1" })] }),
+                    .WithObservation(static l =>
+                        l with
+                        {
+                            Pods = [.. l.Pods.Select(static p => p with { Node = "worker-1" })],
+                        }
+                    ),
             "Spread",
             CheckResult.Warning,
             "run on the same node worker-1",
@@ -400,7 +411,7 @@ public class WorkloadChecksTests
             "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector=app=consul"
         ),
         ["no budget on Kubernetes 1.20"] = (
-            static a => a.Budgets().Where(static s => s with { BudgetsAreBeta = true }),
+            static a => a.Budgets().WithSurroundings(static s => s with { BudgetsAreBeta = true }),
             "Budget",
             CheckResult.Warning,
             "no disruption budget",
@@ -463,7 +474,13 @@ public class WorkloadChecksTests
                 + "'{\"spec\":{\"maxUnavailable\":1,\"minAvailable\":null}}'"
         ),
         ["unreadable budgets"] = (
-            static a => a.Where(static s => s with { Budgets = new(null, CannotList("poddisruptionbudgets.policy")) }),
+            static a =>
+                a.WithSurroundings(static s =>
+                    s with
+                    {
+                        Budgets = new(null, CannotList("poddisruptionbudgets.policy")),
+                    }
+                ),
             "Budget",
             CheckResult.Skipped,
             "poddisruptionbudgets.policy",
@@ -508,7 +525,7 @@ public class WorkloadChecksTests
             """kubectl patch statefulset/consul --type=merge --patch '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'"""
         ),
         ["unused volume"] = (
-            static a => a.See(static l => l.Plus(Given.Claim("data-consul-4", 4))),
+            static a => a.WithObservation(static l => l.Plus(Given.Claim("data-consul-4", 4))),
             "Volumes",
             CheckResult.Warning,
             "Not used by any server: data-consul-4",
@@ -516,7 +533,7 @@ public class WorkloadChecksTests
         ),
         ["unbound claim"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l with
                     {
                         Claims = [.. l.Claims.Select(static c => c.Ordinal == 1 ? c with { Phase = "Pending" } : c)],
@@ -529,7 +546,7 @@ public class WorkloadChecksTests
         ),
         ["claim marked for deletion"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l with
                     {
                         Claims = [.. l.Claims.Select(static c => c.Ordinal == 1 ? c with { Deleting = true } : c)],
@@ -541,14 +558,14 @@ public class WorkloadChecksTests
             "Reset-ConsulPet consul-1 -PetSet consul"
         ),
         ["no volumes"] = (
-            static a => a.See(static l => WithoutClaims(l, keepsData: false)),
+            static a => a.WithObservation(static l => WithoutClaims(l, keepsData: false)),
             "Volumes",
             CheckResult.Warning,
             "all data is lost if all Pods are replaced at once. Save a snapshot.",
             "Save-ConsulSnapshot consul"
         ),
         ["folders of the nodes"] = (
-            static a => a.See(static l => WithoutClaims(l, keepsData: true)),
+            static a => a.WithObservation(static l => WithoutClaims(l, keepsData: true)),
             "Volumes",
             CheckResult.Warning,
             "when its Pod moves to another node",
@@ -556,7 +573,7 @@ public class WorkloadChecksTests
         ),
         ["claims without a template"] = (
             static a =>
-                a.See(static l =>
+                a.WithObservation(static l =>
                     l.Workload(static w => w with { ClaimTemplates = [] }) with
                     {
                         Claims = [.. l.Claims.Select(static c => c with { Ordinal = null })],
@@ -582,14 +599,22 @@ public class WorkloadChecksTests
             "Update-ConsulCA consul"
         ),
         ["CA certificate that a reader cannot read"] = (
-            static a => a.Tls(31, 31).Where(static s => s with { CACertificates = new(null, CheckInput.Forbidden) }),
+            static a =>
+                a.Tls(31, 31).WithSurroundings(static s => s with { CACertificates = new(null, CheckInput.Forbidden) }),
             "CA",
             CheckResult.Skipped,
             "Cannot read the certificates.",
             null
         ),
         ["unreadable claims"] = (
-            static a => a.See(static l => l with { Claims = [], ClaimsRefusal = CannotList("persistentvolumeclaims") }),
+            static a =>
+                a.WithObservation(static l =>
+                    l with
+                    {
+                        Claims = [],
+                        ClaimsRefusal = CannotList("persistentvolumeclaims"),
+                    }
+                ),
             "Volumes",
             CheckResult.Skipped,
             "persistentvolumeclaims",
@@ -643,9 +668,9 @@ public class WorkloadChecksTests
     {
         CheckInput around = CheckInput
             .Healthy()
-            .Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
+            .WithSpreading(new SpreadingRule(SpreadingForm.Required, Hostname))
             .Nodes(static node => node with { Taints = [new("dedicated", "db", "NoSchedule")] })
-            .Where(s =>
+            .WithSurroundings(s =>
                 s with
                 {
                     Placement = s.Placement with
@@ -669,8 +694,8 @@ public class WorkloadChecksTests
     {
         CheckInput around = CheckInput
             .Healthy()
-            .Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
-            .Where(s =>
+            .WithSpreading(new SpreadingRule(SpreadingForm.Required, Hostname))
+            .WithSurroundings(s =>
                 s with
                 {
                     Placement = s.Placement with
@@ -703,7 +728,7 @@ public class WorkloadChecksTests
     {
         CheckInput around = CheckInput
             .Healthy()
-            .See(static observation =>
+            .WithObservation(static observation =>
                 observation with
                 {
                     Workload = observation.Workload with
@@ -724,14 +749,16 @@ public class WorkloadChecksTests
         Assert.Equal(
             "Find-StalePet consul -Namespace consul -Context prod -KubeConfig '/home/me/my config' | "
                 + "Where-Object Kind -eq Volume",
-            around.See(static observation => observation.Plus(Given.Claim("data-consul-4", 4)))["Volumes"].Fix
+            around
+                .WithObservation(static observation => observation.Plus(Given.Claim("data-consul-4", 4)))["Volumes"]
+                .Fix
         );
 
         Assert.Equal(
             "Get-ConsulMember vm-1 -PetSet consul -Namespace consul -Context prod -KubeConfig '/home/me/my "
                 + "config' | Format-List",
             around
-                .See(static observation =>
+                .WithObservation(static observation =>
                     observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.1.1.7"))
                 )["Members"]
                 .Fix
@@ -747,7 +774,7 @@ public class WorkloadChecksTests
     {
         ConsulPetSetCheck check = CheckInput
             .Healthy()
-            .See(static observation => observation with { KubeConfig = "/k" })["Leader"];
+            .WithObservation(static observation => observation with { KubeConfig = "/k" })["Leader"];
         Assert.Equal(
             ("consul", "default", "kind", "/k"),
             (check.PetSet, check.Namespace, check.Context, check.KubeConfig)
@@ -757,7 +784,7 @@ public class WorkloadChecksTests
             ["consul-2"],
             CheckInput
                 .Healthy()
-                .See(static observation => observation.Is("consul-2", ConsulMemberStatus.Failed))["Members"]
+                .WithObservation(static observation => observation.Is("consul-2", ConsulMemberStatus.Failed))["Members"]
                 .Target
         );
     }
@@ -770,7 +797,7 @@ public class WorkloadChecksTests
                 "consul-0",
                 "consul-1"
             )
-            .See(static observation =>
+            .WithObservation(static observation =>
                 observation
                     .Workload(static set => set with { Image = "consul:none", Partition = 2 })
                     .Pod("consul-2", static pod => Pulling(pod, "consul:none"))
@@ -809,7 +836,7 @@ public class WorkloadChecksTests
         };
 
     private static CheckInput Old(CheckInput around, params string[] names) =>
-        around.See(observation => observation.Outdated(names));
+        around.WithObservation(observation => observation.Outdated(names));
 
     private static ObservedFailure CannotList(string resource) =>
         new(

@@ -187,7 +187,7 @@ public class LeaderDiagnosisTests
         {
             ConsulPetSetCheck check = CheckInput
                 .Healthy(3)
-                .See(_ => set)
+                .WithObservation(_ => set)
                 .Run()
                 .Single(static check => check.Name == "Leader");
             Assert.Equal((CheckResult.Failed, fix), (check.Result, check.Fix));

@@ -29,7 +29,7 @@ internal static class RandomObservation
     {
         for (int seed = 0; seed < Tier.Cases(count); seed++)
         {
-            PetSetObservation observation = Make(new Random(seed));
+            PetSetObservation observation = Create(new Random(seed));
             try
             {
                 check(observation);
@@ -44,7 +44,7 @@ internal static class RandomObservation
         }
     }
 
-    public static PetSetObservation Make(Random random)
+    public static PetSetObservation Create(Random random)
     {
         bool isDaemonSet = random.Next(3) == 0;
         ObservedWorkload workload = (isDaemonSet ? Given.DaemonSet() : Given.StatefulSet()) with

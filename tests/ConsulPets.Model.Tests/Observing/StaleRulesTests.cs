@@ -187,7 +187,7 @@ public class StaleRulesTests
             stale.Kind == StalePetKind.Volume
         );
         Assert.Empty(
-            CheckInput.Of(observation).Unfinished(OperationKind.Resize, 3, 5).Look is var resized
+            CheckInput.Of(observation).Unfinished(OperationKind.Resize, 3, 5).Observation is var resized
                 ? StaleRules.Find(resized)
                 : []
         );
@@ -270,7 +270,7 @@ public class StaleRulesTests
     [Fact]
     public void Confirmed_findings_are_in_both_observations() => RandomObservation.ForEach(3000, static second =>
         {
-            PetSetObservation first = RandomObservation.Make(new Random(second.Pods.Count + second.Claims.Count));
+            PetSetObservation first = RandomObservation.Create(new Random(second.Pods.Count + second.Claims.Count));
             first = first with { ObservedAt = Given.Now.AddSeconds(-7), Workload = second.Workload };
             string[] both =
             [

@@ -88,7 +88,7 @@ public class EmptyReturnTests
         Assert.Equal(expected, After(Restart, set, set));
         Assert.Matches(
             "^Volumes: Warning: .*'init' empties",
-            $"{CheckInput.Healthy(servers).See(observation => observation with { Workload = set.Workload }).Run()[0]}"
+            $"{CheckInput.Healthy(servers).WithObservation(observation => observation with { Workload = set.Workload }).Run()[0]}"
         );
     }
 

@@ -14,7 +14,7 @@ public class NonVoterTests
     private static PetSetObservation Set(string kind, string build = "1.21.4+ent:abc", int size = 4) =>
         CheckInput
             .Healthy(size)
-            .Look.LedBy("consul-1")
+            .Observation.LedBy("consul-1")
             .Member("consul-0", member => member.Tagged(kind, "1").Tagged("build", build))
             .Peer("consul-0", static peer => peer with { IsVoter = false })
             .Consul(consul =>

@@ -71,13 +71,13 @@ public class OperationPreviewTests
             {
                 Seed = 1,
                 Size = size,
-                LeaderPlace = variant / 2 % 3,
+                LeaderIndex = variant / 2 % 3,
                 CanTransfer = variant / 6 % 2 == 0,
                 LeavesOnTerminate = variant / 12 % 2 == 0,
                 StartsOnDelete = variant / 24 % 2 == 0,
                 MinQuorum = (size / 2) + 1,
                 CleansUpDeadServers = true,
-                Adversary = [],
+                Failures = [],
                 Operations =
                 [
                     Restart with

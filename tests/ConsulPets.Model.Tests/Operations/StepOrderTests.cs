@@ -13,12 +13,12 @@ public class StepOrderTests
         {
             Seed = 1,
             Size = size,
-            LeaderPlace = leader,
+            LeaderIndex = leader,
             CanTransfer = canTransfer,
             LeavesOnTerminate = true,
             MinQuorum = (size / 2) + 1,
             CleansUpDeadServers = true,
-            Adversary = [],
+            Failures = [],
             Operations =
             [
                 Given.Request(kind) with
@@ -140,7 +140,7 @@ public class StepOrderTests
                 Asking(
                     Calm(OperationKind.Undo) with
                     {
-                        StuckPets = 1,
+                        StuckServers = 1,
                         WaitsForStuckPods = controllerWaits,
                     },
                     static request => request with { TemplateHash = "rev-1" }

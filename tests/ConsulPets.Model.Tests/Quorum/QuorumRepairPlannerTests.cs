@@ -253,7 +253,7 @@ public class QuorumRepairPlannerTests
         PetSetObservation set = Given
             .Healthy()
             .Workload(static workload => workload with { RepairSurvivor = "consul-1" });
-        ConsulPetSetCheck check = CheckInput.Healthy(3).See(_ => set)["Operation"];
+        ConsulPetSetCheck check = CheckInput.Healthy(3).WithObservation(_ => set)["Operation"];
         Assert.Equal((CheckResult.Failed, "Repair-ConsulQuorum consul"), (check.Result, check.Fix));
         Assert.Equal(ErrorId.OperationInProgress, Restart(null));
         Assert.Equal(ErrorId.OperationInProgress, Restart("Consul-1"));

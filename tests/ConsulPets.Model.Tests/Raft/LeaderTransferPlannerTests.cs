@@ -173,7 +173,7 @@ public class LeaderTransferPlannerTests
         int moved = 0;
         for (int seed = 0; seed < 6_000; seed++)
         {
-            PetSetObservation observation = RandomObservation.Make(new Random(seed));
+            PetSetObservation observation = RandomObservation.Create(new Random(seed));
             LeaderTransfer move = LeaderTransferPlanner.Plan(null, observation);
             Assert.True(move.Plan.Refusal is not null ^ move.Plan.Steps.Count == 1, $"seed {seed}");
             if (move.To is { } to)

@@ -163,7 +163,7 @@ public class RemoveRaftPeerPlannerTests
         int removed = 0;
         for (int seed = 0; seed < 2_000; seed++)
         {
-            PetSetObservation observation = RandomObservation.Make(new Random(seed));
+            PetSetObservation observation = RandomObservation.Create(new Random(seed));
             foreach (ObservedPeer peer in observation.Consul?.Peers ?? [])
             {
                 ConsulPetPlan plan = RemoveRaftPeerPlanner.Plan(peer.Id, observation);

@@ -61,7 +61,7 @@ public sealed class DescriptionTests
                 InPlace = seed % 3 == 0,
                 StartsOnDelete = seed % 5 == 0,
                 Operations = [],
-                Adversary = [],
+                Failures = [],
             },
             null
         );

@@ -11,7 +11,7 @@ public class InterruptedTurnTests
     [
         .. Enumerable
             .Range(1, 100_000)
-            .Select(static seed => SimScenario.From((ulong)seed))
+            .Select(static seed => SimScenario.FromSeed((ulong)seed))
             .Where(static scenario =>
                 scenario
                     is {
@@ -57,9 +57,9 @@ public class InterruptedTurnTests
             };
             SimScenario scenario = baseScenario with
             {
-                Adversary = [],
+                Failures = [],
                 Operations = rollsBack ? [update, undo] : [update],
-                Interruption = new(phase, Moment: interruptions % 3, losesPod),
+                Interruption = new(phase, Occurrence: interruptions % 3, losesPod),
             };
 
             SimOutcome outcome = SimHistory.Run(scenario);
@@ -70,7 +70,7 @@ public class InterruptedTurnTests
                 || (outcome.End == "refused QuorumWouldBeLost" && baseScenario.LimitsMemory);
             if (outcome.WasInterrupted && outcome.End != "released" && !isRightlyRefused)
             {
-                Assert.Fail(ModelCheck.Tell(scenario));
+                Assert.Fail(ModelCheck.DescribeHistory(scenario));
             }
 
             interruptions += outcome.WasInterrupted ? 1 : 0;

@@ -48,18 +48,18 @@ internal static class ModelCheck
             ends
         );
 
-        SimScenario CreateScenario(ulong seed) => SimScenario.From(seed) with { WritesBlindly = writesBlindly };
+        SimScenario CreateScenario(ulong seed) => SimScenario.FromSeed(seed) with { WritesBlindly = writesBlindly };
     }
 
     /// <summary>Removes the events that are not needed to break the rule.</summary>
     public static SimScenario Shrink(SimScenario failingScenario, OperationGate? disabledGate = null)
     {
         SimScenario smallestScenario = failingScenario;
-        for (int removedIndex = smallestScenario.Adversary.Count - 1; removedIndex >= 0; removedIndex--)
+        for (int removedIndex = smallestScenario.Failures.Count - 1; removedIndex >= 0; removedIndex--)
         {
             SimScenario candidate = smallestScenario with
             {
-                Adversary = [.. smallestScenario.Adversary.Where((_, index) => index != removedIndex)],
+                Failures = [.. smallestScenario.Failures.Where((_, index) => index != removedIndex)],
             };
             smallestScenario = SimHistory.Run(candidate, disabledGate).Breach is null ? smallestScenario : candidate;
         }
@@ -67,7 +67,7 @@ internal static class ModelCheck
         return smallestScenario;
     }
 
-    public static string Tell(SimScenario scenario, OperationGate? disabledGate = null)
+    public static string DescribeHistory(SimScenario scenario, OperationGate? disabledGate = null)
     {
         var log = new List<string> { scenario.ToString() };
         SimOutcome outcome = SimHistory.Run(scenario, disabledGate, log);
@@ -75,7 +75,7 @@ internal static class ModelCheck
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"ended: {outcome.Breach ?? outcome.End} (last words: "
-                    + $"{outcome.LastWords}) after {outcome.Steps.Count} steps, {outcome.Seconds} s"
+                    + $"{outcome.LastMessage}) after {outcome.Steps.Count} steps, {outcome.Seconds} s"
             )
         );
         return string.Join(Environment.NewLine, log);

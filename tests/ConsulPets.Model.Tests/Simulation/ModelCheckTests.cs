@@ -42,10 +42,13 @@ public class ModelCheckTests(ITestOutputHelper output)
 
         if (count == 1 && failingScenario is null)
         {
-            output.WriteLine(ModelCheck.Tell(SimScenario.From(seed)));
+            output.WriteLine(ModelCheck.DescribeHistory(SimScenario.FromSeed(seed)));
         }
 
-        Assert.True(failingScenario is null, failingScenario is null ? string.Empty : ModelCheck.Tell(failingScenario));
+        Assert.True(
+            failingScenario is null,
+            failingScenario is null ? string.Empty : ModelCheck.DescribeHistory(failingScenario)
+        );
     }
 
     private static int GetHistoryCount()
@@ -79,7 +82,7 @@ public class ModelCheckTests(ITestOutputHelper output)
         Assert.True(failingScenario is not null, $"the model check does not need the gate {gate}");
         Assert.Null(SimHistory.Run(failingScenario).Breach);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"found in {watch.Elapsed.TotalSeconds:0.0} s"));
-        output.WriteLine(ModelCheck.Tell(failingScenario, gate));
+        output.WriteLine(ModelCheck.DescribeHistory(failingScenario, gate));
     }
 
     [Fact]
@@ -91,7 +94,10 @@ public class ModelCheckTests(ITestOutputHelper output)
     {
         foreach (ulong seed in Enumerable.Range(1, 50).Select(static n => (ulong)n))
         {
-            Assert.Equal(ModelCheck.Tell(SimScenario.From(seed)), ModelCheck.Tell(SimScenario.From(seed)));
+            Assert.Equal(
+                ModelCheck.DescribeHistory(SimScenario.FromSeed(seed)),
+                ModelCheck.DescribeHistory(SimScenario.FromSeed(seed))
+            );
         }
     }
 
@@ -101,7 +107,7 @@ public class ModelCheckTests(ITestOutputHelper output)
     {
         SimOutcome[] outcomes =
         [
-            .. Enumerable.Range(1, 3000).Select(static seed => SimHistory.Run(SimScenario.From((ulong)seed))),
+            .. Enumerable.Range(1, 3000).Select(static seed => SimHistory.Run(SimScenario.FromSeed((ulong)seed))),
         ];
         // The simulation has no Consul Enterprise.
         Assert.Equal(
@@ -130,7 +136,11 @@ public class ModelCheckTests(ITestOutputHelper output)
         );
         Assert.Equal(
             Enum.GetValues<UpdateMethod>(),
-            Enumerable.Range(1, 3000).Select(static seed => SimScenario.From((ulong)seed).Way).Distinct().Order()
+            Enumerable
+                .Range(1, 3000)
+                .Select(static seed => SimScenario.FromSeed((ulong)seed).UpdateMethod)
+                .Distinct()
+                .Order()
         );
         Assert.True(outcomes.Count(static outcome => outcome.End is "released" or "done") > 2000);
     }

@@ -11,8 +11,8 @@ internal sealed partial class SimCluster
         SimServer? newLeader = Servers.Find(server => server.Id == id);
         if (
             Leader is null
-            || newLeader is not { Answers: true, IsInRaft: true, IsVoter: true }
-            || (scenario.Adversary.Count > 0 && random.Percent(10))
+            || newLeader is not { IsResponding: true, IsInRaft: true, IsVoter: true }
+            || (scenario.Failures.Count > 0 && random.Percent(10))
         )
         {
             return false;
@@ -23,7 +23,7 @@ internal sealed partial class SimCluster
         return true;
     }
 
-    public void Depose() => Leader = null;
+    public void LoseLeader() => Leader = null;
 
     /// <summary>Removes a failed member. The leader then removes it from Raft. A live member stays.</summary>
     public void ForceLeave(SimServer server)
@@ -33,7 +33,7 @@ internal sealed partial class SimCluster
             return;
         }
 
-        server.Serf = null;
+        server.GossipStatus = null;
         if (Leader is not null && random.Percent(70))
         {
             server.IsInRaft = server.IsVoter = false;
@@ -43,22 +43,22 @@ internal sealed partial class SimCluster
     /// <summary>
     /// Returns a server's status as reported by another agent. A running agent never reports itself as leaving.
     /// </summary>
-    public ConsulMemberStatus? Seen(SimServer server)
+    public ConsulMemberStatus? GetReportedStatus(SimServer server)
     {
-        if (server is not { Serf: ConsulMemberStatus.Leaving, IsAlive: true })
+        if (server is not { GossipStatus: ConsulMemberStatus.Leaving, IsAlive: true })
         {
-            return server.Serf;
+            return server.GossipStatus;
         }
 
-        bool reportsItself = server == Leader || !Servers.Exists(other => other != server && other.Answers);
-        return reportsItself ? ConsulMemberStatus.Alive : server.Serf;
+        bool reportsItself = server == Leader || !Servers.Exists(other => other != server && other.IsResponding);
+        return reportsItself ? ConsulMemberStatus.Alive : server.GossipStatus;
     }
 
     public static void JoinGossip(SimServer server)
     {
-        if (server.Answers && server.Serf is not null)
+        if (server.IsResponding && server.GossipStatus is not null)
         {
-            server.Serf = ConsulMemberStatus.Alive;
+            server.GossipStatus = ConsulMemberStatus.Alive;
         }
     }
 
@@ -74,24 +74,24 @@ internal sealed partial class SimCluster
     {
         foreach (SimServer server in Servers)
         {
-            bool isSuspected = Now < server.DoubtedUntil;
-            bool isListedAsRunning = server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving;
-            bool needsJoin = !isListedAsRunning || server.Address != server.OwnAddress;
-            bool hasGossipNoticed = Now >= server.SerfNotices;
+            bool isSuspected = Now < server.SuspectedUntil;
+            bool isListedAsRunning = server.GossipStatus is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving;
+            bool needsJoin = !isListedAsRunning || server.Address != server.PodAddress;
+            bool hasGossipNoticed = Now >= server.GossipNoticesAt;
             bool appearsFailed = server.IsAlive ? isSuspected : hasGossipNoticed;
             if (server.IsAlive && !isSuspected && needsJoin && hasGossipNoticed)
             {
-                server.Serf =
-                    scenario.StaysLeaving && server.Serf == ConsulMemberStatus.Left
+                server.GossipStatus =
+                    scenario.StaysLeaving && server.GossipStatus == ConsulMemberStatus.Left
                         ? ConsulMemberStatus.Leaving
                         : ConsulMemberStatus.Alive;
                 ForgetServerWithSameName(server);
-                server.Address = server.OwnAddress;
+                server.Address = server.PodAddress;
                 server.JoinedAt = Now;
             }
             else if (isListedAsRunning && appearsFailed)
             {
-                server.Serf = ConsulMemberStatus.Failed;
+                server.GossipStatus = ConsulMemberStatus.Failed;
             }
         }
     }
@@ -102,7 +102,7 @@ internal sealed partial class SimCluster
         {
             if (other.Name == server.Name && other != server)
             {
-                other.Serf = null;
+                other.GossipStatus = null;
             }
         }
     }
@@ -116,12 +116,12 @@ internal sealed partial class SimCluster
             if (server is { IsInRaft: true, IsVoter: true })
             {
                 voters++;
-                respondingVoters += server.Answers ? 1 : 0;
+                respondingVoters += server.IsResponding ? 1 : 0;
             }
         }
 
         bool hasMajority = respondingVoters * 2 > voters;
-        if (Leader is not null && (!hasMajority || Leader is not { Answers: true, IsInRaft: true, IsVoter: true }))
+        if (Leader is not null && (!hasMajority || Leader is not { IsResponding: true, IsInRaft: true, IsVoter: true }))
         {
             Leader = null;
         }
@@ -142,7 +142,7 @@ internal sealed partial class SimCluster
 
             int winnerIndex = random.Next(respondingVoters);
             Leader = Servers
-                .Where(static server => server is { IsInRaft: true, IsVoter: true, Answers: true })
+                .Where(static server => server is { IsInRaft: true, IsVoter: true, IsResponding: true })
                 .ElementAt(winnerIndex);
             LeaderSince = Now;
         }
@@ -161,13 +161,13 @@ internal sealed partial class SimCluster
                 continue;
             }
 
-            if (server.Serf == ConsulMemberStatus.Left && server.IsInRaft && !server.IsAlive)
+            if (server.GossipStatus == ConsulMemberStatus.Left && server.IsInRaft && !server.IsAlive)
             {
                 server.IsInRaft = server.IsVoter = false;
                 return;
             }
 
-            if (server.Serf == ConsulMemberStatus.Alive && server.Answers && Now > server.JoinedAt)
+            if (server.GossipStatus == ConsulMemberStatus.Alive && server.IsResponding && Now > server.JoinedAt)
             {
                 if (!server.IsInRaft || server.IsNewAddress)
                 {
@@ -202,7 +202,7 @@ internal sealed partial class SimCluster
         autopilotLeader = Leader;
         foreach (SimServer server in Servers)
         {
-            bool isHealthy = server.Answers && Seen(server) == ConsulMemberStatus.Alive;
+            bool isHealthy = server.IsResponding && GetReportedStatus(server) == ConsulMemberStatus.Alive;
             if (server.AutopilotHealthy != isHealthy || isNewLeader)
             {
                 server.AutopilotHealthy = isHealthy;
@@ -210,14 +210,15 @@ internal sealed partial class SimCluster
             }
         }
 
-        if (CleansUp && Now % 10 == 0)
+        if (CleansUpDeadServers && Now % 10 == 0)
         {
             int voters = Voters;
             int removalsLeft = (voters - 1) / 2;
             foreach (SimServer server in Servers)
             {
                 bool isDead =
-                    server is { IsInRaft: true, IsAlive: false } && server.Serf is ConsulMemberStatus.Failed or null;
+                    server is { IsInRaft: true, IsAlive: false }
+                    && server.GossipStatus is ConsulMemberStatus.Failed or null;
                 if (isDead && !server.IsVoter)
                 {
                     server.IsInRaft = false;
@@ -225,7 +226,7 @@ internal sealed partial class SimCluster
                 else if (isDead && removalsLeft > 0 && voters - 1 >= MinQuorum)
                 {
                     server.IsInRaft = server.IsVoter = false;
-                    server.Serf = server.Serf is null ? null : ConsulMemberStatus.Left;
+                    server.GossipStatus = server.GossipStatus is null ? null : ConsulMemberStatus.Left;
                     removalsLeft--;
                     voters--;
                 }

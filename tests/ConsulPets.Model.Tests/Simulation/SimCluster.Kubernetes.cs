@@ -24,8 +24,8 @@ internal sealed partial class SimCluster
     {
         server.IsAlive = false;
         server.HungUntil = 0;
-        server.SerfNotices = Now + random.Between(2, 6);
-        if (PodOf(server) is { } pod)
+        server.GossipNoticesAt = Now + random.Between(2, 6);
+        if (FindPodOf(server) is { } pod)
         {
             pod.IsRunning = pod.IsReady = false;
             pod.StartsAt = Now + restartDelay;
@@ -59,7 +59,7 @@ internal sealed partial class SimCluster
         bool hasAllPods = true;
         for (int index = 0; index < Replicas; index++)
         {
-            if (PodAt(index) is null)
+            if (FindPodAt(index) is null)
             {
                 // newVersionedStatefulSetPod: Pods below the partition get the current revision. OnDelete has no
                 // partition.
@@ -70,7 +70,7 @@ internal sealed partial class SimCluster
 
         foreach (SimPod pod in Pods)
         {
-            if (pod.Place >= Replicas && !pod.IsDeleting)
+            if (pod.Index >= Replicas && !pod.IsDeleting)
             {
                 DeletePod(pod);
             }
@@ -83,12 +83,12 @@ internal sealed partial class SimCluster
 
         for (int index = Replicas - 1; index >= Partition && hasAllPods; index--)
         {
-            SimPod pod = PodAt(index)!;
+            SimPod pod = FindPodAt(index)!;
             if (pod.Revision != UpdateRevision && !pod.IsDeleting)
             {
                 if (!(pod.IsStuck && scenario.WaitsForStuckPods))
                 {
-                    OnOrderedReplacement?.Invoke(pod);
+                    OnControllerReplacement?.Invoke(pod);
                     DeletePod(pod);
                 }
 
@@ -128,7 +128,7 @@ internal sealed partial class SimCluster
             && Pods.Find(pod => pod.Revision != UpdateRevision) is { } outdatedPod
         )
         {
-            OnOrderedReplacement?.Invoke(outdatedPod);
+            OnControllerReplacement?.Invoke(outdatedPod);
             DeletePod(outdatedPod);
         }
     }
@@ -151,29 +151,29 @@ internal sealed partial class SimCluster
                 server.UpSince = Now;
             }
 
-            pod.IsStuck |= !server.IsAlive && scenario.Harm == SimHarm.Rejected && IsHarmful(pod.Files);
+            pod.IsStuck |= !server.IsAlive && scenario.Harm == SimHarm.Rejected && IsHarmful(pod.FilesTemplate);
             if (!pod.IsStuck && !server.IsDamaged && !server.IsAlive && Now >= pod.StartsAt && Now >= StuckNodeUntil)
             {
                 server.IsAlive = pod.IsRunning = true;
                 pod.Starts++;
-                (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
+                (pod.LoadedTemplate, pod.LoadedAt) = (pod.FilesTemplate, Now);
                 server.IsNewAddress =
-                    server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
+                    server.IsInRaft && !ReferenceEquals(server, Leader) && server.PodAddress != pod.Address;
                 bool canDropWrites = scenario.DropsWrites && !scenario.HasGuard && pod.WasSignaled;
-                server.LacksData = canDropWrites && (Now + pod.Place) % 2 == 0;
+                server.LacksData = canDropWrites && (Now + pod.Index) % 2 == 0;
                 pod.WasSignaled = false;
                 server.UpSince = Now;
-                server.OwnAddress = pod.Address;
-                pod.RanAt = Math.Min(pod.RanAt, Now);
-                server.SerfNotices = Now + random.Between(1, 3);
+                server.PodAddress = pod.Address;
+                pod.FirstRanAt = Math.Min(pod.FirstRanAt, Now);
+                server.GossipNoticesAt = Now + random.Between(1, 3);
             }
 
             // The probe checks only that there is a leader.
             pod.IsReady =
                 pod.IsRunning
-                && server.Answers
+                && server.IsResponding
                 && Leader is not null
-                && server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving;
+                && server.GossipStatus is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving;
         }
     }
 
@@ -210,7 +210,7 @@ internal sealed partial class SimCluster
 
         server.IsAlive = false;
         server.HungUntil = 0;
-        server.Serf = ConsulMemberStatus.Left;
-        server.SerfNotices = 0;
+        server.GossipStatus = ConsulMemberStatus.Left;
+        server.GossipNoticesAt = 0;
     }
 }

@@ -56,7 +56,7 @@ internal sealed partial class SimCluster
 
     public int FilteredSince { get; set; } = 1_000_000;
 
-    public static DateTimeOffset At(int second) => Given.Now.AddSeconds(second);
+    public static DateTimeOffset ToTime(int second) => Given.Now.AddSeconds(second);
 
     public OperationObservation Observe(PetSetObservation? earlierObservation, Action? betweenReads)
     {
@@ -78,9 +78,9 @@ internal sealed partial class SimCluster
             Selector = "app=consul",
             HasGuard = scenario.HasGuard,
             TemplateLabels = scenario.HasServiceLabel ? ServiceLabels : NoLabels,
-            Created = At(-3600),
+            Created = ToTime(-3600),
         };
-        ObservedPod[] pods = [.. Pods.OrderBy(static pod => pod.Place).Select(ToObserved)];
+        ObservedPod[] pods = [.. Pods.OrderBy(static pod => pod.Index).Select(ToObserved)];
         ObservedClaim[] claims =
         [
             .. Claims
@@ -94,7 +94,7 @@ internal sealed partial class SimCluster
         {
             Set = new PetSetObservation
             {
-                ObservedAt = At(Now),
+                ObservedAt = ToTime(Now),
                 Workload = workload,
                 Pods = pods,
                 Claims = claims,
@@ -108,7 +108,7 @@ internal sealed partial class SimCluster
                 ? null
                 : new AutopilotSettings(MinQuorum, TimeSpan.FromSeconds(StabilizationSeconds))
                 {
-                    CleanupDeadServers = CleansUp,
+                    CleanupDeadServers = CleansUpDeadServers,
                 },
             Bootstrap = new([BootstrapExpect], null),
             State = state,
@@ -153,16 +153,16 @@ internal sealed partial class SimCluster
     }
 
     // The Engine asks a server again after a step has failed.
-    private static bool HasResponded(SimPod pod) => pod.Server.Answers || pod.Changed is not { IsComplete: false };
+    private static bool HasResponded(SimPod pod) => pod.Server.IsResponding || pod.Changed is not { IsComplete: false };
 
     private ObservedReads ObserveReads(SimPod pod)
     {
-        if (!pod.Server.Answers)
+        if (!pod.Server.IsResponding)
         {
             return new ObservedReads(ReadResult.Silent);
         }
 
-        if (IsHarmful(pod.Loaded))
+        if (IsHarmful(pod.LoadedTemplate))
         {
             return new ObservedReads(ReadResult.Throttled) { Duration = TimeSpan.FromSeconds(Now - pod.LoadedAt) };
         }
@@ -179,15 +179,15 @@ internal sealed partial class SimCluster
 
         return
         [
-            .. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince))
+            .. Pods.Where(pod => pod.Server.IsResponding && Now > Math.Max(pod.Server.UpSince, LeaderSince))
                 .Select(static pod => pod.Name),
         ];
     }
 
     private ServerUpdate ChooseUpdate(SimPod pod) =>
-        scenario.Seed % 7 == (ulong)pod.Place
+        scenario.Seed % 7 == (ulong)pod.Index
             ? ServerUpdate.Create(UpdateMethod.NewPod, "it has no shell")
-            : ServerUpdate.Create(scenario.Way, "the scenario says so") with
+            : ServerUpdate.Create(scenario.UpdateMethod, "the scenario says so") with
             {
                 NeedsFiles = scenario.ChangesFiles,
                 LimitsMemory = scenario.LimitsMemory,
@@ -201,8 +201,9 @@ internal sealed partial class SimCluster
     {
         SimServer server = pod.Server;
         bool mustQueryAgent =
-            server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving && server.Address != pod.Address;
-        string agentNodeId = pod.IsRunning && server.Answers ? server.Id : string.Empty;
+            server.GossipStatus is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving
+            && server.Address != pod.Address;
+        string agentNodeId = pod.IsRunning && server.IsResponding ? server.Id : string.Empty;
         string phase = pod switch
         {
             { IsDeleting: true } => "Terminating",
@@ -222,8 +223,8 @@ internal sealed partial class SimCluster
             Uid = pod.Uid,
             Phase = phase,
             PhaseDetail = detail,
-            Ready = pod.IsReady || (Now < pod.LooksWellUntil && !pod.IsDeleting),
-            Running = pod.IsRunning || Now < pod.LooksWellUntil,
+            Ready = pod.IsReady || (Now < pod.AppearsReadyUntil && !pod.IsDeleting),
+            Running = pod.IsRunning || Now < pod.AppearsReadyUntil,
             LastInPlaceRestart = pod.Restarted,
             LastInPlaceChange = pod.Changed,
             HasGuard = scenario.HasGuard,
@@ -233,23 +234,23 @@ internal sealed partial class SimCluster
             PodIP = pod.Address,
             Image = scenario.KeepsVersion ? "consul" : pod.Revision,
             Revision = pod.Revision,
-            IsOutsideService = pod.IsOutside,
-            HasServingLabel = scenario.HasServiceLabel ? !pod.IsOutside : null,
+            IsOutsideService = pod.IsOutsideService,
+            HasServingLabel = scenario.HasServiceLabel ? !pod.IsOutsideService : null,
             Waiting = pod.IsStuck
                 ? [new ObservedWaiting("consul", pod.Revision, "ImagePullBackOff", "Back-off pulling image")]
                 : [],
-            Claims = scenario.IsDaemonSet ? [] : MountedClaims[scenario.FirstOrdinal + pod.Place],
-            DataClaim = scenario.IsDaemonSet ? null : ClaimName(scenario.FirstOrdinal + pod.Place),
+            Claims = scenario.IsDaemonSet ? [] : MountedClaims[scenario.FirstOrdinal + pod.Index],
+            DataClaim = scenario.IsDaemonSet ? null : ClaimName(scenario.FirstOrdinal + pod.Index),
             ConsulPort = new ConsulPort("http", 8500),
             AgentNodeId = mustQueryAgent ? agentNodeId : null,
-            AgentAddress = mustQueryAgent && pod.IsRunning && server.Answers ? pod.Address : null,
-            Created = At(pod.CreatedAt),
+            AgentAddress = mustQueryAgent && pod.IsRunning && server.IsResponding ? pod.Address : null,
+            Created = ToTime(pod.CreatedAt),
         };
     }
 
     private ObservedConsul? ObserveConsul()
     {
-        if (!Servers.Exists(static server => server.Answers))
+        if (!Servers.Exists(static server => server.IsResponding))
         {
             return null;
         }
@@ -260,7 +261,7 @@ internal sealed partial class SimCluster
         List<ObservedServerHealth>? health = Leader is null ? null : new(Servers.Count);
         foreach (SimServer server in Servers)
         {
-            if (Seen(server) is { } status && !(isFiltered && members.Count > 0))
+            if (GetReportedStatus(server) is { } status && !(isFiltered && members.Count > 0))
             {
                 members.Add(new ObservedMember(server.Name, server.Address, 8301, status, server.Tags, 2));
             }
@@ -270,7 +271,7 @@ internal sealed partial class SimCluster
                 peers.Add(
                     new ObservedPeer(
                         server.Id,
-                        server.Serf is null ? "(unknown)" : server.Name,
+                        server.GossipStatus is null ? "(unknown)" : server.Name,
                         server.Address,
                         ReferenceEquals(server, Leader),
                         server.IsVoter,
@@ -283,7 +284,7 @@ internal sealed partial class SimCluster
                         server.Id,
                         server.AutopilotHealthy,
                         server.IsVoter,
-                        At(server.AutopilotSince)
+                        ToTime(server.AutopilotSince)
                     )
                 );
             }

@@ -33,41 +33,41 @@ internal sealed partial class SimCluster
         SimServer? server = Servers.FindLast(candidate => candidate.Id == step.Id);
         switch (step.Kind)
         {
-            case OperationStepKind.DeletePod when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+            case OperationStepKind.DeletePod when FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
                 DeletePod(pod);
                 break;
             case OperationStepKind.RestartInPlace
-                when PodNamed(step.Target) is { IsRunning: true } pod && pod.Uid == step.Uid:
+                when FindPod(step.Target) is { IsRunning: true } pod && pod.Uid == step.Uid:
                 Kill(pod.Server, random.Between(2, 4));
-                pod.Restarted = new InPlaceRestart(State!.Run, At(Now), $"{pod.Starts}", null, pod.Starts);
-                pod.LooksWellUntil = pod.StartsAt;
+                pod.Restarted = new InPlaceRestart(State!.Run, ToTime(Now), $"{pod.Starts}", null, pod.Starts);
+                pod.AppearsReadyUntil = pod.StartsAt;
                 pod.WasSignaled = true;
                 pod.Revision = State.TemplateHash ?? pod.Revision;
                 pod.IsStuck = pod.Revision.StartsWith("bad", StringComparison.Ordinal);
                 pod.Changed = step.Change! with { IsComplete = true };
-                pod.Files = scenario.ChangesFiles ? pod.Files : pod.Revision;
+                pod.FilesTemplate = scenario.ChangesFiles ? pod.FilesTemplate : pod.Revision;
                 break;
             case OperationStepKind.Rejoin
-                when PodNamed(step.Target) is { Server.Answers: true } pod && pod.Uid == step.Uid:
+                when FindPod(step.Target) is { Server.IsResponding: true } pod && pod.Uid == step.Uid:
                 Kill(pod.Server, random.Between(2, 4));
                 Leave(pod.Server);
                 break;
-            case OperationStepKind.PrepareRestart when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
-                (pod.Revision, pod.Files, pod.Changed) = (InPlaceChange.Revision, Template, step.Change);
+            case OperationStepKind.PrepareRestart when FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
+                (pod.Revision, pod.FilesTemplate, pod.Changed) = (InPlaceChange.Revision, Template, step.Change);
                 break;
-            case OperationStepKind.UpdateRunning when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+            case OperationStepKind.UpdateRunning when FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
                 return UpdateRunning(pod, step.Change!);
-            case OperationStepKind.LeaveService when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+            case OperationStepKind.LeaveService when FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
                 Service.Leave(pod, step, isKilledBetween);
                 break;
-            case OperationStepKind.ReturnToService when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+            case OperationStepKind.ReturnToService when FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
                 Service.Return(pod, isKilledBetween);
                 break;
             case OperationStepKind.RestoreSelector:
                 Service.Selector = null;
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
-                CleansUp = step.Kind == OperationStepKind.ResumeCleanup;
+                CleansUpDeadServers = step.Kind == OperationStepKind.ResumeCleanup;
                 break;
             case OperationStepKind.TransferLeadership:
                 TransferLeadership(step.Id!);
@@ -79,7 +79,7 @@ internal sealed partial class SimCluster
                 BootstrapExpect = step.Number!.Value;
                 break;
             case OperationStepKind.JoinGossip:
-                JoinGossip(PodNamed(step.Target)!.Server);
+                JoinGossip(FindPod(step.Target)!.Server);
                 break;
             case OperationStepKind.ForceLeave when server is not null:
                 ForceLeave(server);
@@ -107,33 +107,33 @@ internal sealed partial class SimCluster
     private ErrorId? UpdateRunning(SimPod pod, InPlaceChange change)
     {
         bool isRejected = scenario.Harm == SimHarm.Rejected && IsHarmful(Template);
-        ErrorId? error = scenario.Way switch
+        ErrorId? error = scenario.UpdateMethod switch
         {
             UpdateMethod.Reload when isRejected => ErrorId.ConsulRequestFailed,
             UpdateMethod.Resources when isRejected => ErrorId.ChangeRejected,
-            UpdateMethod.Reload when scenario.WayFails => ErrorId.ConsulPermissionDenied,
-            UpdateMethod.Resources when scenario.WayFails => ErrorId.PodCommandFailed,
+            UpdateMethod.Reload when scenario.UpdateMethodFails => ErrorId.ConsulPermissionDenied,
+            UpdateMethod.Resources when scenario.UpdateMethodFails => ErrorId.PodCommandFailed,
             _ => null,
         };
 
         // A Pod gets its previous resources back, unless it has just got its first limit.
-        if (error is not null && scenario is { Way: UpdateMethod.Resources, LimitsMemory: false })
+        if (error is not null && scenario is { UpdateMethod: UpdateMethod.Resources, LimitsMemory: false })
         {
             return error;
         }
 
-        (pod.Revision, pod.Files, pod.Changed) = (InPlaceChange.Revision, State!.TemplateHash!, change);
-        if (!pod.Server.Answers || random.Percent(15))
+        (pod.Revision, pod.FilesTemplate, pod.Changed) = (InPlaceChange.Revision, State!.TemplateHash!, change);
+        if (!pod.Server.IsResponding || random.Percent(15))
         {
             return null;
         }
 
         if (error is null)
         {
-            (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
+            (pod.LoadedTemplate, pod.LoadedAt) = (pod.FilesTemplate, Now);
             if (random.Percent(85))
             {
-                pod.Revision = pod.Files;
+                pod.Revision = pod.FilesTemplate;
                 pod.Changed = change with { IsComplete = true };
             }
         }

@@ -24,24 +24,24 @@ internal sealed partial class SimCluster
         OnDelete = scenario.StartsOnDelete;
         MinQuorum = scenario.MinQuorum;
         BootstrapExpect = scenario.Size;
-        CleansUp = scenario.CleansUpDeadServers;
-        Template = scenario.StuckPets > 0 ? "bad-2" : "rev-1";
+        CleansUpDeadServers = scenario.CleansUpDeadServers;
+        Template = scenario.StuckServers > 0 ? "bad-2" : "rev-1";
         UpdateRevision = Template;
         for (int index = 0; index < scenario.Size; index++)
         {
-            bool isStuck = !scenario.IsDaemonSet && index >= scenario.Size - scenario.StuckPets;
+            bool isStuck = !scenario.IsDaemonSet && index >= scenario.Size - scenario.StuckServers;
             SimPod pod = AddPod(index, isStuck ? "bad-2" : "rev-1");
             pod.StartsAt = 0;
-            pod.RanAt = -100;
+            pod.FirstRanAt = -100;
             pod.IsRunning = pod.IsReady = !isStuck;
             SimServer server = pod.Server;
             server.IsAlive = !isStuck;
-            server.Address = server.OwnAddress = pod.Address;
-            server.Serf = isStuck ? ConsulMemberStatus.Failed : ConsulMemberStatus.Alive;
+            server.Address = server.PodAddress = pod.Address;
+            server.GossipStatus = isStuck ? ConsulMemberStatus.Failed : ConsulMemberStatus.Alive;
             server.IsInRaft = server.IsVoter = true;
             server.AutopilotHealthy = !isStuck;
             server.AutopilotSince = server.UpSince = server.JoinedAt = -100;
-            server.LastGood = isStuck ? -1000 : 0;
+            server.LastHealthyAt = isStuck ? -1000 : 0;
         }
 
         if (!scenario.IsDaemonSet)
@@ -52,7 +52,9 @@ internal sealed partial class SimCluster
 
         Leader = Servers
             .Where(static server => server.IsAlive)
-            .ElementAtOrDefault(scenario.LeaderPlace ?? random.Next(Math.Max(1, scenario.Size - scenario.StuckPets)));
+            .ElementAtOrDefault(
+                scenario.LeaderIndex ?? random.Next(Math.Max(1, scenario.Size - scenario.StuckServers))
+            );
         autopilotLeader = Leader;
         LeaderSince = -100;
     }
@@ -99,21 +101,21 @@ internal sealed partial class SimCluster
 
     public int BootstrapExpect { get; set; }
 
-    public bool CleansUp { get; set; }
+    public bool CleansUpDeadServers { get; set; }
 
     public SimScenario Scenario => scenario;
 
     /// <summary>Called before the controller replaces a Pod for the operator.</summary>
-    public Action<SimPod>? OnOrderedReplacement { get; set; }
+    public Action<SimPod>? OnControllerReplacement { get; set; }
 
     public int Voters => Servers.Count(static server => server is { IsInRaft: true, IsVoter: true });
 
     public bool IsLogging => log is not null;
 
-    public void Say(string text) => log?.Add(string.Create(CultureInfo.InvariantCulture, $"{Now, 4} s  {text}"));
+    public void Log(string text) => log?.Add(string.Create(CultureInfo.InvariantCulture, $"{Now, 4} s  {text}"));
 
     public string Describe(SimServer server) =>
-        $"{server.Name} {server.Id}: alive {server.IsAlive}, gossip {server.Serf}, in raft {server.IsInRaft}, "
+        $"{server.Name} {server.Id}: alive {server.IsAlive}, gossip {server.GossipStatus}, in raft {server.IsInRaft}, "
         + $"voter {server.IsVoter}, leader {ReferenceEquals(server, Leader)}";
 
     public void Tick()
@@ -128,20 +130,20 @@ internal sealed partial class SimCluster
         {
             SimServer server = pod.Server;
             if (
-                server is { IsInRaft: true, IsVoter: true, Answers: true }
-                && Seen(server) == ConsulMemberStatus.Alive
+                server is { IsInRaft: true, IsVoter: true, IsResponding: true }
+                && GetReportedStatus(server) == ConsulMemberStatus.Alive
                 && !pod.IsDeleting
             )
             {
-                server.GoodSince = server.LastGood < Now - 1 ? Now : server.GoodSince;
-                server.LastGood = Now;
+                server.HealthySince = server.LastHealthyAt < Now - 1 ? Now : server.HealthySince;
+                server.LastHealthyAt = Now;
             }
         }
     }
 
     public bool IsHarmful(string? template) => scenario.Harm != SimHarm.None && template == "rev-2";
 
-    public SimPod? PodOf(SimServer server)
+    public SimPod? FindPodOf(SimServer server)
     {
         foreach (SimPod pod in Pods)
         {
@@ -154,11 +156,11 @@ internal sealed partial class SimCluster
         return null;
     }
 
-    public SimPod? PodAt(int index)
+    public SimPod? FindPodAt(int index)
     {
         foreach (SimPod pod in Pods)
         {
-            if (pod.Place == index)
+            if (pod.Index == index)
             {
                 return pod;
             }
@@ -167,7 +169,7 @@ internal sealed partial class SimCluster
         return null;
     }
 
-    public SimPod? PodNamed(string name) => Pods.Find(pod => pod.Name == name);
+    public SimPod? FindPod(string name) => Pods.Find(pod => pod.Name == name);
 
     private SimPod AddPod(int index, string revision)
     {
@@ -176,7 +178,7 @@ internal sealed partial class SimCluster
         string name;
         if (scenario.IsDaemonSet)
         {
-            name = CattleName(uid);
+            name = GetDaemonSetPodName(uid);
             server = new SimServer(name, string.Create(CultureInfo.InvariantCulture, $"id-{uid}"));
             Servers.Add(server);
         }
@@ -207,7 +209,7 @@ internal sealed partial class SimCluster
     }
 
     /// <summary>Returns the name of a DaemonSet's Pod. The initial Pods have the numbers from 1.</summary>
-    public static string CattleName(int uid) => $"cattle-{CreateNameSuffix(uid)}";
+    public static string GetDaemonSetPodName(int uid) => $"cattle-{CreateNameSuffix(uid)}";
 
     private static string CreateNameSuffix(int number)
     {

@@ -10,21 +10,24 @@ internal static class SimDataRules
         SimScenario scenario = cluster.Scenario;
         if (scenario.HasGuard)
         {
-            SimBreach.Unless(step.Kind != OperationStepKind.Rejoin, "a guarded server restarts a second time");
-            SimBreach.Unless(step.SnapshotsFirst.Count == 0, "a guarded server takes a snapshot that it does not need");
+            SimBreach.ThrowUnless(step.Kind != OperationStepKind.Rejoin, "a guarded server restarts a second time");
+            SimBreach.ThrowUnless(
+                step.SnapshotsFirst.Count == 0,
+                "a guarded server takes a snapshot that it does not need"
+            );
             return;
         }
 
-        if (step.Kind == OperationStepKind.Rejoin && cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid)
+        if (step.Kind == OperationStepKind.Rejoin && cluster.FindPod(step.Target) is { } pod && pod.Uid == step.Uid)
         {
-            SimBreach.Unless(pod.Starts > 0, $"{pod.Name} has kept running, and must reload its log");
+            SimBreach.ThrowUnless(pod.Starts > 0, $"{pod.Name} has kept running, and must reload its log");
         }
 
         if (step.Kind == OperationStepKind.RestartInPlace)
         {
-            SimBreach.Unless(!scenario.LacksMemory, $"{step.Target} can drop writes that no comparison finds");
+            SimBreach.ThrowUnless(!scenario.LacksMemory, $"{step.Target} can drop writes that no comparison finds");
             bool canAvoidRisk = scenario is { MeshIsChanging: true, LeavesOnTerminate: true, IsDaemonSet: false };
-            SimBreach.Unless(!canAvoidRisk, $"{step.Target} can drop writes of a changing mesh");
+            SimBreach.ThrowUnless(!canAvoidRisk, $"{step.Target} can drop writes of a changing mesh");
         }
     }
 }

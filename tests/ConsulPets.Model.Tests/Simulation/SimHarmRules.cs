@@ -12,7 +12,7 @@ internal sealed class SimHarmRules(SimCluster cluster)
     private string? run;
     private string? rejectedRun;
 
-    public void Before(OperationRequest operation, OperationStep step)
+    public void CheckStep(OperationRequest operation, OperationStep step)
     {
         run = operation.RunId;
         bool stopsServer =
@@ -21,14 +21,14 @@ internal sealed class SimHarmRules(SimCluster cluster)
                 or OperationStepKind.DeletePod
                 or OperationStepKind.SetPartition;
         if (
-            cluster.PodNamed(step.Target) is not { } pod
+            cluster.FindPod(step.Target) is not { } pod
             || !(stopsServer || step.Kind is OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart)
         )
         {
             return;
         }
 
-        SimBreach.Unless(
+        SimBreach.ThrowUnless(
             !stopsServer || operation.FailedServer is null || operation.FailedServer == pod.Name,
             $"{pod.Name} stops for the rollback of another server"
         );
@@ -37,7 +37,7 @@ internal sealed class SimHarmRules(SimCluster cluster)
             return;
         }
 
-        SimBreach.Unless(rejectedRun != run, $"{pod.Name} gets a change that was rejected");
+        SimBreach.ThrowUnless(rejectedRun != run, $"{pod.Name} gets a change that was rejected");
 
         // A server that is down can be replaced at any time, and -UnhealthyFirst does not wait for one. Kubernetes
         // alone decides what a lost Pod gets.
@@ -47,14 +47,14 @@ internal sealed class SimHarmRules(SimCluster cluster)
             && HasHarmfulChange(candidate)
             && (!operation.UnhealthyFirst || ShowsHarm(candidate))
         );
-        SimBreach.Unless(
+        SimBreach.ThrowUnless(
             harmedPod is null || !pod.IsRunning,
             $"{pod.Name} gets a harmful change that {harmedPod?.Name} has"
         );
         changedServers.Add(pod.Name);
     }
 
-    public void After(StepOutcome outcome)
+    public void RecordOutcome(StepOutcome outcome)
     {
         if (outcome.Error is ErrorId.ChangeRejected or ErrorId.ConsulRequestFailed)
         {
@@ -63,7 +63,8 @@ internal sealed class SimHarmRules(SimCluster cluster)
     }
 
     private bool HasHarmfulChange(SimPod pod) =>
-        !pod.IsDeleting && (cluster.IsHarmful(pod.Loaded) || (cluster.IsHarmful(pod.Files) && !RestartsLast(pod)));
+        !pod.IsDeleting
+        && (cluster.IsHarmful(pod.LoadedTemplate) || (cluster.IsHarmful(pod.FilesTemplate) && !RestartsLast(pod)));
 
     // A leader that cannot transfer leadership keeps files that it has not read: after a denied reload, or if it was
     // elected just before its restart.
@@ -75,9 +76,11 @@ internal sealed class SimHarmRules(SimCluster cluster)
         }
 
         bool needsRestart = pod.Changed is { } change && change.Methods.Contains(UpdateMethod.Restart);
-        return cluster.Scenario.WayFails || (pod.Server == cluster.Leader && needsRestart);
+        return cluster.Scenario.UpdateMethodFails || (pod.Server == cluster.Leader && needsRestart);
     }
 
     private bool ShowsHarm(SimPod pod) =>
-        pod.Server.Answers && cluster.Now - pod.Server.UpSince > SimRules.Notice && cluster.IsHarmful(pod.Loaded);
+        pod.Server.IsResponding
+        && cluster.Now - pod.Server.UpSince > SimRules.NoticeSeconds
+        && cluster.IsHarmful(pod.LoadedTemplate);
 }

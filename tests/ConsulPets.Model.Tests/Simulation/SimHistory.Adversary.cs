@@ -5,8 +5,8 @@ internal sealed partial class SimHistory
 {
     private void InjectFailure(SimEvent failure)
     {
-        cluster.Say(failure.ToString());
-        SimPod? pod = cluster.Pods.Count == 0 ? null : cluster.Pods[failure.Which % cluster.Pods.Count];
+        cluster.Log(failure.ToString());
+        SimPod? pod = cluster.Pods.Count == 0 ? null : cluster.Pods[failure.TargetIndex % cluster.Pods.Count];
         switch (failure.Kind)
         {
             case SimEventKind.KillProcess when pod is { IsRunning: true, Server.IsAlive: true }:
@@ -23,14 +23,14 @@ internal sealed partial class SimHistory
                 cluster.ControllerPausedUntil = cluster.Now + failure.Seconds;
                 break;
             case SimEventKind.GossipDoubts when pod is not null:
-                pod.Server.DoubtedUntil = cluster.Now + failure.Seconds;
+                pod.Server.SuspectedUntil = cluster.Now + failure.Seconds;
                 break;
             case SimEventKind.AclFilter:
                 cluster.FilteredSince = cluster.Now;
                 cluster.FilteredUntil = cluster.Now + failure.Seconds;
                 break;
             case SimEventKind.LeaderFalls:
-                cluster.Depose();
+                cluster.LoseLeader();
                 break;
             case SimEventKind.KillOperator:
                 StartCommand("the operator is killed");
@@ -51,7 +51,7 @@ internal sealed partial class SimHistory
                 break;
             // An edit between two commands is not an edit during an operation.
             case SimEventKind.HumanEdit when IsCurrentOperationRecorded():
-                EditWorkload(failure.Which);
+                EditWorkload(failure.TargetIndex);
                 break;
             default:
                 break;
@@ -71,7 +71,7 @@ internal sealed partial class SimHistory
             return null;
         }
 
-        bool isDue = phaseOccurrences == interruption.Moment;
+        bool isDue = phaseOccurrences == interruption.Occurrence;
         phaseOccurrences++;
         return isDue ? serverUpdate : null;
     }
@@ -90,7 +90,7 @@ internal sealed partial class SimHistory
 
     private void Interrupt(ServerTurn serverUpdate)
     {
-        if (scenario.Interruption!.LosesPod && cluster.PodNamed(serverUpdate.Server) is { } pod)
+        if (scenario.Interruption!.LosesPod && cluster.FindPod(serverUpdate.Server) is { } pod)
         {
             cluster.DeletePod(pod);
             rules.EvictedAt = cluster.Now;

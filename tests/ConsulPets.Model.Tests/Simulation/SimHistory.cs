@@ -8,7 +8,7 @@ internal sealed record SimOutcome(
     string End,
     int Seconds,
     IReadOnlyList<OperationStep> Steps,
-    string LastWords,
+    string LastMessage,
     bool WasInterrupted
 );
 
@@ -57,7 +57,7 @@ internal sealed partial class SimHistory
         this.disabledGate = disabledGate;
         cluster = new SimCluster(scenario, log);
         rules = new SimRules(cluster);
-        cluster.OnOrderedReplacement = rules.OnOrdered;
+        cluster.OnControllerReplacement = rules.CheckControllerReplacement;
         random = new SimRandom((scenario.Seed * 1299709) + 2);
         operation = scenario.Operations[0];
         foreach (OperationRequest request in scenario.Operations)
@@ -95,14 +95,14 @@ internal sealed partial class SimHistory
         }
         catch (SimBreach breach)
         {
-            history.cluster.Say($"BREACH: {breach.Message}");
+            history.cluster.Log($"BREACH: {breach.Message}");
             return history.CreateOutcome(breach.Message, "breach");
         }
     }
 
     private SimOutcome CreateOutcome(string? breach, string end)
     {
-        bool wasInterrupted = scenario.Interruption is { } interruption && phaseOccurrences > interruption.Moment;
+        bool wasInterrupted = scenario.Interruption is { } interruption && phaseOccurrences > interruption.Occurrence;
         return new SimOutcome(breach, end, cluster.Now, steps, lastMessage, wasInterrupted);
     }
 
@@ -144,7 +144,7 @@ internal sealed partial class SimHistory
     private void Tick()
     {
         cluster.Tick();
-        foreach (SimEvent failure in scenario.Adversary)
+        foreach (SimEvent failure in scenario.Failures)
         {
             if (failure.At == cluster.Now)
             {
@@ -185,13 +185,13 @@ internal sealed partial class SimHistory
         }
 
         OperationDecision decision = OperationPlanner.Decide(operation, observation, disabledGate);
-        rules.LookedAt = cluster.Now;
+        rules.ObservedAt = cluster.Now;
         rollback = decision.Rollback;
         nextObservationAt =
             cluster.Now + (decision.Kind == OperationDecisionKind.Wait ? random.Between(2, 5) : random.Between(1, 3));
         if (cluster.IsLogging && decision.Message != lastMessage)
         {
-            cluster.Say($"{decision.Kind} {decision.Gate}{decision.Step?.Kind}: {decision.Message}");
+            cluster.Log($"{decision.Kind} {decision.Gate}{decision.Step?.Kind}: {decision.Message}");
         }
 
         lastMessage = decision.Message;
@@ -254,11 +254,11 @@ internal sealed partial class SimHistory
         bool writesWorkload = step.State is not null || step.Kind == OperationStepKind.ReleaseOperation;
         if (writesWorkload && cluster.ResourceVersion != version && !scenario.WritesBlindly)
         {
-            cluster.Say("409: the workload has changed since the observation");
+            cluster.Log("409: the workload has changed since the observation");
             return null;
         }
 
-        rules.Before(operation, step);
+        rules.CheckStep(operation, step);
         if (FindUpdateToInterrupt(step.State) is { } serverUpdate)
         {
             cluster.Record(step);
@@ -267,8 +267,8 @@ internal sealed partial class SimHistory
         }
 
         ErrorId? error = cluster.Write(step, isKilledBetween: diesAfterWrite && scenario.Seed % 2 == 0);
-        var outcome = new StepOutcome(step, error) { Time = SimCluster.At(cluster.Now) };
-        SimBreach.Unless(
+        var outcome = new StepOutcome(step, error) { Time = SimCluster.ToTime(cluster.Now) };
+        SimBreach.ThrowUnless(
             outcome.Error is null || FailedSteps.CanHandle(view, outcome),
             $"the planner has no answer to {outcome.Error}"
         );
@@ -277,9 +277,9 @@ internal sealed partial class SimHistory
             outcomes.Add(outcome);
         }
 
-        rules.After(outcome);
+        rules.RecordOutcome(outcome);
         steps.Add(step);
-        SimBreach.Unless(steps.Count < MaxSteps, "it writes in a circle");
+        SimBreach.ThrowUnless(steps.Count < MaxSteps, "it writes in a circle");
         progressAt = cluster.Now;
         if (step.Kind == OperationStepKind.ReleaseOperation)
         {
@@ -309,7 +309,7 @@ internal sealed partial class SimHistory
 
     private void StartRollback()
     {
-        cluster.Say($"the run takes the change of {rollback!.Server} back");
+        cluster.Log($"the run takes the change of {rollback!.Server} back");
         operation = rollback.CreateRequest() with
         {
             TemplateHash = rollback.Revision,
@@ -332,7 +332,7 @@ internal sealed partial class SimHistory
             rules.AcceptEdit();
         }
 
-        cluster.Say(reason);
+        cluster.Log(reason);
 
         // A pipeline repeats its canary once, and then continues.
         operation = nextOperation with
@@ -352,7 +352,7 @@ internal sealed partial class SimHistory
     {
         if (cluster.IsLogging)
         {
-            cluster.Servers.ForEach(server => cluster.Say(cluster.Describe(server)));
+            cluster.Servers.ForEach(server => cluster.Log(cluster.Describe(server)));
         }
 
         bool cannotRecover =

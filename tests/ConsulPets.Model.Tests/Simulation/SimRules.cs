@@ -5,7 +5,7 @@ namespace ConsulPets.Model.Tests.Simulation;
 
 internal sealed class SimBreach(string message) : Exception(message)
 {
-    public static void Unless(bool condition, string message)
+    public static void ThrowUnless(bool condition, string message)
     {
         if (!condition)
         {
@@ -22,7 +22,7 @@ internal sealed class SimBreach(string message) : Exception(message)
 internal sealed class SimRules(SimCluster cluster)
 {
     /// <summary>The seconds until a new observation shows an event.</summary>
-    public const int Notice = 6;
+    public const int NoticeSeconds = 6;
 
     private readonly SimScenario scenario = cluster.Scenario;
     private readonly SimHarmRules harmRules = new(cluster);
@@ -34,7 +34,7 @@ internal sealed class SimRules(SimCluster cluster)
     /// <summary>Whether another tool has set the strategy OnDelete, as a GitOps controller does.</summary>
     public bool MayKeepOnDelete { get; set; }
 
-    public int LookedAt { get; set; }
+    public int ObservedAt { get; set; }
 
     /// <summary>When another user last evicted a Pod.</summary>
     public int EvictedAt { get; set; } = -1000;
@@ -48,14 +48,17 @@ internal sealed class SimRules(SimCluster cluster)
         if (EditedAt <= cluster.Now)
         {
             EditedAt = 1_000_000;
-            LookedAt = -1_000_000;
+            ObservedAt = -1_000_000;
         }
     }
 
-    public void Before(OperationRequest operation, OperationStep step)
+    public void CheckStep(OperationRequest operation, OperationStep step)
     {
-        Check(cluster.Now - EditedAt <= Notice, "the operator writes although somebody else has changed the set");
-        harmRules.Before(operation, step);
+        Check(
+            cluster.Now - EditedAt <= NoticeSeconds,
+            "the operator writes although somebody else has changed the set"
+        );
+        harmRules.CheckStep(operation, step);
         SimDataRules.CheckStep(cluster, step);
         bool stopsServer =
             step.Kind
@@ -74,13 +77,13 @@ internal sealed class SimRules(SimCluster cluster)
                 bool isRolloutPaused = scenario.IsDaemonSet ? cluster.OnDelete : partitionCoversAllPods;
                 Check(isRolloutPaused, "the template is written while Kubernetes can roll it out");
                 break;
-            case OperationStepKind.DeletePod when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+            case OperationStepKind.DeletePod when cluster.FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
                 Check(IsRequested(operation, pod), $"{pod.Name} was not named, and is taken down");
                 CheckServerStop(operation, pod);
                 break;
-            case OperationStepKind.RestartInPlace when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+            case OperationStepKind.RestartInPlace when cluster.FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
                 Check(
-                    !cluster.CleansUp || cluster.Pods.Count == 1,
+                    !cluster.CleansUpDeadServers || cluster.Pods.Count == 1,
                     $"Autopilot can remove {pod.Name} while it restarts"
                 );
                 Check(
@@ -93,26 +96,28 @@ internal sealed class SimRules(SimCluster cluster)
                 );
                 CheckServerStop(operation, pod);
                 break;
-            case OperationStepKind.Rejoin when cluster.PodNamed(step.Target) is { } pod && EditedAt > cluster.Now:
+            case OperationStepKind.Rejoin when cluster.FindPod(step.Target) is { } pod && EditedAt > cluster.Now:
                 Check(IsRequested(operation, pod), $"{pod.Name} was not named, and leaves");
                 CheckClusterHealth($"{pod.Name} leaves", pod.Server);
                 break;
             case OperationStepKind.LeaveService:
                 Check(
-                    !cluster.Pods.Exists(pod => pod is { IsOutside: true, IsDeleting: false } && pod.Uid != step.Uid),
+                    !cluster.Pods.Exists(pod =>
+                        pod is { IsOutsideService: true, IsDeleting: false } && pod.Uid != step.Uid
+                    ),
                     "a second server leaves the Service"
                 );
                 break;
             case OperationStepKind.TransferLeadership:
                 bool leaderLacksData = cluster.Leader is { LacksData: true };
-                bool targetLacksData = cluster.PodNamed(step.Target)?.Server is { LacksData: true, IsAlive: true };
+                bool targetLacksData = cluster.FindPod(step.Target)?.Server is { LacksData: true, IsAlive: true };
                 Check(
                     leaderLacksData || !targetLacksData,
                     $"{step.Target} lacks data of the leader, and is given leadership"
                 );
                 break;
             case OperationStepKind.UpdateRunning
-                when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid && EditedAt > cluster.Now:
+                when cluster.FindPod(step.Target) is { } pod && pod.Uid == step.Uid && EditedAt > cluster.Now:
                 Check(
                     !operation.Canary || cluster.State?.StoppedAfter is null || IsCanary(pod),
                     $"{pod.Name} is changed by a repeated canary"
@@ -122,7 +127,7 @@ internal sealed class SimRules(SimCluster cluster)
                         || operation.FailedServer is not null
                         || cluster.Pods.Count < 3
                         || !pod.Server.IsVoter
-                        || KeepsQuorum(CountOtherHealthyVoters(pod.Server, Notice)),
+                        || KeepsQuorum(CountOtherHealthyVoters(pod.Server, NoticeSeconds)),
                     $"a lower memory limit can end {pod.Name}, which quorum needs"
                 );
                 break;
@@ -171,21 +176,21 @@ internal sealed class SimRules(SimCluster cluster)
         }
     }
 
-    public void After(StepOutcome outcome) => harmRules.After(outcome);
+    public void RecordOutcome(StepOutcome outcome) => harmRules.RecordOutcome(outcome);
 
     /// <summary>Checks a Pod replacement that the operator allowed earlier, when the controller starts it.</summary>
-    public void OnOrdered(SimPod pod)
+    public void CheckControllerReplacement(SimPod pod)
     {
-        if (EditedAt <= cluster.Now || cluster.Replicas == 1 || LookedAt - pod.Server.GoodSince <= Notice)
+        if (EditedAt <= cluster.Now || cluster.Replicas == 1 || ObservedAt - pod.Server.HealthySince <= NoticeSeconds)
         {
             return;
         }
 
         // What the last observation could show.
-        int noticeSeconds = cluster.Now - LookedAt + Notice;
+        int noticeSeconds = cluster.Now - ObservedAt + NoticeSeconds;
         Check(
             cluster.State is null
-                || pod.Server.LastGood < cluster.Now - 1
+                || pod.Server.LastHealthyAt < cluster.Now - 1
                 || KeepsQuorum(CountOtherHealthyVoters(pod.Server, noticeSeconds)),
             $"the replacement of {pod.Name} was not canceled, although quorum needs it and the "
                 + "operator has observed that"
@@ -203,7 +208,7 @@ internal sealed class SimRules(SimCluster cluster)
         }
 
         List<SimPod> podsToReplace = cluster.Pods.FindAll(pod =>
-            pod.Place >= partition && pod.Revision != cluster.Template && pod.Place < cluster.Replicas
+            pod.Index >= partition && pod.Revision != cluster.Template && pod.Index < cluster.Replicas
         );
         Check(podsToReplace.Count <= 1, "the partition lets the controller replace more than one Pod");
         foreach (SimPod pod in podsToReplace)
@@ -215,17 +220,17 @@ internal sealed class SimRules(SimCluster cluster)
     // A stuck Pod can have started at this moment. A named server that has crashed restarts without waiting.
     private bool WasRecentlyStuck(OperationRequest operation, SimPod pod)
     {
-        if (cluster.Now - pod.RanAt <= Notice)
+        if (cluster.Now - pod.FirstRanAt <= NoticeSeconds)
         {
             return true;
         }
 
-        if (cluster.Now - pod.Server.UpSince > Notice)
+        if (cluster.Now - pod.Server.UpSince > NoticeSeconds)
         {
             return false;
         }
 
-        bool nodeWasStuck = cluster.Now - cluster.StuckNodeUntil <= Notice;
+        bool nodeWasStuck = cluster.Now - cluster.StuckNodeUntil <= NoticeSeconds;
         bool replacesStuckPods = operation.UnhealthyFirst || operation.Kind == OperationKind.Undo;
         return operation.NamedServers is not null || (nodeWasStuck && replacesStuckPods);
     }
@@ -237,7 +242,7 @@ internal sealed class SimRules(SimCluster cluster)
             return false;
         }
 
-        SimPod? canary = cluster.PodNamed(operation.StopAfter);
+        SimPod? canary = cluster.FindPod(operation.StopAfter);
         return canary is not null && canary != pod && IsDone(canary);
     }
 
@@ -259,29 +264,29 @@ internal sealed class SimRules(SimCluster cluster)
         {
             // The operator knows its own signals, so it needs no time to notice them.
             Check(
-                ReferenceEquals(other, pod) || cluster.Now >= other.LooksWellUntil || other.IsDeleting,
+                ReferenceEquals(other, pod) || cluster.Now >= other.AppearsReadyUntil || other.IsDeleting,
                 $"{pod.Name} is taken down while {other.Name} restarts in place"
             );
             Check(
-                ReferenceEquals(other, pod) || !other.IsDeleting || cluster.Now - other.DeletedAt <= Notice,
+                ReferenceEquals(other, pod) || !other.IsDeleting || cluster.Now - other.DeletedAt <= NoticeSeconds,
                 $"{pod.Name} is taken down while {other.Name} is stopping"
             );
         }
 
-        if (WasRecentlyStuck(operation, pod) || server is not { Answers: true, IsInRaft: true, IsVoter: true })
+        if (WasRecentlyStuck(operation, pod) || server is not { IsResponding: true, IsInRaft: true, IsVoter: true })
         {
             return;
         }
 
         Check(
-            KeepsQuorum(CountOtherHealthyVoters(server, Notice)),
+            KeepsQuorum(CountOtherHealthyVoters(server, NoticeSeconds)),
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"taking {pod.Name} down leaves {CountOtherHealthyVoters(server, Notice)} of "
+                $"taking {pod.Name} down leaves {CountOtherHealthyVoters(server, NoticeSeconds)} of "
                     + $"{cluster.Voters} voters: no quorum"
             )
         );
-        if (server.LastGood < cluster.Now || cluster.Now - server.GoodSince <= Notice)
+        if (server.LastHealthyAt < cluster.Now || cluster.Now - server.HealthySince <= NoticeSeconds)
         {
             // It was unhealthy a moment ago, and an unhealthy server can be replaced while others are unhealthy.
             return;
@@ -309,7 +314,7 @@ internal sealed class SimRules(SimCluster cluster)
             !operation.Canary || cluster.State?.StoppedAfter is null,
             $"{pod.Name} is taken down by a repeated canary"
         );
-        if (ReferenceEquals(server, cluster.Leader) && cluster.Now - cluster.LeaderSince > Notice)
+        if (ReferenceEquals(server, cluster.Leader) && cluster.Now - cluster.LeaderSince > NoticeSeconds)
         {
             Check(!scenario.CanTransfer, $"the leader {pod.Name} is taken down although the leadership can be moved");
             Check(
@@ -338,7 +343,7 @@ internal sealed class SimRules(SimCluster cluster)
 
         Check(size == cluster.Replicas - 1, "the set shrinks by more than one");
         string name = FormatInvariant($"consul-{scenario.FirstOrdinal + size}");
-        SimServer? removedServer = cluster.PodAt(size)?.Server
+        SimServer? removedServer = cluster.FindPodAt(size)?.Server
             ?? cluster.Servers.FindLast(server => server.Name == name);
 
         // A server that is unhealthy or never joined can be removed. Only the others must be healthy.
@@ -346,7 +351,7 @@ internal sealed class SimRules(SimCluster cluster)
         CheckClusterHealth($"{name} is removed", removedServer, isHealthy ? null : size);
         int remainingVoters = removedServer is null
             ? cluster.Servers.Count(WasRecentlyHealthy)
-            : CountOtherHealthyVoters(removedServer, Notice);
+            : CountOtherHealthyVoters(removedServer, NoticeSeconds);
         int voters = cluster.Voters - (scenario.LeavesOnTerminate && isHealthy ? 1 : 0);
         Check(
             remainingVoters * 2 > voters,
@@ -356,7 +361,7 @@ internal sealed class SimRules(SimCluster cluster)
             !scenario.CanTransfer
                 || removedServer is null
                 || !ReferenceEquals(removedServer, cluster.Leader)
-                || cluster.Now - cluster.LeaderSince <= Notice,
+                || cluster.Now - cluster.LeaderSince <= NoticeSeconds,
             $"{name} leads, and is removed"
         );
     }
@@ -367,7 +372,7 @@ internal sealed class SimRules(SimCluster cluster)
         CheckLeaderAndAcls(action);
         for (int index = 0; index < cluster.Replicas && !scenario.IsDaemonSet; index++)
         {
-            SimPod? pod = cluster.PodAt(index);
+            SimPod? pod = cluster.FindPodAt(index);
             SimServer? server = pod?.Server
                 ?? cluster.Servers.FindLast(candidate =>
                     candidate.Name == FormatInvariant($"consul-{scenario.FirstOrdinal + index}")
@@ -433,24 +438,24 @@ internal sealed class SimRules(SimCluster cluster)
     private void CheckLeaderAndAcls(string action)
     {
         Check(
-            cluster.Leader is not null || cluster.Now - cluster.LeaderlessSince <= Notice,
+            cluster.Leader is not null || cluster.Now - cluster.LeaderlessSince <= NoticeSeconds,
             $"{action} while there is no leader"
         );
         Check(
-            cluster.Now >= cluster.FilteredUntil || cluster.Now - cluster.FilteredSince <= Notice,
+            cluster.Now >= cluster.FilteredUntil || cluster.Now - cluster.FilteredSince <= NoticeSeconds,
             $"{action} on a view that ACLs have filtered"
         );
     }
 
     private bool HasInitialPod(string name) =>
-        cluster.PodNamed(name) is { } pod && cluster.State!.InitialPods.Contains(pod.Uid);
+        cluster.FindPod(name) is { } pod && cluster.State!.InitialPods.Contains(pod.Uid);
 
     private bool IsStableOrDown(SimServer server) =>
-        !server.Answers || cluster.Now - server.UpSince + Notice >= SimCluster.StabilizationSeconds;
+        !server.IsResponding || cluster.Now - server.UpSince + NoticeSeconds >= SimCluster.StabilizationSeconds;
 
     private bool IsExemptFromStabilization(SimServer server)
     {
-        if (cluster.PodOf(server)?.Restarted is not null)
+        if (cluster.FindPodOf(server)?.Restarted is not null)
         {
             return true;
         }
@@ -462,11 +467,14 @@ internal sealed class SimRules(SimCluster cluster)
     private void CheckFinalState(OperationRequest operation)
     {
         Check(
-            !cluster.Pods.Exists(static pod => pod is { IsOutside: true, IsDeleting: false }),
+            !cluster.Pods.Exists(static pod => pod is { IsOutsideService: true, IsDeleting: false }),
             "the operation ends with a server outside the Service"
         );
         Check(cluster.Service.Selector is null, "the operation ends with a temporary selector");
-        Check(cluster.CleansUp == scenario.CleansUpDeadServers, "the operation ends with another CleanupDeadServers");
+        Check(
+            cluster.CleansUpDeadServers == scenario.CleansUpDeadServers,
+            "the operation ends with another CleanupDeadServers"
+        );
         switch (operation.Kind)
         {
             case OperationKind.Update or OperationKind.Undo:
@@ -484,14 +492,14 @@ internal sealed class SimRules(SimCluster cluster)
     private void CheckUpdateResult(OperationRequest operation)
     {
         bool arePodsUpdated = cluster.Pods.TrueForAll(pod =>
-            pod.Revision == cluster.Template || cluster.Now - pod.CreatedAt <= Notice
+            pod.Revision == cluster.Template || cluster.Now - pod.CreatedAt <= NoticeSeconds
         );
         Check(cluster.Template == operation.TemplateHash && arePodsUpdated, "the operation ends with outdated servers");
         foreach (SimPod pod in cluster.Pods.Where(pod => pod.Revision == cluster.Template))
         {
-            bool hasUnreadFiles = pod.IsRunning && pod.Loaded != pod.Files;
+            bool hasUnreadFiles = pod.IsRunning && pod.LoadedTemplate != pod.FilesTemplate;
             Check(
-                pod.Files == pod.Revision && !hasUnreadFiles,
+                pod.FilesTemplate == pod.Revision && !hasUnreadFiles,
                 "the operation ends with a server that has other settings than its revision"
             );
         }
@@ -527,8 +535,8 @@ internal sealed class SimRules(SimCluster cluster)
         {
             // Or somebody has evicted it at this moment.
             Check(
-                cluster.Now - EvictedAt <= Notice
-                    || (cluster.PodNamed(serverName) is { } pod && WasRecentlyHealthy(pod.Server)),
+                cluster.Now - EvictedAt <= NoticeSeconds
+                    || (cluster.FindPod(serverName) is { } pod && WasRecentlyHealthy(pod.Server)),
                 $"the operation ends before {serverName} is back"
             );
         }
@@ -546,7 +554,7 @@ internal sealed class SimRules(SimCluster cluster)
         );
         Check(
             !cluster.Servers.Exists(server =>
-                server.IsInRaft && cluster.PodOf(server) is null && cluster.Now - server.LastGood > 30
+                server.IsInRaft && cluster.FindPodOf(server) is null && cluster.Now - server.LastHealthyAt > 30
             ),
             "the operation ends with a peer that no pod runs"
         );
@@ -572,14 +580,15 @@ internal sealed class SimRules(SimCluster cluster)
 
     private bool IsCanary(SimPod pod) => cluster.State?.StoppedAfter == pod.Name;
 
-    private bool WasRecentlyHealthy(SimServer server) => cluster.Now - server.LastGood <= Notice;
+    private bool WasRecentlyHealthy(SimServer server) => cluster.Now - server.LastHealthyAt <= NoticeSeconds;
 
     private int CountOtherHealthyVoters(SimServer excludedServer, int noticeSeconds)
     {
         int count = 0;
         foreach (SimServer server in cluster.Servers)
         {
-            count += !ReferenceEquals(server, excludedServer) && cluster.Now - server.LastGood <= noticeSeconds ? 1 : 0;
+            count +=
+                !ReferenceEquals(server, excludedServer) && cluster.Now - server.LastHealthyAt <= noticeSeconds ? 1 : 0;
         }
 
         return count;

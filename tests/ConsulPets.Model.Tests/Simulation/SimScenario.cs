@@ -4,10 +4,10 @@ using ConsulPets.Operations;
 namespace ConsulPets.Model.Tests.Simulation;
 
 /// <summary>A failure. Times are in seconds from the start.</summary>
-internal sealed record SimEvent(int At, SimEventKind Kind, int Which, int Seconds)
+internal sealed record SimEvent(int At, SimEventKind Kind, int TargetIndex, int Seconds)
 {
     public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"{At, 4} s  adversary: {Kind} (which {Which}, {Seconds} s)");
+        string.Create(CultureInfo.InvariantCulture, $"{At, 4} s  adversary: {Kind} (which {TargetIndex}, {Seconds} s)");
 }
 
 internal enum SimEventKind
@@ -31,8 +31,8 @@ internal enum SimEventKind
 /// Kills the command in a phase of a server's update. The scenario's next operation follows, or the same command if
 /// there is none.
 /// </summary>
-/// <param name="Moment">How often the phase occurs before the interruption, counted over all servers.</param>
-internal sealed record SimInterruption(TurnPhase Phase, int Moment, bool LosesPod);
+/// <param name="Occurrence">How often the phase occurs before the interruption, counted over all servers.</param>
+internal sealed record SimInterruption(TurnPhase Phase, int Occurrence, bool LosesPod);
 
 /// <summary>What is wrong with the template of an update.</summary>
 internal enum SimHarm
@@ -101,7 +101,7 @@ internal sealed record SimScenario
     /// <summary>
     /// The least disruptive update method that the change allows. One server can still need a new Pod.
     /// </summary>
-    public UpdateMethod Way { get; init; } = UpdateMethod.Restart;
+    public UpdateMethod UpdateMethod { get; init; } = UpdateMethod.Restart;
 
     public bool ChangesFiles { get; init; }
 
@@ -110,7 +110,7 @@ internal sealed record SimScenario
     /// <summary>
     /// Whether each reload is denied and each resize takes too long, although the dry run has succeeded.
     /// </summary>
-    public bool WayFails => Harm != SimHarm.Rejected && Seed % 17 < 3;
+    public bool UpdateMethodFails => Harm != SimHarm.Rejected && Seed % 17 < 3;
 
     /// <summary>Whether the servers can leave a Service.</summary>
     public bool HasService => InPlace && Seed % 19 < 12;
@@ -119,9 +119,9 @@ internal sealed record SimScenario
 
     public SimInterruption? Interruption { get; init; }
 
-    public bool KeepsVersion => Seed % 23 > 14 && StuckPets == 0 && Operations is [{ TemplateHash: "rev-2" }, ..];
+    public bool KeepsVersion => Seed % 23 > 14 && StuckServers == 0 && Operations is [{ TemplateHash: "rev-2" }, ..];
 
-    public bool LimitsMemory => Way == UpdateMethod.Resources && Seed % 2 == 0;
+    public bool LimitsMemory => UpdateMethod == UpdateMethod.Resources && Seed % 2 == 0;
 
     /// <summary>
     /// Whether a server drops writes if the leader reaches it while it starts. Only versions that can transfer
@@ -153,16 +153,16 @@ internal sealed record SimScenario
     public bool WritesBlindly { get; init; }
 
     /// <summary>The initial leader's index. Null for a random one.</summary>
-    public int? LeaderPlace { get; init; }
+    public int? LeaderIndex { get; init; }
 
     /// <summary>The number of servers, from the last, that are initially stuck on a bad template.</summary>
-    public int StuckPets { get; init; }
+    public int StuckServers { get; init; }
 
     public required IReadOnlyList<OperationRequest> Operations { get; init; }
 
-    public required IReadOnlyList<SimEvent> Adversary { get; init; }
+    public required IReadOnlyList<SimEvent> Failures { get; init; }
 
-    public static SimScenario From(ulong seed)
+    public static SimScenario FromSeed(ulong seed)
     {
         var random = new SimRandom(seed * 7919);
         bool isDaemonSet = random.Percent(15);
@@ -275,16 +275,16 @@ internal sealed record SimScenario
                 _ => (size / 2) + 1,
             },
             StartsOnDelete = random.Percent(10),
-            StuckPets = stuckServers,
+            StuckServers = stuckServers,
             InPlace = inPlace,
-            Way = method,
+            UpdateMethod = method,
             Harm = harm,
             ChangesFiles = variesMethod && (method != UpdateMethod.Restart || seed % 2 == 0),
             Operations =
             [
                 .. operations.Select(operation => operation with { InPlace = inPlace && IsRollout(operation) }),
             ],
-            Adversary = failures,
+            Failures = failures,
         };
     }
 
@@ -295,12 +295,12 @@ internal sealed record SimScenario
         return string.Create(
             CultureInfo.InvariantCulture,
             $"seed {Seed}: {kind} of {Size} from ordinal {FirstOrdinal}, {operations}\n"
-                + $"way {Way}, harm {Harm}, way fails {WayFails}, transfer {CanTransfer}, "
+                + $"way {UpdateMethod}, harm {Harm}, way fails {UpdateMethodFails}, transfer {CanTransfer}, "
                 + $"graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}\n"
                 + $"waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, "
                 + $"rejects pods {RejectsPods}\n"
                 + $"gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, "
-                + $"stuck pets {StuckPets}\n"
+                + $"stuck pets {StuckServers}\n"
                 + $"drops writes {DropsWrites}, guard {HasGuard}, lacks memory {LacksMemory}, "
                 + $"mesh changes {MeshIsChanging}"
         );
@@ -432,7 +432,7 @@ internal sealed record SimScenario
             [
                 .. indexes.Select(index =>
                     isDaemonSet
-                        ? SimCluster.CattleName(index + 1)
+                        ? SimCluster.GetDaemonSetPodName(index + 1)
                         : string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + index}")
                 ),
             ],

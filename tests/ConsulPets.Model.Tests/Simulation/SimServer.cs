@@ -32,18 +32,18 @@ internal sealed class SimServer(string name, string id)
     public int UpSince { get; set; }
 
     /// <summary>The gossip status. Null if gossip does not know the server.</summary>
-    public ConsulMemberStatus? Serf { get; set; }
+    public ConsulMemberStatus? GossipStatus { get; set; }
 
     /// <summary>When gossip notices that the server has started or stopped.</summary>
-    public int SerfNotices { get; set; }
+    public int GossipNoticesAt { get; set; }
 
     /// <summary>The address in gossip.</summary>
     public string Address { get; set; } = string.Empty;
 
     /// <summary>The Pod's address.</summary>
-    public string OwnAddress { get; set; } = string.Empty;
+    public string PodAddress { get; set; } = string.Empty;
 
-    public int DoubtedUntil { get; set; }
+    public int SuspectedUntil { get; set; }
 
     public bool IsInRaft { get; set; }
 
@@ -59,19 +59,19 @@ internal sealed class SimServer(string name, string id)
     public int AutopilotSince { get; set; }
 
     /// <summary>The last moment at which it was a healthy voter whose pod was not stopping.</summary>
-    public int LastGood { get; set; } = -1000;
+    public int LastHealthyAt { get; set; } = -1000;
 
     /// <summary>When it last became a healthy voter.</summary>
-    public int GoodSince { get; set; } = -1000;
+    public int HealthySince { get; set; } = -1000;
 
-    public bool Answers => IsAlive && !IsHung;
+    public bool IsResponding => IsAlive && !IsHung;
 }
 
 internal sealed class SimPod(string name, int index, string uid, string revision, SimServer server)
 {
     public string Name { get; } = name;
 
-    public int Place { get; } = index;
+    public int Index { get; } = index;
 
     public string Uid { get; } = uid;
 
@@ -82,13 +82,13 @@ internal sealed class SimPod(string name, int index, string uid, string revision
     public InPlaceChange? Changed { get; set; }
 
     /// <summary>The template whose files it has.</summary>
-    public string Files { get; set; } = revision;
+    public string FilesTemplate { get; set; } = revision;
 
     /// <summary>The template whose files its process has read.</summary>
-    public string Loaded { get; set; } = revision;
+    public string LoadedTemplate { get; set; } = revision;
 
     /// <summary>Whether it has left the Service.</summary>
-    public bool IsOutside { get; set; }
+    public bool IsOutsideService { get; set; }
 
     /// <summary>When its process has last read its files.</summary>
     public int LoadedAt { get; set; }
@@ -97,7 +97,7 @@ internal sealed class SimPod(string name, int index, string uid, string revision
     public int Starts { get; set; }
 
     /// <summary>When the kubelet notices that a signal has stopped the process.</summary>
-    public int LooksWellUntil { get; set; }
+    public int AppearsReadyUntil { get; set; }
 
     /// <summary>
     /// Whether its process has stopped for a restart in place, so that the leader knows its address when it starts.
@@ -127,5 +127,5 @@ internal sealed class SimPod(string name, int index, string uid, string revision
     public int CreatedAt { get; init; }
 
     /// <summary>When its process first ran.</summary>
-    public int RanAt { get; set; } = 1_000_000;
+    public int FirstRanAt { get; set; } = 1_000_000;
 }

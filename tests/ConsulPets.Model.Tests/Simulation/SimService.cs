@@ -17,12 +17,12 @@ internal sealed class SimService
             return true;
         }
 
-        return Selector.OnlyServer is null ? !pod.IsOutside : pod.Name == Selector.OnlyServer;
+        return Selector.OnlyServer is null ? !pod.IsOutsideService : pod.Name == Selector.OnlyServer;
     }
 
     public void Leave(SimPod pod, OperationStep step, bool isKilledBetween)
     {
-        pod.IsOutside = true;
+        pod.IsOutsideService = true;
         if (!isKilledBetween)
         {
             string label = step.OnlyServer is null ? ServiceLabel.Name : TemporarySelector.PodNameLabel;
@@ -36,6 +36,6 @@ internal sealed class SimService
     public void Return(SimPod pod, bool isKilledBetween)
     {
         Selector = null;
-        pod.IsOutside = isKilledBetween;
+        pod.IsOutsideService = isKilledBetween;
     }
 }

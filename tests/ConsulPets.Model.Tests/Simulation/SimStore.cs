@@ -52,7 +52,7 @@ internal sealed class SimStore(SimCluster cluster)
     public bool IsRestoring => request is not null;
 
     /// <summary>What the leader returns.</summary>
-    public SimData Seen => IsReplacing ? request!.File.Data : Data;
+    public SimData LeaderData => IsReplacing ? request!.File.Data : Data;
 
     public void Tick()
     {
@@ -78,10 +78,10 @@ internal sealed class SimStore(SimCluster cluster)
 
     public SimFile Save()
     {
-        var content = new SnapshotContent { Index = ++fileCount, Time = SimCluster.At(cluster.Now) };
+        var content = new SnapshotContent { Index = ++fileCount, Time = SimCluster.ToTime(cluster.Now) };
         return new SimFile(
             content,
-            Seen,
+            LeaderData,
             cluster.MinQuorum,
             cluster.Pods.ToDictionary(static pod => pod.Name, static pod => pod.Server.Id)
         );
@@ -93,7 +93,7 @@ internal sealed class SimStore(SimCluster cluster)
     /// </param>
     public void Restore(string run, SimFile file, SimFile? backup, (int Leader, int Others) seconds)
     {
-        SimBreach.Unless(sentRuns.Add(run), "a snapshot is sent twice");
+        SimBreach.ThrowUnless(sentRuns.Add(run), "a snapshot is sent twice");
         int restoredAt = cluster.Now + seconds.Leader;
         request = new Request(run, file, backup, cluster.Leader!, restoredAt, restoredAt + seconds.Others);
     }
@@ -102,9 +102,9 @@ internal sealed class SimStore(SimCluster cluster)
 
     private void Replace(Request request)
     {
-        cluster.Say($"the data is replaced by {request.Run}");
-        SimBreach.Unless(request.Previous?.Data.Clients == Data.Clients, "data is replaced that no file contains");
-        SimBreach.Unless(
+        cluster.Log($"the data is replaced by {request.Run}");
+        SimBreach.ThrowUnless(request.Previous?.Data.Clients == Data.Clients, "data is replaced that no file contains");
+        SimBreach.ThrowUnless(
             !canceledRuns.Contains(request.Run),
             "data is replaced after the command has reported that it was not"
         );
@@ -112,7 +112,7 @@ internal sealed class SimStore(SimCluster cluster)
         {
             RestoredBy = request.Run,
             Outdated = request
-                .File.Nodes.Where(node => cluster.PodNamed(node.Key)?.Server.Id != node.Value)
+                .File.Nodes.Where(node => cluster.FindPod(node.Key)?.Server.Id != node.Value)
                 .ToImmutableDictionary(),
         };
         cluster.MinQuorum = request.File.MinQuorum;

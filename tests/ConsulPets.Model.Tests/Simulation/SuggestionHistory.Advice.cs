@@ -107,14 +107,14 @@ internal sealed partial class SuggestionHistory
         )
         {
             SimPod pod = cluster.Pods[random.Next(cluster.Pods.Count)];
-            cluster.Say($"the files of {pod.Name} are damaged");
+            cluster.Log($"the files of {pod.Name} are damaged");
             pod.Server.IsDamaged = true;
             cluster.DeletePod(pod);
         }
     }
 
     private bool IsCrashing(string name) =>
-        cluster.PodNamed(name) is { Server.IsDamaged: true, IsDeleting: false, IsStuck: false } pod
+        cluster.FindPod(name) is { Server.IsDamaged: true, IsDeleting: false, IsStuck: false } pod
         && cluster.Now > pod.StartsAt;
 
     private ObservedPod WithCrashes(ObservedPod pod) =>
@@ -126,7 +126,7 @@ internal sealed partial class SuggestionHistory
                 Restarts = 3,
                 Containers =
                 [
-                    new("consul", false, null, 3, null, new(1, "Error", SimCluster.At(cluster.Now), TimeSpan.Zero)),
+                    new("consul", false, null, 3, null, new(1, "Error", SimCluster.ToTime(cluster.Now), TimeSpan.Zero)),
                 ],
             }
             : pod;

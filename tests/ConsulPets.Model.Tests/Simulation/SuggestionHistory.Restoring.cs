@@ -79,7 +79,7 @@ internal sealed partial class SuggestionHistory
                 ? state.Run
                 : request.Run;
         string action = confirmedRun == request.Run ? $"restore {request.File}" : $"finish {confirmedRun}";
-        cluster.Say($"{request.Run}: the user agrees to {action}");
+        cluster.Log($"{request.Run}: the user agrees to {action}");
         if (allowsConcurrentRestore && random.Percent(10))
         {
             Restore(files[random.Next(files.Count)], random.Between(1, 100), allowsConcurrentRestore: false);
@@ -101,7 +101,7 @@ internal sealed partial class SuggestionHistory
             if (message is not null && message != lastMessage)
             {
                 lastMessage = message;
-                cluster.Say($"{request.Run}: {message}");
+                cluster.Log($"{request.Run}: {message}");
             }
 
             if (decision.Refusal is { } refusal)
@@ -148,12 +148,12 @@ internal sealed partial class SuggestionHistory
         }
 
         Restores.Add("killed");
-        cluster.Say($"{request.Run} is killed");
+        cluster.Log($"{request.Run} is killed");
     }
 
     private void HandleRefusal(RestoreRequest request, RestoreProgress progress, PlanRefusal refusal)
     {
-        cluster.Say($"{request.Run}: {refusal.Message}");
+        cluster.Log($"{request.Run}: {refusal.Message}");
         Restores.Add(refusal.ErrorId.ToString());
         pastSuggestions.AddRange(refusal.Suggestions);
         if (refusal.ErrorId == ErrorId.SnapshotNotRestored)
@@ -211,7 +211,7 @@ internal sealed partial class SuggestionHistory
                 return true;
             case RestoreStep.Cancel:
                 WaitForRestore();
-                if (store.Seen.Marker == observation.Marker?.Run && store.TryWrite(static data => data))
+                if (store.LeaderData.Marker == observation.Marker?.Run && store.TryWrite(static data => data))
                 {
                     store.State = null;
                     store.TryWrite(static data => data with { Marker = null });
@@ -238,7 +238,7 @@ internal sealed partial class SuggestionHistory
             {
                 if (random.Percent(3))
                 {
-                    cluster.Depose();
+                    cluster.LoseLeader();
                 }
 
                 AdvanceTime(1);
@@ -267,13 +267,13 @@ internal sealed partial class SuggestionHistory
 
         return observation with
         {
-            Marker = store.Seen.Marker is { } run ? (run, 1) : null,
+            Marker = store.LeaderData.Marker is { } run ? (run, 1) : null,
             Autopilot = CheckInput.Of(set).MinQuorum(cluster.MinQuorum).Surroundings.Autopilot.Value,
             Nodes =
             [
                 .. set.Consul!.Members.Select(member => new CatalogNode(
                     member.Name,
-                    store.Seen.Outdated.GetValueOrDefault(member.Name, member.NodeId!),
+                    store.LeaderData.Outdated.GetValueOrDefault(member.Name, member.NodeId!),
                     member.Datacenter
                 )),
             ],

@@ -37,17 +37,17 @@ internal sealed partial class SuggestionHistory(
 
     public void Run()
     {
-        SimScenario scenario = SimScenario.From(seed) with
+        SimScenario scenario = SimScenario.FromSeed(seed) with
         {
             Harm = SimHarm.None,
             IsDaemonSet = false,
             Size = random.Percent(60) ? 3 : 5,
-            StuckPets = 0,
+            StuckServers = 0,
             StartsOnDelete = false,
             RejectsPods = false,
             GossipKeyDiffers = false,
-            Adversary = [],
-            LeaderPlace = 0,
+            Failures = [],
+            LeaderIndex = 0,
         };
         cluster = new SimCluster(scenario, log);
         store = new SimStore(cluster);
@@ -57,7 +57,7 @@ internal sealed partial class SuggestionHistory(
         }
         catch (SimBreach breach)
         {
-            cluster.Servers.ForEach(server => cluster.Say(cluster.Describe(server)));
+            cluster.Servers.ForEach(server => cluster.Log(cluster.Describe(server)));
             log?.Insert(0, $"seed {seed}: {breach.Message}");
             throw;
         }
@@ -168,13 +168,13 @@ internal sealed partial class SuggestionHistory(
         if (random.Percent(25) && cluster.Pods.Count > 0)
         {
             SimPod pod = cluster.Pods[random.Next(cluster.Pods.Count)];
-            cluster.Say($"{pod.Name} is lost");
+            cluster.Log($"{pod.Name} is lost");
             cluster.DeletePod(pod);
         }
 
         if (random.Percent(10))
         {
-            cluster.Depose();
+            cluster.LoseLeader();
         }
     }
 
@@ -195,7 +195,7 @@ internal sealed partial class SuggestionHistory(
         )
         {
             SimPod pod = cluster.Pods[random.Next(cluster.Pods.Count)];
-            cluster.Say($"{pod.Name} is lost with its volume");
+            cluster.Log($"{pod.Name} is lost with its volume");
             volumeLostAt = cluster.Now;
             logIndexes.Remove(pod.Server.Id);
             cluster.Write(new OperationStep(OperationStepKind.DeleteClaim, $"data-{pod.Name}", "lose"));
@@ -212,7 +212,7 @@ internal sealed partial class SuggestionHistory(
             return;
         }
 
-        cluster.Say(string.Create(CultureInfo.InvariantCulture, $"kubectl scale --replicas={replicas}"));
+        cluster.Log(string.Create(CultureInfo.InvariantCulture, $"kubectl scale --replicas={replicas}"));
         cluster.Replicas = replicas;
         cluster.Generation++;
         cluster.ResourceVersion++;
@@ -221,7 +221,7 @@ internal sealed partial class SuggestionHistory(
     private void Follow(Suggestion suggestion)
     {
         followedTypes.Add(suggestion.GetType().Name);
-        cluster.Say($"the user follows {suggestion.ToCommandText(Given.StatefulSet())}");
+        cluster.Log($"the user follows {suggestion.ToCommandText(Given.StatefulSet())}");
         int seconds = random.Percent(15) ? random.Between(1, 60) : 300;
         switch (suggestion)
         {
@@ -269,7 +269,7 @@ internal sealed partial class SuggestionHistory(
             if (decision.Message != lastMessage)
             {
                 lastMessage = decision.Message;
-                cluster.Say($"{operation.Kind}: {lastMessage}");
+                cluster.Log($"{operation.Kind}: {lastMessage}");
             }
 
             if (
@@ -325,7 +325,7 @@ internal sealed partial class SuggestionHistory(
         }
         else if (
             step is { Kind: OperationStepKind.DeletePod }
-            && cluster.PodNamed(step.Target) is { Server: { Answers: true, IsVoter: true } server }
+            && cluster.FindPod(step.Target) is { Server: { IsResponding: true, IsVoter: true } server }
         )
         {
             Require(
@@ -349,7 +349,7 @@ internal sealed partial class SuggestionHistory(
                 && cluster.Servers.Find(server => server.Id == stale.NodeId) is { } server
             )
             {
-                cluster.Say($"{server.Name} is removed");
+                cluster.Log($"{server.Name} is removed");
                 cluster.ForceLeave(server);
                 cluster.RemovePeer(server);
             }
@@ -362,7 +362,7 @@ internal sealed partial class SuggestionHistory(
         AdvanceTime(5);
         foreach (string volume in unusedVolumes(first, Observe(null).Set))
         {
-            cluster.Say($"the user deletes {volume}");
+            cluster.Log($"the user deletes {volume}");
             DeleteClaim(volume);
             cluster.Write(new OperationStep(OperationStepKind.DeleteClaim, volume, "delete"));
         }
@@ -393,14 +393,14 @@ internal sealed partial class SuggestionHistory(
         cluster.Servers.Count(other => !ReferenceEquals(other, server) && IsHealthyVoter(other));
 
     private bool IsHealthyVoter(SimServer server) =>
-        server is { IsInRaft: true, IsVoter: true } && cluster.Now - server.LastGood <= SimRules.Notice;
+        server is { IsInRaft: true, IsVoter: true } && cluster.Now - server.LastHealthyAt <= SimRules.NoticeSeconds;
 
     private bool IsHealthy() =>
         cluster.Leader is not null
         && cluster.Replicas > 0
         && Enumerable
             .Range(0, cluster.Replicas)
-            .All(index => cluster.PodAt(index) is { } pod && IsHealthyVoter(pod.Server))
+            .All(index => cluster.FindPodAt(index) is { } pod && IsHealthyVoter(pod.Server))
         && cluster.Voters == cluster.Replicas;
 
     // Every write reaches the voters that respond. A leader without the last one has lost it.
@@ -417,7 +417,7 @@ internal sealed partial class SuggestionHistory(
 
             SimServer[] respondingPeers =
             [
-                .. cluster.Servers.Where(static server => server is { IsInRaft: true, Answers: true }),
+                .. cluster.Servers.Where(static server => server is { IsInRaft: true, IsResponding: true }),
             ];
             Require(
                 respondingPeers.Any(server => logIndexes.GetValueOrDefault(server.Id) >= commitIndex),
@@ -440,7 +440,7 @@ internal sealed partial class SuggestionHistory(
             .MinQuorum(cluster.MinQuorum)
             .Diagnosed(CollectEvidence());
         return PetSetChecks.Evaluate(
-            input.Look,
+            input.Observation,
             input.Strategy(cluster.OnDelete ? "OnDelete" : "RollingUpdate", set.Workload.UpdateRevision).Surroundings
         );
     }
@@ -475,14 +475,14 @@ internal sealed partial class SuggestionHistory(
                     ? null
                     : consul with
                     {
-                        FilteredByAcls = token != store.Seen.Token,
+                        FilteredByAcls = token != store.LeaderData.Token,
                         Members = [.. consul.Members.Select(WithVersion)],
                     },
                 Pods = [.. observation.Set.Pods.Select(pod => WithCrashes(pod) with { Node = $"node-of-{pod.Name}" })],
                 Servers =
                 [
                     .. cluster
-                        .Pods.Where(static pod => pod is { IsDeleting: false, Server.Answers: true })
+                        .Pods.Where(static pod => pod is { IsDeleting: false, Server.IsResponding: true })
                         .Select(pod => new ObservedServer
                         {
                             Pod = pod.Name,
@@ -501,7 +501,7 @@ internal sealed partial class SuggestionHistory(
 
     // An update that a refused restore suggests installs another version.
     private ObservedMember WithVersion(ObservedMember member) =>
-        cluster.PodNamed(member.Name)?.Revision.Split(':') is [_, var version]
+        cluster.FindPod(member.Name)?.Revision.Split(':') is [_, var version]
             ? member with
             {
                 Tags = new Dictionary<string, string>(member.Tags) { ["build"] = version },
@@ -510,5 +510,5 @@ internal sealed partial class SuggestionHistory(
 
     private static string GetServerName(int index) => string.Create(CultureInfo.InvariantCulture, $"consul-{index}");
 
-    private static void Require(bool condition, string breach) => SimBreach.Unless(condition, breach);
+    private static void Require(bool condition, string breach) => SimBreach.ThrowUnless(condition, breach);
 }

@@ -31,7 +31,7 @@ public class TwoOperatorTests
                 LeavesOnTerminate = random.Percent(50),
                 CleansUpDeadServers = random.Percent(50),
                 Operations = [],
-                Adversary = [],
+                Failures = [],
             },
             null
         );
@@ -78,7 +78,7 @@ public class TwoOperatorTests
 
             minVoters = Math.Min(
                 minVoters,
-                cluster.Servers.Count(static server => server is { IsVoter: true, Answers: true })
+                cluster.Servers.Count(static server => server is { IsVoter: true, IsResponding: true })
             );
         }
 

@@ -58,7 +58,7 @@ public sealed class AccessTests
             ),
             WriteRequest.Controller
         );
-        using HttpClient account = api.Client(CreateAccount(api));
+        using HttpClient account = api.CreateClient(CreateAccount(api));
 
         (HttpStatusCode code, JsonNode json) = await SendAsync(account, method, $"{Namespace}/{path}");
         Assert.Equal(expected, code);
@@ -72,7 +72,7 @@ public sealed class AccessTests
     public async Task A_token_is_rejected_after_its_Secret_is_deleted_and_never_allows_faults()
     {
         await using ApiFixture api = await StartAsync();
-        using HttpClient account = api.Client(CreateAccount(api));
+        using HttpClient account = api.CreateClient(CreateAccount(api));
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(account, "GET", "/version")).Code);
         Assert.Equal(
             HttpStatusCode.Forbidden,
@@ -81,7 +81,7 @@ public sealed class AccessTests
         await api.SendAsync("DELETE", $"{Namespace}/secrets/token");
         Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(account, "GET", "/version")).Code);
 
-        using HttpClient nobody = api.Client(null);
+        using HttpClient nobody = api.CreateClient(null);
         Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(nobody, "GET", "/version")).Code);
     }
 

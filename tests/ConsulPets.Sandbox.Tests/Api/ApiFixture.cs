@@ -28,7 +28,7 @@ internal sealed class ApiFixture : IAsyncDisposable
         Pods = pods;
         this.certificates = certificates;
         this.server = server;
-        adminClient = Client(Token);
+        adminClient = CreateClient(Token);
     }
 
     public ObjectRegistry Registry { get; }
@@ -66,7 +66,7 @@ internal sealed class ApiFixture : IAsyncDisposable
     }
 
     /// <summary>Returns a client that accepts only the server's certificate.</summary>
-    public HttpClient Client(string? token)
+    public HttpClient CreateClient(string? token)
     {
         var handler = new SocketsHttpHandler();
         handler.SslOptions.RemoteCertificateValidationCallback = IsServerCertificate;

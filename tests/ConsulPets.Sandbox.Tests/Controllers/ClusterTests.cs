@@ -85,7 +85,7 @@ public sealed class ClusterTests
         const string Reason = "FailedScheduling: 0/3 nodes are available: 3 node(s) were unschedulable.";
         await cluster.Until(() => cluster.Events("consul-0").Contains(Reason), "the scheduler reports the reason");
         Cordon(false);
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class ClusterTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         cluster.DeadNode = PodState.Node(cluster.Get(ResourceKinds.Pods, "consul-1"));
         cluster.Delete(ResourceKinds.StatefulSets, propagation: "Foreground");
         await cluster.Until(() => cluster.List(ResourceKinds.Pods) is [{ IsBeingDeleted: true }], "one Pod is left");
@@ -214,7 +214,7 @@ public sealed class ClusterTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         cluster.Registry.Delete(ResourceKinds.Namespaces, string.Empty, SandboxCluster.Namespace, new DeleteRequest());
         await cluster.Until(
             () => cluster.Registry.Find(ResourceKinds.Namespaces, string.Empty, SandboxCluster.Namespace) is null,
@@ -229,7 +229,7 @@ public sealed class ClusterTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         string node = cluster.DeadNode = PodState.Node(cluster.Get(ResourceKinds.Pods, "consul-1"))!;
         cluster.Registry.Update(
             ResourceKinds.Nodes,

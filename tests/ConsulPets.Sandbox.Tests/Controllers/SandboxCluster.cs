@@ -135,7 +135,7 @@ internal sealed class SandboxCluster : IAsyncDisposable
     public string? Image(string pod) =>
         Find(ResourceKinds.Pods, pod)?.Json.Items("spec", "containers").First().Text("image");
 
-    public Task UntilRolled() =>
+    public Task UntilRolledOut() =>
         Until(() => IsRolledOut(Get(ResourceKinds.StatefulSets)), "the StatefulSet is rolled out");
 
     private static bool IsRolledOut(JsonObject set) =>

@@ -11,7 +11,7 @@ public sealed class WorkloadTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
 
         Assert.Equal(["consul-0", "consul-1", "consul-2"], cluster.Started);
         JsonObject pod = cluster.Get(ResourceKinds.Pods, "consul-1");
@@ -56,7 +56,7 @@ public sealed class WorkloadTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         string? first = cluster.Get(ResourceKinds.StatefulSets).Text("status", "currentRevision");
         cluster.Started.Clear();
 
@@ -88,7 +88,7 @@ public sealed class WorkloadTests
         );
 
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => SandboxCluster.SetPartition(set, 0));
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         Assert.Equal(["consul-2", "consul-0", "consul-1", "consul-0"], cluster.Started);
     }
 
@@ -97,7 +97,7 @@ public sealed class WorkloadTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         string first = cluster.Get(ResourceKinds.StatefulSets).Text("status", "updateRevision")!;
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => SandboxCluster.SetImage(set, "broken"));
         await cluster.Until(() => cluster.Image("consul-2") == "broken", "the broken Pod exists");
@@ -110,7 +110,7 @@ public sealed class WorkloadTests
         Assert.Equal("broken", cluster.Image("consul-2"));
 
         cluster.Delete(ResourceKinds.Pods, "consul-2");
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         Assert.Equal(first, cluster.Get(ResourceKinds.StatefulSets).Text("status", "updateRevision"));
         Assert.Equal(3, cluster.Get(ResourceKinds.ControllerRevisions, first).Number("revision"));
     }
@@ -138,9 +138,9 @@ public sealed class WorkloadTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => set.Make("spec")["replicas"] = 2);
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         Assert.Equal(["consul-0", "consul-1"], cluster.List(ResourceKinds.Pods).Select(static pod => pod.Name));
         Assert.Equal(3, cluster.List(ResourceKinds.Claims).Count);
     }
@@ -150,14 +150,14 @@ public sealed class WorkloadTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         string[] before = [.. cluster.List(ResourceKinds.Pods).Select(static pod => pod.Uid)];
         cluster.Delete(ResourceKinds.StatefulSets, propagation: "Orphan");
         await cluster.Until(() => cluster.Find(ResourceKinds.StatefulSets, "consul") is null, "the set is gone");
         Assert.All(cluster.List(ResourceKinds.Pods), static pod => Assert.Empty(Owner.Of(pod)));
 
         StoredObject next = cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.UntilRolled();
+        await cluster.UntilRolledOut();
         Assert.Equal(before, cluster.List(ResourceKinds.Pods).Select(static pod => pod.Uid));
         Assert.All(cluster.List(ResourceKinds.Pods), pod => Assert.Equal(next.Uid, Assert.Single(Owner.Of(pod)).Uid));
     }

@@ -63,7 +63,7 @@ public sealed class MissingPermissionTests : Operations.RevisionsTest
             "GET",
             path,
             403,
-            Fakes.KubernetesStatus.Make(403, "Forbidden", Reason).ToJsonString()
+            Fakes.KubernetesStatus.Create(403, "Forbidden", Reason).ToJsonString()
         );
         string[] after = Results();
         Assert.All(after.Except(before).Except(["Consul Unknown"]), static result =>

@@ -34,9 +34,9 @@ public sealed class TestConsulPetSetTests : FakeShellTest
         Set.AddClaim(7);
         Set.Consul.SetMinQuorum(0);
         Assert.True(Quietly());
-        Set.Consul.LackedPermissions.Add("operator:read");
+        Set.Consul.MissingPermissions.Add("operator:read");
         Assert.False(Quietly());
-        Set.Consul.LackedPermissions.Clear();
+        Set.Consul.MissingPermissions.Clear();
         Assert.True(Quietly());
         Set.Consul.Fail(1, 2);
         Assert.False(Quietly());

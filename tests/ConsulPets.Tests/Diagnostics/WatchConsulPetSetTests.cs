@@ -30,20 +30,23 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
             "GET",
             ".*/events",
             403,
-            KubernetesStatus.Make(403, "Forbidden", "forbidden").ToJsonString()
+            KubernetesStatus.Create(403, "Forbidden", "forbidden").ToJsonString()
         );
         Server.FailNext(
             1,
             "GET",
             ".*/statefulsets/consul",
             503,
-            KubernetesStatus.Make(503, "ServiceUnavailable", "busy").ToJsonString()
+            KubernetesStatus.Create(503, "ServiceUnavailable", "busy").ToJsonString()
         );
         using PowerShell watching = Shell.Create(
             "Watch-ConsulPetSet consul @kube -For Leader | ForEach-Object { $_.NewEvents -join ', ' }"
         );
         Task<PSDataCollection<PSObject>> run = watching.InvokeAsync();
-        await Server.ReceivedAsync(static request => request.Path.EndsWith("/events", StringComparison.Ordinal), 2);
+        await Server.WaitForRequestsAsync(
+            static request => request.Path.EndsWith("/events", StringComparison.Ordinal),
+            2
+        );
         Set.Consul.Change(static consul => consul.Leader = consul.Peers[1].NodeId);
         PSDataCollection<PSObject> states = await run;
         Assert.Equal(2, states.Count);
@@ -54,7 +57,7 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
     [Fact]
     public void Server_without_a_Pod_is_listed_and_a_timeout_is_an_error_only_with_a_condition()
     {
-        Set.RemakesPods = false;
+        Set.RecreatesPods = false;
         Set.Cluster.Remove("default", "pods", "consul-1");
         dynamic state = Shell.Ok("Watch-ConsulPetSet consul @kube | ForEach-Object { $_; break }")[0];
         Assert.Equal(

@@ -51,7 +51,7 @@ public sealed class HazardSet : IAsyncDisposable
     public void ExpireCertificate()
     {
         RenewCertificate();
-        using X509Certificate2 certificate = ExpiredServer.CA.Server(FakeServerCertificate.Expired);
+        using X509Certificate2 certificate = ExpiredServer.CA.IssueServerCertificate(FakeServerCertificate.Expired);
         string encoded = Convert.ToBase64String(Encoding.ASCII.GetBytes(certificate.ExportCertificatePem()));
         Set.Cluster.Change(Namespace, "secrets", ServerSecrets, secret => secret["data"]!["tls.crt"] = encoded);
     }
@@ -307,7 +307,7 @@ public sealed class HazardSet : IAsyncDisposable
 
     private void Create()
     {
-        Set.RemakesPods = false;
+        Set.RecreatesPods = false;
         Set.Cluster.Remove(Namespace, "statefulsets", "consul");
         Shell.Ok(
             $"New-ConsulPetSet consul @kube -Image {Image} -Tls -GossipEncryption -StorageClass standard "
@@ -318,7 +318,7 @@ public sealed class HazardSet : IAsyncDisposable
         AddRevision();
         for (int ordinal = 0; ordinal < Servers.Length; ordinal++)
         {
-            Set.AddPet(ordinal);
+            Set.AddServer(ordinal);
             Set.Cluster.Change(Namespace, "pods", Servers[ordinal], pod =>
             {
                 pod["metadata"]!["labels"]!["controller-revision-hash"] = $"consul-r{revisionCount}";

@@ -62,7 +62,7 @@ public sealed class ChangingTests : FakeShellTest
     [Fact]
     public void PurgeVolumes_asks_by_default()
     {
-        Set.RemakesPods = false;
+        Set.RecreatesPods = false;
         Set.Cluster.Remove("default", "statefulsets", "consul");
         foreach (string pod in (string[])["consul-0", "consul-1", "consul-2"])
         {
@@ -149,7 +149,7 @@ public sealed class ChangingTests : FakeShellTest
 
         using PowerShell running = Shell.Create(command);
         running.BeginInvoke();
-        await Server.ReceivedAsync(request =>
+        await Server.WaitForRequestsAsync(request =>
             waitsByItself
                 ? request.Path.EndsWith("/agent/members", StringComparison.Ordinal)
                 : System.Text.RegularExpressions.Regex.IsMatch(request.Path, "/apis/policy$|/eviction$|/agent/members$")

@@ -77,10 +77,10 @@ public sealed class CommandEventTests : FakeShellTest
     [Fact]
     public async Task Ctrl_C_is_recorded()
     {
-        Set.RemakesPods = false;
+        Set.RecreatesPods = false;
         using PowerShell running = Shell.Create($"{Restart} -Wait");
         running.BeginInvoke();
-        await Server.ReceivedAsync(static request =>
+        await Server.WaitForRequestsAsync(static request =>
             request.IsWrite && request.Path.EndsWith("/eviction", StringComparison.Ordinal)
         );
         await Task.Run(running.Stop);
@@ -98,5 +98,5 @@ public sealed class CommandEventTests : FakeShellTest
         );
 
     private void Forbid(string path) =>
-        Server.FailNext(100, "POST", path, 403, KubernetesStatus.Make(403, "Forbidden", "forbidden").ToJsonString());
+        Server.FailNext(100, "POST", path, 403, KubernetesStatus.Create(403, "Forbidden", "forbidden").ToJsonString());
 }

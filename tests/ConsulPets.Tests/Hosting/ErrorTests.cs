@@ -110,14 +110,14 @@ public sealed class ErrorTests : FakeShellTest
             },
             {
                 "token that cannot read Raft",
-                static fake => fake.Set.Consul.LackedPermissions.Add("operator:read"),
+                static fake => fake.Set.Consul.MissingPermissions.Add("operator:read"),
                 "Get-ConsulRaftPeer @kube",
                 "ConsulPermissionDenied",
                 ErrorCategory.PermissionDenied
             },
             {
                 "token without permissions",
-                static fake => fake.Set.Consul.LackedPermissions.Add("node:read"),
+                static fake => fake.Set.Consul.MissingPermissions.Add("node:read"),
                 "Get-ConsulMember @kube",
                 "ConsulPermissionDenied",
                 ErrorCategory.PermissionDenied
@@ -236,14 +236,14 @@ public sealed class ErrorTests : FakeShellTest
             },
             {
                 "token that cannot read autopilot",
-                static fake => fake.Set.Consul.LackedPermissions.Add("operator:read"),
+                static fake => fake.Set.Consul.MissingPermissions.Add("operator:read"),
                 "Get-ConsulAutopilot @kube",
                 "ConsulPermissionDenied",
                 ErrorCategory.PermissionDenied
             },
             {
                 "token that cannot write",
-                static fake => fake.Set.Consul.LackedPermissions.Add("operator:read"),
+                static fake => fake.Set.Consul.MissingPermissions.Add("operator:read"),
                 "Set-ConsulAutopilot consul @kube -MinQuorum 1",
                 "ConsulPermissionDenied",
                 ErrorCategory.PermissionDenied
@@ -462,7 +462,7 @@ public sealed class ErrorTests : FakeShellTest
     [Fact]
     public void Token_appears_in_no_stream()
     {
-        Set.Consul.LackedPermissions.Add("operator:write");
+        Set.Consul.MissingPermissions.Add("operator:write");
         Set.AddStaleMember(5);
         const string Secret = "s3cr3t-token-of-the-test";
         var token = new System.Net.NetworkCredential(string.Empty, Secret).SecurePassword;
@@ -518,5 +518,5 @@ public sealed class ErrorTests : FakeShellTest
     }
 
     private static string Status(int code, string reason) =>
-        KubernetesStatus.Make(code, reason, "User \"reader\" cannot do this").ToJsonString();
+        KubernetesStatus.Create(code, reason, "User \"reader\" cannot do this").ToJsonString();
 }

@@ -34,7 +34,7 @@ public sealed class LogTests : FakeShellTest
     [Fact]
     public async Task Command_that_cannot_prompt_names_the_parameter_to_add()
     {
-        Set.RemakesPods = false;
+        Set.RecreatesPods = false;
         Set.Cluster.Remove("default", "statefulsets", "consul");
         Array.ForEach(["consul-0", "consul-1", "consul-2"], pod => Set.Cluster.Remove("default", "pods", pod));
         (string output, _) = await RunAsync(

@@ -15,7 +15,7 @@ public sealed class RareErrorTests : Operations.RevisionsTest
     [Fact]
     public void Rollback_is_refused_if_its_configuration_was_deleted()
     {
-        AddRevision(Old, Settings.Replace("info", "debug", StringComparison.Ordinal), All);
+        AddRevision(OldImage, Settings.Replace("info", "debug", StringComparison.Ordinal), AllServers);
         Set.Cluster.Remove("default", "configmaps", "consul-server-00000001");
         Refused("Undo-ConsulPetSet consul", "ServerConfigNotFound");
     }

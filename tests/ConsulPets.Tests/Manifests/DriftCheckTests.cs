@@ -64,7 +64,7 @@ public sealed class DriftCheckTests : FolderTest
             "GET",
             ".*/services",
             status,
-            Fakes.KubernetesStatus.Make(status, "Forbidden", "User \"reader\" cannot do this").ToJsonString()
+            Fakes.KubernetesStatus.Create(status, "Forbidden", "User \"reader\" cannot do this").ToJsonString()
         );
         AssertStops("Compare-ConsulPetSet consul $base", errorId);
     }

@@ -88,7 +88,7 @@ public sealed class HelmSetTests() : FakeShellTest("consul-consul-server")
         const string Command = "Get-ConsulRaftPeer -PetSet consul-consul-server @kube";
         Assert.Equal(3, Shell.Ok(Command).Output.Count);
 
-        Set.Consul.LackedPermissions.Add("operator:read");
+        Set.Consul.MissingPermissions.Add("operator:read");
         ShellResult denied = Shell.Run(Command);
         Assert.Equal("ConsulPermissionDenied", denied.ErrorId);
         Assert.Contains(

@@ -59,7 +59,7 @@ public sealed class RoundTripTests : FakeShellTest
             first
                 .GroupBy(static request => request)
                 .Select(same =>
-                    Server.ReceivedAsync(
+                    Server.WaitForRequestsAsync(
                         request => $"{request}" == same.Key,
                         Server.Requests.Take(start).Count(request => $"{request}" == same.Key) + same.Count()
                     )
@@ -165,7 +165,7 @@ public sealed class RoundTripTests : FakeShellTest
             "PUT",
             ".*",
             503,
-            KubernetesStatus.Make(503, "ServiceUnavailable", "error trying to reach service: EOF").ToJsonString()
+            KubernetesStatus.Create(503, "ServiceUnavailable", "error trying to reach service: EOF").ToJsonString()
         );
         Assert.Equal("PodUnreachable", Shell.Run(Put).ErrorId);
         Assert.Equal(2, Keys.Length);

@@ -288,14 +288,14 @@ public sealed class GitOpsTests : RevisionsTest
     [Fact]
     public void Older_version_from_Git_is_a_rollback_only_if_the_set_had_it_before()
     {
-        AddRevision(New, Settings, All);
+        AddRevision(New, Settings, AllServers);
         Commit("hashicorp/consul:1.22.1");
         Set.Cluster.Change("default", "controllerrevisions", "consul-r3", static json =>
             json["metadata"]!["creationTimestamp"] = "2026-11-02T00:00:00Z"
         );
         Refused("Update-ConsulPetSet consul", "ConsulDowngrade");
 
-        Commit(Old);
+        Commit(OldImage);
 
         // The fake has no snapshot from which the records could be read.
         Refused("Update-ConsulPetSet consul", "DataNotChecked");

@@ -25,7 +25,7 @@ public sealed class GuardAndScriptsTests : RevisionsTest
     )]
     public void Servers_with_scripts_get_the_guard_only_on_request(string settings, string parameters, bool isAdded)
     {
-        AddRevision(Old, settings, All);
+        AddRevision(OldImage, settings, AllServers);
         Assert.Equal(isAdded, Plans($"-Label @{{ team = 'a' }} {parameters}", "start guard is added"));
     }
 
@@ -51,7 +51,7 @@ public sealed class GuardAndScriptsTests : RevisionsTest
                 ["consulpets.io/start-guard"] = "#!/bin/sh\n",
             }
         );
-        AddRevision(Old, settings, All);
+        AddRevision(OldImage, settings, AllServers);
         Assert.Equal(isRemoved, Plans(parameters, "start guard is removed"));
     }
 

@@ -4,7 +4,7 @@ namespace ConsulPets.Tests.Operations;
 
 public sealed class ImageSpellingTests : RevisionsTest
 {
-    private const string Update = $"Update-ConsulPetSet consul @kube -Image docker.io/{Old} -WhatIf";
+    private const string Update = $"Update-ConsulPetSet consul @kube -Image docker.io/{OldImage} -WhatIf";
 
     [Fact]
     public void Default_image_names_its_registry() =>
@@ -18,7 +18,7 @@ public sealed class ImageSpellingTests : RevisionsTest
     public void Same_image_with_its_registry_is_rolled_out_only_on_request()
     {
         Assert.Contains("Nothing to do", Shell.Show(Update), StringComparison.Ordinal);
-        Assert.Contains($"-> docker.io/{Old}", Shell.Show($"{Update} -ReplacePods"), StringComparison.Ordinal);
+        Assert.Contains($"-> docker.io/{OldImage}", Shell.Show($"{Update} -ReplacePods"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class ImageSpellingTests : RevisionsTest
     [Fact]
     public void Step_to_Consul_2_1_names_its_effect_on_a_service_mesh()
     {
-        AddRevision("hashicorp/consul:2.0.4", Settings, All);
+        AddRevision("hashicorp/consul:2.0.4", Settings, AllServers);
         Assert.Contains(
             "close their long connections",
             Question("Update-ConsulPetSet consul -Image hashicorp/consul:2.1.0"),

@@ -44,7 +44,7 @@ public sealed class ResizeConsulPetSetTests : SizeCommandTest
     [Fact]
     public void Unknown_leave_on_terminate_is_refused()
     {
-        Set.Consul.LackedPermissions.Add("agent:read");
+        Set.Consul.MissingPermissions.Add("agent:read");
         AssertRefused(
             "Resize-ConsulPetSet consul 1",
             "LeaveOnTerminateUnknown",

@@ -50,7 +50,7 @@ public sealed class RestartConsulPetTests : FakeShellTest
             "POST",
             ".*/eviction",
             429,
-            Fakes.KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+            Fakes.KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
         );
         ShellResult refused = Shell.Run("Restart-ConsulPet consul-1 @kube -Confirm:$false");
         Assert.Equal(

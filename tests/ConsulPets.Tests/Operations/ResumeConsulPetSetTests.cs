@@ -15,7 +15,7 @@ public sealed class ResumeConsulPetSetTests : SizeCommandTest
     public void Size_other_than_the_recorded_one_is_refused()
     {
         Suspend();
-        Mark("Suspend", 3, 0);
+        StoreOperation("Suspend", 3, 0);
         AssertRefused(
             "Resume-ConsulPetSet consul -Replicas 5",
             "SuspendedSizeDiffers",
@@ -30,7 +30,7 @@ public sealed class ResumeConsulPetSetTests : SizeCommandTest
     public void Suspended_set_resumes_with_its_recorded_size(string more)
     {
         Suspend();
-        Mark("Suspend", 3, 0);
+        StoreOperation("Suspend", 3, 0);
         Shell.Ok($"Resume-ConsulPetSet consul {more} @kube -WhatIf");
         Assert.Contains("start consul-2", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.DoesNotContain("start consul-3", Shell.Host.Screen, StringComparison.Ordinal);
@@ -40,7 +40,7 @@ public sealed class ResumeConsulPetSetTests : SizeCommandTest
     public void Nothing_is_written_if_the_user_answers_no()
     {
         Suspend();
-        Mark("Suspend", 3, 0);
+        StoreOperation("Suspend", 3, 0);
         AssertDeclined("Resume-ConsulPetSet consul -Confirm");
     }
 

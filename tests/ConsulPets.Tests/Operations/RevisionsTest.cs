@@ -8,10 +8,10 @@ namespace ConsulPets.Tests.Operations;
 /// </summary>
 public abstract class RevisionsTest : FakeShellTest
 {
-    protected const string Old = "hashicorp/consul:1.21.4";
+    protected const string OldImage = "hashicorp/consul:1.21.4";
     protected const string New = "hashicorp/consul:1.22.7";
     protected const string Settings = """{"log_level":"info","acl":{"enabled":true,"default_policy":"deny"}}""";
-    protected static readonly string[] All = ["consul-0", "consul-1", "consul-2"];
+    protected static readonly string[] AllServers = ["consul-0", "consul-1", "consul-2"];
 
     private int revisionCount;
 
@@ -27,7 +27,7 @@ public abstract class RevisionsTest : FakeShellTest
             );
         });
         Set.PutSecret("consul-server-secrets", "secrets.json", "{}");
-        AddRevision(Old, Settings, All);
+        AddRevision(OldImage, Settings, AllServers);
     }
 
     /// <summary>Gives the set a new template. A partition keeps it from the servers that are not named.</summary>

@@ -37,7 +37,7 @@ public abstract class SizeCommandTest : FakeShellTest
 
     protected void Suspend()
     {
-        Set.RemakesPods = false;
+        Set.RecreatesPods = false;
         for (int ordinal = 0; ordinal < 3; ordinal++)
         {
             Set.Cluster.Remove("default", "pods", Set.PodName(ordinal));
@@ -46,7 +46,7 @@ public abstract class SizeCommandTest : FakeShellTest
         Set.Change(static set => set["spec"]!["replicas"] = 0);
     }
 
-    protected void Mark(string kind, int from, int to) =>
+    protected void StoreOperation(string kind, int from, int to) =>
         Set.Change(set =>
         {
             int replicas = (int)set["spec"]!["replicas"]!;

@@ -22,7 +22,7 @@ public sealed class SnapshotPathTests : RevisionsTest
     }
 
     [Theory]
-    [InlineData($"-Image {Old}-ubi")]
+    [InlineData($"-Image {OldImage}-ubi")]
     [InlineData("-Label @{ team = 'a' }")]
     public void Snapshot_is_saved_without_a_new_version(string change)
     {
@@ -133,7 +133,7 @@ public sealed class SnapshotPathTests : RevisionsTest
     public void Update_with_nothing_to_do_says_that_it_saves_no_snapshot() =>
         Assert.Contains(
             "No snapshot was saved",
-            Shell.Show($"Update-ConsulPetSet consul @kube -Image {Old} -SnapshotPath '{Asked}'"),
+            Shell.Show($"Update-ConsulPetSet consul @kube -Image {OldImage} -SnapshotPath '{Asked}'"),
             StringComparison.Ordinal
         );
 

@@ -15,7 +15,7 @@ public sealed class SnapshotPermissionTests : RevisionsTest
     {
         await base.InitializeAsync();
         AddRevision(New, Settings);
-        AddRevision(Old, Settings, All);
+        AddRevision(OldImage, Settings, AllServers);
         Server.On("GET", ".*/v1/snapshot", 403, "Permission denied");
     }
 

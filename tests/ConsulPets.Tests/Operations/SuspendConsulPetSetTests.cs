@@ -7,7 +7,7 @@ public sealed class SuspendConsulPetSetTests : SizeCommandTest
     [Fact]
     public void Unknown_leave_on_terminate_is_refused()
     {
-        Set.Consul.LackedPermissions.Add("agent:read");
+        Set.Consul.MissingPermissions.Add("agent:read");
         AssertRefused(
             "Suspend-ConsulPetSet consul",
             "LeaveOnTerminateUnknown",
@@ -31,7 +31,7 @@ public sealed class SuspendConsulPetSetTests : SizeCommandTest
     [Fact]
     public void Set_with_another_operation_is_refused()
     {
-        Mark("Resize", 3, 5);
+        StoreOperation("Resize", 3, 5);
         AssertRefused(
             "Suspend-ConsulPetSet consul",
             "OperationInProgress",

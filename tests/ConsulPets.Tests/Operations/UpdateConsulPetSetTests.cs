@@ -17,7 +17,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     {
         AddRevision(New, Settings, "consul-2");
         ErrorRecord error = Refused(command, "PetSetIsUpdating");
-        Assert.Contains($"image {Old} -> {New} (consul-0, consul-1)", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"image {OldImage} -> {New} (consul-0, consul-1)", error.ToString(), StringComparison.Ordinal);
         Assert.Matches(
             "run: Update-ConsulPetSet consul .*run: Undo-ConsulPetSet consul",
             error.ErrorDetails.RecommendedAction
@@ -32,7 +32,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     {
         AddRevision(New, Settings, "consul-2");
         Assert.Contains(
-            $"- Consul 1.21.4 -> 1.22.7\n  - image {Old} -> {New} (consul-0, consul-1)",
+            $"- Consul 1.21.4 -> 1.22.7\n  - image {OldImage} -> {New} (consul-0, consul-1)",
             Question($"Update-ConsulPetSet consul {parameters}"),
             StringComparison.Ordinal
         );
@@ -41,7 +41,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     [Fact]
     public void Restart_of_a_healthy_server_applies_a_waiting_change_only_with_force()
     {
-        AddRevision(Old, Settings.Replace("info", "debug", StringComparison.Ordinal));
+        AddRevision(OldImage, Settings.Replace("info", "debug", StringComparison.Ordinal));
         Assert.DoesNotContain("Changes", Question("Restart-ConsulPet consul-1"), StringComparison.Ordinal);
 
         Set.Change(static set =>
@@ -102,7 +102,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
         Annotate("token-secret", "consul-token");
         Assert.Equal("Skipped", Shell.Ok(Check)[0].Result);
 
-        AddRevision(Old, Settings.Replace("true", "false", StringComparison.Ordinal), All);
+        AddRevision(OldImage, Settings.Replace("true", "false", StringComparison.Ordinal), AllServers);
         dynamic check = Shell.Ok(Check)[0];
         Assert.Equal("Warning", check.Result);
         Assert.Contains("- setting acl.enabled false -> true", Shell.Show((string)check.Fix), StringComparison.Ordinal);
@@ -166,8 +166,8 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     [Fact]
     public void Update_that_removes_a_block_continues()
     {
-        AddRevision(Old, """{"telemetry":{"disable_hostname":true}}""", All);
-        AddRevision(Old, """{"telemetry":null,"log_level":"info"}""", "consul-2");
+        AddRevision(OldImage, """{"telemetry":{"disable_hostname":true}}""", AllServers);
+        AddRevision(OldImage, """{"telemetry":null,"log_level":"info"}""", "consul-2");
         Assert.Contains(
             "disable_hostname true -> (none)",
             Question("Update-ConsulPetSet consul -ServerConfig @{ telemetry = $null }"),
@@ -180,7 +180,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     [InlineData("$false", true)]
     public void Setting_in_the_tls_block_counts_instead_of_the_earlier_one(string value, bool warns)
     {
-        AddRevision(Old, """{"verify_outgoing":true}""", All);
+        AddRevision(OldImage, """{"verify_outgoing":true}""", AllServers);
         string question = Question(
             "Update-ConsulPetSet consul -ServerConfig @{ verify_outgoing = $null; "
                 + $"tls = @{{ defaults = @{{ verify_outgoing = {value} }} }} }}"

@@ -9,7 +9,7 @@ public sealed class UpgradeInPipelineTests : RevisionsTest
     public void Upgrade_in_a_pipeline_says_without_a_warning_if_the_snapshot_has_no_path()
     {
         AddRevision(New, Settings);
-        AddRevision(Old, Settings, All);
+        AddRevision(OldImage, Settings, AllServers);
         (string Variable, string Command, int Remarks)[] cases =
         [
             ("GITHUB_ACTIONS", $"Update-ConsulPetSet -Image {New}", 1),

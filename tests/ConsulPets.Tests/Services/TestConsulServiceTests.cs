@@ -410,7 +410,7 @@ public sealed class TestConsulServiceTests : FakeShellTest
         await Task.WhenAll(
             first
                 .CountBy(static request => request)
-                .Select(same => Server.ReceivedAsync(request => $"{request}" == same.Key, 2 * same.Value))
+                .Select(same => Server.WaitForRequestsAsync(request => $"{request}" == same.Key, 2 * same.Value))
         );
         gate.SetResult();
         Assert.Equal(results, await repeated);

@@ -35,7 +35,7 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
     public static async Task<BenchmarkSandbox> StartAsync()
     {
         string folder = Directory
-            .CreateDirectory(Path.Combine(Settings.Scratch, Guid.NewGuid().ToString("N")))
+            .CreateDirectory(Path.Combine(Settings.TempFolder, Guid.NewGuid().ToString("N")))
             .FullName;
         Process process = Process.Start(
             new ProcessStartInfo(

@@ -37,7 +37,7 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
     {
         using var session = new WarmSession();
         string connection = $"-KubeConfig '{sandbox.KubeConfig}'";
-        string image = await SandboxRows.ImageAsync(sandbox);
+        string image = await SandboxRows.GetConsulImageAsync(sandbox);
         session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Replicas 1 -Acl -Wait");
         object podIP = session.Run($"(Get-ConsulPet {connection}).PodIP").Objects[0];
         consul.BaseAddress = new Uri($"http://{podIP}:8500/v1/");

@@ -7,7 +7,7 @@ internal sealed record Candidate(string Name, Func<Task<double[]>> RunAsync);
 internal static class Alternation
 {
     /// <summary>Returns the medians of each candidate. The first round does not count.</summary>
-    public static async Task<IReadOnlyList<double[]>> MediansAsync(int runs, params Candidate[] candidates)
+    public static async Task<IReadOnlyList<double[]>> MeasureMediansAsync(int runs, params Candidate[] candidates)
     {
         List<double[]>[] samples = [.. candidates.Select(static _ => new List<double[]>())];
         for (int round = -1; round < runs; round++)

@@ -23,7 +23,7 @@ internal static class ChildProcess
     );
 
     /// <summary>Runs a copy of this program in one of its modes.</summary>
-    public static Task<ChildResult> AgainAsync(string folder, params string[] arguments) =>
+    public static Task<ChildResult> RunSelfAsync(string folder, params string[] arguments) =>
         RunAsync(Dotnet, [Path.Combine(folder, $"{typeof(ChildProcess).Assembly.GetName().Name}.dll"), .. arguments]);
 
     /// <summary>Runs a program that must succeed.</summary>

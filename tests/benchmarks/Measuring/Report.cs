@@ -20,7 +20,7 @@ internal sealed record Row(
 /// <summary>Prints the table, as Markdown.</summary>
 internal static class Report
 {
-    public static void Heading(string text)
+    public static void PrintHeading(string text)
     {
         Console.WriteLine();
         Console.WriteLine($"## {text}");

@@ -22,7 +22,7 @@ internal static class CatalogRows
         await using (BenchmarkSandbox largeSandbox = await BenchmarkSandbox.StartAsync())
         {
             int largeStaleCount = await FillAsync(largeSandbox, 10_000);
-            Report.Heading("Leftovers of dead Pods, without the interval");
+            Report.PrintHeading("Leftovers of dead Pods, without the interval");
             await MeasureAsync(largeSandbox, "20,000 instances, 20,000 tokens, 10,000 Pods", largeStaleCount, 15_000);
         }
 
@@ -47,9 +47,12 @@ internal static class CatalogRows
             "$($watch.ElapsedMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
             """;
         double[] medians = (
-            await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => RunMeasurementAsync(script)))
+            await Alternation.MeasureMediansAsync(
+                Settings.Runs,
+                new Candidate("module", () => RunMeasurementAsync(script))
+            )
         )[0];
-        Report.Heading("The check Mesh");
+        Report.PrintHeading("The check Mesh");
         await PrintAsync("Mesh: 20,000 instances, 20,000 tokens, 10,000 Pods", "all of -Deep", medians, 15_000);
     }
 
@@ -79,7 +82,7 @@ internal static class CatalogRows
         }
 
         double[] medians = (
-            await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => SearchAsync(sandbox)))
+            await Alternation.MeasureMediansAsync(Settings.Runs, new Candidate("module", () => SearchAsync(sandbox)))
         )[0];
         await PrintAsync(
             $"Find-StalePet -Kind All: {size}",

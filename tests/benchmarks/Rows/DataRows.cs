@@ -21,7 +21,7 @@ internal static class DataRows
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
         using var session = new WarmSession();
         string connection = $"-KubeConfig '{sandbox.KubeConfig}'";
-        string image = await SandboxRows.ImageAsync(sandbox);
+        string image = await SandboxRows.GetConsulImageAsync(sandbox);
         session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Wait");
         object leaderIP = session.Run($"(Get-ConsulPet {connection} | Where-Object RaftRole -eq Leader).PodIP").Objects[
             0
@@ -32,13 +32,13 @@ internal static class DataRows
             "snapshot",
             "save",
             $"-http-addr={server}",
-            Path.Combine(Settings.Scratch, "consul.snap"),
+            Path.Combine(Settings.TempFolder, "consul.snap"),
         ];
-        Report.Heading("The check Data");
+        Report.PrintHeading("The check Data");
         foreach ((int firstKey, int keys) in new[] { (0, 10_000), (10_000, 100_000) })
         {
             await FillAsync(server, firstKey, keys);
-            IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
+            IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(
                 Settings.Runs,
                 new Candidate("reference", async () =>
                     [(await ChildProcess.RunAsync(Settings.Consul!, saveArguments)).Milliseconds]

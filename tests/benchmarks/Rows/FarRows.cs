@@ -25,7 +25,7 @@ internal static partial class FarRows
         string text = await File.ReadAllTextAsync(Settings.KubeConfig!);
         var server = new Uri(Server().Match(text).Groups[2].Value);
         using var proxy = new DistantServer(server, TimeSpan.FromMilliseconds(RoundTripMilliseconds));
-        string kubeConfig = Path.Combine(Settings.Scratch, "far.kubeconfig");
+        string kubeConfig = Path.Combine(Settings.TempFolder, "far.kubeconfig");
         await File.WriteAllTextAsync(
             kubeConfig,
             Server().Replace(text, $"$1server: https://127.0.0.1:{proxy.Port}\n$1tls-server-name: {server.Host}")
@@ -63,7 +63,7 @@ internal static partial class FarRows
                 "members",
                 $"-token={token}",
             ];
-            IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
+            IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(
                 Settings.Runs,
                 [
                     new("reference", async () =>
@@ -74,7 +74,7 @@ internal static partial class FarRows
                     )),
                 ]
             );
-            Report.Heading($"An API server {RoundTripMilliseconds} ms away");
+            Report.PrintHeading($"An API server {RoundTripMilliseconds} ms away");
             foreach (((string command, int goal), double[] median) in Commands.Zip(medians.Skip(1)))
             {
                 Report.Print(
@@ -87,7 +87,7 @@ internal static partial class FarRows
 
             double updateMilliseconds = session.Time(
                 $"Update-ConsulPetSet consul {connection} -Image {otherImage} -SnapshotPath "
-                    + $"'{Settings.Scratch}' -Confirm:$false"
+                    + $"'{Settings.TempFolder}' -Confirm:$false"
             );
             Report.Print(
                 new Row("Update-ConsulPetSet -Image, once", string.Empty, null, updateMilliseconds, null)

@@ -9,16 +9,16 @@ internal static class FreshRows
 {
     private const string NoSuchNamespace = "bench-empty";
 
-    public static async Task ImportAsync()
+    public static async Task MeasureImportAsync()
     {
         string host = await CreateHostAsync();
-        IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
+        IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(
             Settings.Runs,
             new Candidate("bare", () => MeasureSessionAsync(host, string.Empty, string.Empty)),
             new Candidate("floor", () => MeasureSessionAsync(host, Settings.FloorManifest, string.Empty)),
             new Candidate("ours", () => MeasureSessionAsync(host, Settings.Manifest, string.Empty))
         );
-        Report.Heading("Import");
+        Report.PrintHeading("Import");
         Report.Print(
             new Row("import", "an empty C# module", medians[1][0], medians[2][0], 1.5)
             {
@@ -31,17 +31,17 @@ internal static class FreshRows
         );
     }
 
-    public static async Task FirstAsync()
+    public static async Task MeasureFirstCommandAsync()
     {
         string host = await CreateHostAsync();
         string baselineCommand = $"Get-FloorPod -KubeConfig '{Settings.KubeConfig}' -Namespace {NoSuchNamespace}";
         string moduleCommand = $"Get-ConsulPetSet -KubeConfig '{Settings.KubeConfig}' -Namespace {NoSuchNamespace}";
-        IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
+        IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(
             Settings.Runs,
             new Candidate("floor", () => MeasureSessionAsync(host, Settings.FloorManifest, baselineCommand)),
             new Candidate("ours", () => MeasureSessionAsync(host, Settings.Manifest, moduleCommand))
         );
-        Report.Heading("First command of a session");
+        Report.PrintHeading("First command of a session");
         Report.Print(
             new Row(
                 "first command, without the import",
@@ -66,11 +66,11 @@ internal static class FreshRows
     // The package of PowerShell's engine has no native code, but pwsh has. Otherwise, the import would measure the
     // compilation of the engine.
     private static async Task<string> CreateHostAsync() =>
-        await ReadyProgram.CopyAsync("host", "System.Management.Automation.dll");
+        await ReadyToRunProgram.CopyAsync("host", "System.Management.Automation.dll");
 
     private static async Task<double[]> MeasureSessionAsync(string host, string manifest, string script)
     {
-        ChildResult result = await ChildProcess.AgainAsync(host, "session", manifest, script);
+        ChildResult result = await ChildProcess.RunSelfAsync(host, "session", manifest, script);
         double[] figures =
         [
             .. result.Output.Split(' ').Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture)),

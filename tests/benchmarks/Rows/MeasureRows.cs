@@ -16,7 +16,7 @@ internal static class MeasureRows
 {
     public static async Task MeasureAsync()
     {
-        Report.Heading("Contents of snapshots");
+        Report.PrintHeading("Contents of snapshots");
         await CompareWithConsulAsync("1,000 keys", WriteSnapshot("large", 1000, 100_000));
         await CompareWithConsulAsync("200,000 keys", WriteSnapshot("many", 200_000, 380));
         foreach (int keys in (int[])[200_000, 2_000_000])
@@ -43,7 +43,7 @@ internal static class MeasureRows
         long moduleTotal = session
             .Run($"({command}).Size")
             .Objects.Sum(static size => long.Parse($"{size}", CultureInfo.InvariantCulture));
-        IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
+        IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(
             Settings.Runs,
             new Candidate("reference", async () =>
                 [(await ChildProcess.RunAsync(Settings.Consul!, arguments)).Milliseconds]
@@ -127,7 +127,7 @@ internal static class MeasureRows
             $"{Convert.ToHexStringLower(SHA256.HashData(meta))}  meta.json\n"
             + $"{Convert.ToHexStringLower(SHA256.HashData(state))}  state.bin\n";
         state.Position = 0;
-        string path = Path.Combine(Settings.Scratch, $"{name}.snap");
+        string path = Path.Combine(Settings.TempFolder, $"{name}.snap");
         using var file = new GZipStream(File.Create(path), CompressionLevel.Fastest);
         using var tar = new TarWriter(file);
         foreach (

@@ -12,7 +12,7 @@ internal static class SandboxRows
     private const int Sets = 100;
     private const int Pods = 300;
 
-    public static async Task StartAsync()
+    public static async Task MeasureStartAsync()
     {
         var startDurations = new List<double>();
         var electionDurations = new List<double>();
@@ -23,7 +23,7 @@ internal static class SandboxRows
             await sandbox.ReadAsync("/readyz");
             double startDuration = Stopwatch.GetElapsedTime(startTime).TotalMilliseconds;
             using var session = new WarmSession();
-            string image = await ImageAsync(sandbox);
+            string image = await GetConsulImageAsync(sandbox);
             startTime = Stopwatch.GetTimestamp();
             session.Run($"New-ConsulPetSet consul -KubeConfig '{sandbox.KubeConfig}' -Image {image}");
             session.Run($"Wait-ConsulPetSet consul -For Leader -KubeConfig '{sandbox.KubeConfig}' -TimeoutSeconds 120");
@@ -34,12 +34,12 @@ internal static class SandboxRows
             }
         }
 
-        Report.Heading("The sandbox");
+        Report.PrintHeading("The sandbox");
         Report.Print(CreateSlowestRow("start", startDurations, 2000));
         Report.Print(CreateSlowestRow("create three servers and elect a leader", electionDurations, 15_000));
     }
 
-    public static async Task ListAsync()
+    public static async Task MeasureListsAsync()
     {
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
         long startTime = Stopwatch.GetTimestamp();
@@ -69,7 +69,7 @@ internal static class SandboxRows
         double[] watchTimes = await MeasureRepeatedlyAsync(() =>
             sandbox.WatchAsync("/api/v1/namespaces/default/pods?watch=true", static _ => true)
         );
-        Report.Heading(
+        Report.PrintHeading(
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{Pods} Pods in {Sets} StatefulSets (all ready after {readyMilliseconds / 1000:0.0} s, "
@@ -84,7 +84,7 @@ internal static class SandboxRows
     /// <summary>
     /// Creates and deletes sets for some minutes, and prints the memory of the sandbox every 30 seconds.
     /// </summary>
-    public static async Task ChurnAsync()
+    public static async Task MeasureChurnAsync()
     {
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
         long startTime = Stopwatch.GetTimestamp();
@@ -95,7 +95,7 @@ internal static class SandboxRows
         Console.WriteLine();
         Console.WriteLine("| seconds | sets | MiB |");
         Console.WriteLine("| ---: | ---: | ---: |");
-        while (Stopwatch.GetElapsedTime(startTime) < Settings.Churn)
+        while (Stopwatch.GetElapsedTime(startTime) < Settings.ChurnDuration)
         {
             string name = string.Create(CultureInfo.InvariantCulture, $"churn-{rounds++}");
             await sandbox.CreateAsync("/apis/apps/v1/namespaces/default/statefulsets", CreateIdleSetJson(name));
@@ -152,7 +152,7 @@ internal static class SandboxRows
         return [.. durations];
     }
 
-    public static async Task<string> ImageAsync(BenchmarkSandbox sandbox) =>
+    public static async Task<string> GetConsulImageAsync(BenchmarkSandbox sandbox) =>
         (await sandbox.GetAsync("/api/v1/nodes"))
             .GetProperty("items")[0]
             .GetProperty("status")

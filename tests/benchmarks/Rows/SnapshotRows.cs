@@ -15,7 +15,7 @@ internal static class SnapshotRows
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
         using var session = new WarmSession();
         string connection = $"-KubeConfig '{sandbox.KubeConfig}'";
-        string image = await SandboxRows.ImageAsync(sandbox);
+        string image = await SandboxRows.GetConsulImageAsync(sandbox);
         session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Wait");
         object leaderIP = session.Run($"(Get-ConsulPet {connection} | Where-Object RaftRole -eq Leader).PodIP").Objects[
             0
@@ -23,22 +23,23 @@ internal static class SnapshotRows
         string leader = $"http://{leaderIP}:8500";
         await FillAsync(leader);
         string saveCommand =
-            $"Save-ConsulSnapshot consul {connection} -Path '{Path.Combine(Settings.Scratch, "module.snap")}' -Force";
+            $"Save-ConsulSnapshot consul {connection} -Path "
+            + $"'{Path.Combine(Settings.TempFolder, "module.snap")}' -Force";
         string[] arguments =
         [
             "snapshot",
             "save",
             $"-http-addr={leader}",
-            Path.Combine(Settings.Scratch, "consul.snap"),
+            Path.Combine(Settings.TempFolder, "consul.snap"),
         ];
-        IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
+        IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(
             Settings.Runs,
             new Candidate("reference", async () =>
                 [(await ChildProcess.RunAsync(Settings.Consul!, arguments)).Milliseconds]
             ),
             new Candidate("module", () => Task.FromResult(new[] { session.Time(saveCommand) }))
         );
-        Report.Heading("Snapshots");
+        Report.PrintHeading("Snapshots");
         Report.Print(
             new Row("Save-ConsulSnapshot, 100 MB", "consul snapshot save", medians[0][0], medians[1][0], 0.85)
             {

@@ -10,13 +10,13 @@ internal static class WarmRows
     private const int RunsToWarmUp = 40;
     private const int MaxWaitRuns = 7;
 
-    public static async Task MembersAsync()
+    public static async Task MeasureMembersAsync()
     {
         using ConsulAgent agent = await ConsulAgent.StartAsync(Settings.Consul!);
         using var session = new WarmSession();
         string command = $"Get-ConsulMember -Address http://{agent.Address}";
         WarmUp(session, command);
-        IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
+        IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(
             Settings.Runs,
             new Candidate("reference", async () =>
                 [
@@ -27,11 +27,11 @@ internal static class WarmRows
             ),
             new Candidate("module", () => MeasureMedianAsync(session, command))
         );
-        Report.Heading("Members");
+        Report.PrintHeading("Members");
         Report.Print(new Row("Get-ConsulMember -Address", "consul members", medians[0][0], medians[1][0], 0.1));
     }
 
-    public static async Task SetsAsync(BenchSet set)
+    public static async Task MeasureSetsAsync(BenchSet set)
     {
         using var session = new WarmSession();
         string connection = $"-KubeConfig '{Settings.KubeConfig}' -Namespace {BenchSet.Namespace}";
@@ -40,7 +40,7 @@ internal static class WarmRows
         string serversCommand = $"Get-ConsulPet {connection}";
         WarmUp(session, setsCommand);
         WarmUp(session, serversCommand);
-        IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
+        IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(
             Settings.Runs,
             new Candidate("reference", async () =>
                 [
@@ -64,7 +64,7 @@ internal static class WarmRows
             new Candidate("sets", () => MeasureMedianAsync(session, setsCommand)),
             new Candidate("pets", () => MeasureMedianAsync(session, serversCommand))
         );
-        Report.Heading("Sets and servers");
+        Report.PrintHeading("Sets and servers");
         Report.Print(
             new Row("Get-ConsulPetSet", "kubectl get sts,pods -o json", medians[0][0], medians[1][0], 1)
             {
@@ -80,7 +80,7 @@ internal static class WarmRows
     }
 
     /// <summary>Measures the time from the event that ends a wait to the end of the command.</summary>
-    public static async Task WaitAsync(BenchSet set)
+    public static async Task MeasureWaitAsync(BenchSet set)
     {
         using var session = new WarmSession();
         string pod = $"{BenchSet.Name}-0";
@@ -108,7 +108,7 @@ internal static class WarmRows
             }
         }
 
-        Report.Heading("Waiting");
+        Report.PrintHeading("Waiting");
         Report.Print(
             new Row("Wait-ConsulPetSet after the event", "the event", null, Alternation.Median([.. delays]), null)
             {

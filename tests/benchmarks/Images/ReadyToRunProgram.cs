@@ -6,14 +6,14 @@ namespace ConsulPets.Benchmarks.Images;
 /// <summary>
 /// Copies of this program in which a library is compiled to native code (ReadyToRun), as pwsh ships it.
 /// </summary>
-internal static class ReadyProgram
+internal static class ReadyToRunProgram
 {
     private static readonly string ProgramFolder = AppContext.BaseDirectory;
 
     /// <summary>Creates a copy with a compiled library, and returns its folder.</summary>
     public static async Task<string> CopyAsync(string name, string library)
     {
-        string target = Path.Combine(Settings.Scratch, name);
+        string target = Path.Combine(Settings.TempFolder, name);
         foreach (string source in Directory.EnumerateFiles(ProgramFolder, "*", SearchOption.AllDirectories))
         {
             string copy = Path.Combine(target, Path.GetRelativePath(ProgramFolder, source));

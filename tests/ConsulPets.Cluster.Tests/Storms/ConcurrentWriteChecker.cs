@@ -1,15 +1,15 @@
 namespace ConsulPets.Cluster.Tests.Storms;
 
 /// <summary>Checks that two commands never work on a set at the same time.</summary>
-internal sealed class Turns
+internal sealed class ConcurrentWriteChecker
 {
     private readonly List<(string Name, Func<bool> IsRunning)> writers = [];
     private volatile string? leaseHolder;
 
-    public void WroteLease(string name) => leaseHolder = name;
+    public void RecordLeaseWrite(string name) => leaseHolder = name;
 
     /// <summary>Records that a command has changed the set, and returns the rule that this breaks.</summary>
-    public string? Judge(string name, Func<bool> isRunning)
+    public string? CheckWrite(string name, Func<bool> isRunning)
     {
         lock (writers)
         {

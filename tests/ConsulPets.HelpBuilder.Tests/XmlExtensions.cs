@@ -3,7 +3,7 @@ using System.Xml.Linq;
 namespace ConsulPets.HelpBuilder.Tests;
 
 /// <summary>Finds elements by their local name, as Get-Help does. A separate test checks the namespaces.</summary>
-internal static class XmlFinding
+internal static class XmlExtensions
 {
     public static IEnumerable<XElement> All(this XElement element, string name) =>
         element.Elements().Where(child => child.Name.LocalName == name);
