@@ -53,7 +53,7 @@ startCommand.SetAction(
                 ReadOptions(result),
                 result.GetValue(quiet),
                 result.GetValue(untilInputEnds),
-                signals.Ending
+                signals.ShutdownToken
             )
         )
 );
@@ -61,7 +61,7 @@ Command consulCommand = new("consul", "Finds or downloads a Consul program, and 
 {
     consul,
 };
-consulCommand.SetAction((result, _) => SandboxCommands.FindConsulAsync(result.GetValue(consul), signals.Ending));
+consulCommand.SetAction((result, _) => SandboxCommands.FindConsulAsync(result.GetValue(consul), signals.ShutdownToken));
 
 RootCommand root = new("A small Kubernetes API on this machine that runs Pods as local processes, for demos and tests.")
 {
@@ -79,7 +79,7 @@ try
     };
     return await root.Parse(args).InvokeAsync(configuration);
 }
-catch (OperationCanceledException) when (signals.Ending.IsCancellationRequested)
+catch (OperationCanceledException) when (signals.ShutdownToken.IsCancellationRequested)
 {
     return 130;
 }

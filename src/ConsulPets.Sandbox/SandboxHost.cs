@@ -41,9 +41,9 @@ internal sealed class SandboxHost : IAsyncDisposable
     private SandboxHost(SandboxOptions options, Action<string> progress)
     {
         this.options = options;
-        folderLock = options.Folder is null ? LockUserFolder() : FolderClaim.Take(Path.GetFullPath(options.Folder));
+        folderLock = options.Folder is null ? LockUserFolder() : FolderLock.Acquire(Path.GetFullPath(options.Folder));
         addresses = LoopbackAddresses.Claim();
-        finder = new ConsulFinder(ConsulSearch.OfMachine(options.ConsulProgram), progress);
+        finder = new ConsulFinder(ConsulSearch.FromEnvironment(options.ConsulProgram), progress);
     }
 
     public string KubeConfig => Path.Combine(Folder, "kubeconfig");
@@ -103,7 +103,7 @@ internal sealed class SandboxHost : IAsyncDisposable
         shutdownSource.Dispose();
         if (options.Folder is null)
         {
-            LeftOverProcesses.Delete(Folder);
+            PodProcesses.DeleteFolder(Folder);
         }
 
         await folderLock.DisposeAsync();
@@ -120,7 +120,7 @@ internal sealed class SandboxHost : IAsyncDisposable
         {
             try
             {
-                return FolderClaim.Take(Path.Combine(dataFolder, "consulpets", $"sandbox-{number}"));
+                return FolderLock.Acquire(Path.Combine(dataFolder, "consulpets", $"sandbox-{number}"));
             }
             catch (InvalidOperationException) when (number < 10)
             {
@@ -137,7 +137,7 @@ internal sealed class SandboxHost : IAsyncDisposable
         ConsulImage = $"hashicorp/consul:{programs[0].Version}";
         var store = new ObjectStore();
         var registry = new ObjectRegistry(store, TimeProvider.System, new ServiceAddresses(addresses.Block));
-        var images = new ImageCatalogue(
+        var images = new ImageCatalog(
             programs.Select(static program => (program.Version, program.Path)),
             async version => (await finder.FindAsync(version, shutdownSource.Token))?.Path
         );
@@ -172,14 +172,14 @@ internal sealed class SandboxHost : IAsyncDisposable
             new ApiServerSettings(
                 registry,
                 podRuntime,
-                new FaultGate(rules, store),
+                new FaultInjector(rules, store),
                 token,
                 certificates,
                 AdministratorRoutes: faults.TryAnswerAsync
             ),
             cancellationToken
         );
-        Bootstrap.Write(context);
+        Bootstrap.CreateInitialObjects(context);
         foreach (IController controller in (IEnumerable<IController>)[podRuntime, .. context.CreateControllers()])
         {
             controllerTasks.Add(RunAsync(controller));

@@ -11,7 +11,7 @@ namespace ConsulPets.Sandbox.Admission;
 /// </summary>
 internal static class Defaults
 {
-    public const string DefaultClass = "storageclass.kubernetes.io/is-default-class";
+    public const string DefaultClassAnnotation = "storageclass.kubernetes.io/is-default-class";
 
     private static readonly string[] Probes = ["livenessProbe", "readinessProbe", "startupProbe"];
 
@@ -123,7 +123,7 @@ internal static class Defaults
         switch (kind.Kind)
         {
             case "Pod":
-                FillPodSpec(json.Make("spec"));
+                FillPodSpec(json.GetOrAddObject("spec"));
                 if (live is null)
                 {
                     PodAdmission.Admit(store, json);
@@ -131,16 +131,16 @@ internal static class Defaults
 
                 break;
             case "StatefulSet" or "DaemonSet":
-                FillPodSpec(json.Make("spec", "template", "spec"));
+                FillPodSpec(json.GetOrAddObject("spec", "template", "spec"));
                 break;
             case "Service":
-                FillService(json.Make("spec"), live);
+                FillService(json.GetOrAddObject("spec"), live);
                 break;
             case "Secret":
                 EncodeStringData(json);
                 break;
-            case "PersistentVolumeClaim" when live is null && json.At("spec", "storageClassName") is null:
-                json.Make("spec").Put("storageClassName", FindDefaultStorageClass(store));
+            case "PersistentVolumeClaim" when live is null && json.GetNode("spec", "storageClassName") is null:
+                json.GetOrAddObject("spec").SetOrRemove("storageClassName", FindDefaultStorageClass(store));
                 break;
             case "Namespace":
                 FillNamespace(json, live);
@@ -175,7 +175,7 @@ internal static class Defaults
         string[] segments = path.Split('.', 2);
         if (segments.Length == 1)
         {
-            bool isMissing = json[path] is null or JsonObject { Count: 0 } || json.Text(path) is "";
+            bool isMissing = json[path] is null or JsonObject { Count: 0 } || json.GetString(path) is "";
             if (isMissing)
             {
                 json[path] = value.DeepClone();
@@ -186,13 +186,13 @@ internal static class Defaults
 
         string name = segments[0];
         string remainingPath = segments[1];
-        if (json.Part(name) is { } child)
+        if (json.GetObject(name) is { } child)
         {
             SetIfMissing(child, remainingPath, value);
         }
         else if (name.EndsWith("[]", StringComparison.Ordinal))
         {
-            foreach (JsonObject item in json.Items(name[..^2]))
+            foreach (JsonObject item in json.GetObjects(name[..^2]))
             {
                 SetIfMissing(item, remainingPath, value);
             }
@@ -202,20 +202,20 @@ internal static class Defaults
     private static void FillPodSpec(JsonObject spec)
     {
         // Kubernetes still writes the old name of this field.
-        string? account = spec.Text("serviceAccountName") ?? spec.Text("serviceAccount");
+        string? account = spec.GetString("serviceAccountName") ?? spec.GetString("serviceAccount");
         if (!string.IsNullOrEmpty(account))
         {
             spec["serviceAccountName"] = account;
             spec["serviceAccount"] = account;
         }
 
-        foreach (JsonObject container in spec.Items("initContainers").Concat(spec.Items("containers")))
+        foreach (JsonObject container in spec.GetObjects("initContainers").Concat(spec.GetObjects("containers")))
         {
-            string image = container.Text("image") ?? string.Empty;
+            string image = container.GetString("image") ?? string.Empty;
             container["imagePullPolicy"] ??= IsLatest(image) ? "Always" : "IfNotPresent";
         }
 
-        foreach (JsonObject volume in spec.Items("volumes"))
+        foreach (JsonObject volume in spec.GetObjects("volumes"))
         {
             bool hasOnlyName = volume.All(static field => field.Key == "name");
             if (hasOnlyName)
@@ -234,32 +234,32 @@ internal static class Defaults
 
     private static void FillService(JsonObject spec, JsonObject? live)
     {
-        foreach (JsonObject port in spec.Items("ports"))
+        foreach (JsonObject port in spec.GetObjects("ports"))
         {
             port["targetPort"] ??= port["port"]?.DeepClone();
         }
 
-        if (spec.Text("type") == "LoadBalancer")
+        if (spec.GetString("type") == "LoadBalancer")
         {
             spec["allocateLoadBalancerNodePorts"] ??= true;
         }
 
-        if (spec.Text("type") is "LoadBalancer" or "NodePort")
+        if (spec.GetString("type") is "LoadBalancer" or "NodePort")
         {
             spec["externalTrafficPolicy"] ??= "Cluster";
         }
 
         foreach (string field in ServiceAddresses.Fields)
         {
-            spec.Put(field, spec[field] ?? live.At("spec", field));
+            spec.SetOrRemove(field, spec[field] ?? live.GetNode("spec", field));
         }
     }
 
     private static void EncodeStringData(JsonObject secret)
     {
-        foreach ((string key, string text) in secret.Map("stringData"))
+        foreach ((string key, string text) in secret.GetStringMap("stringData"))
         {
-            secret.Make("data")[key] = Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+            secret.GetOrAddObject("data")[key] = Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
         }
 
         secret.Remove("stringData");
@@ -268,21 +268,23 @@ internal static class Defaults
     private static string? FindDefaultStorageClass(ObjectStore store) =>
         store
             .List(ResourceKinds.StorageClasses.Group, ResourceKinds.StorageClasses.Plural)
-            .Items.FirstOrDefault(static item => item.Json.Text("metadata", "annotations", DefaultClass) == "true")
+            .Items.FirstOrDefault(static item =>
+                item.Json.GetString("metadata", "annotations", DefaultClassAnnotation) == "true"
+            )
             ?.Name;
 
     // The finalizer keeps a namespace until its content is deleted. Only the namespace controller removes it.
     private static void FillNamespace(JsonObject json, JsonObject? live)
     {
-        json.Make("metadata", "labels")["kubernetes.io/metadata.name"] = json.Text("metadata", "name");
+        json.GetOrAddObject("metadata", "labels")["kubernetes.io/metadata.name"] = json.GetString("metadata", "name");
         if (live is null)
         {
-            json.Make("spec")["finalizers"] = new JsonArray("kubernetes");
-            json.Make("status")["phase"] = "Active";
+            json.GetOrAddObject("spec")["finalizers"] = new JsonArray("kubernetes");
+            json.GetOrAddObject("status")["phase"] = "Active";
         }
-        else if (live.At("metadata", "deletionTimestamp") is null)
+        else if (live.GetNode("metadata", "deletionTimestamp") is null)
         {
-            json.Make("spec").Put("finalizers", live.At("spec", "finalizers"));
+            json.GetOrAddObject("spec").SetOrRemove("finalizers", live.GetNode("spec", "finalizers"));
         }
     }
 }

@@ -14,12 +14,12 @@ internal static class PodAdmission
 
     public static void Admit(ObjectStore store, JsonObject pod)
     {
-        JsonObject spec = pod.Make("spec");
+        JsonObject spec = pod.GetOrAddObject("spec");
         foreach (
             string taint in (ReadOnlySpan<string>)["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]
         )
         {
-            if (!spec.Items("tolerations").Any(toleration => Tolerates(toleration, taint)))
+            if (!spec.GetObjects("tolerations").Any(toleration => Tolerates(toleration, taint)))
             {
                 Append(
                     spec,
@@ -35,8 +35,8 @@ internal static class PodAdmission
             }
         }
 
-        string namespaceName = pod.Text("metadata", "namespace") ?? string.Empty;
-        string name = spec.Text("serviceAccountName") ?? "default";
+        string namespaceName = pod.GetString("metadata", "namespace") ?? string.Empty;
+        string name = spec.GetString("serviceAccountName") ?? "default";
         JsonObject? account = store.Get(ResourceKinds.ServiceAccounts.Key(namespaceName, name))?.Json;
 
         // In a new namespace, the default account can still be missing. The sandbox does not wait for it.
@@ -44,13 +44,13 @@ internal static class PodAdmission
         {
             string reason =
                 $"error looking up service account {namespaceName}/{name}: serviceaccount \"{name}\" not found";
-            throw ApiException.Forbidden(ResourceKinds.Pods, pod.Text("metadata", "name") ?? string.Empty, reason);
+            throw ApiException.Forbidden(ResourceKinds.Pods, pod.GetString("metadata", "name") ?? string.Empty, reason);
         }
 
         spec["serviceAccountName"] = name;
         spec["serviceAccount"] = name;
-        bool accountMountsToken = account.Truth("automountServiceAccountToken") ?? true;
-        bool shouldMountToken = spec.Truth("automountServiceAccountToken") ?? accountMountsToken;
+        bool accountMountsToken = account.GetBoolean("automountServiceAccountToken") ?? true;
+        bool shouldMountToken = spec.GetBoolean("automountServiceAccountToken") ?? accountMountsToken;
         if (shouldMountToken)
         {
             MountToken(spec);
@@ -59,19 +59,21 @@ internal static class PodAdmission
 
     private static bool Tolerates(JsonObject toleration, string taint)
     {
-        string? key = toleration.Text("key");
+        string? key = toleration.GetString("key");
         bool matchesKey = string.IsNullOrEmpty(key) || key == taint;
-        return matchesKey && toleration.Text("effect") is null or "" or "NoExecute";
+        return matchesKey && toleration.GetString("effect") is null or "" or "NoExecute";
     }
 
     private static void MountToken(JsonObject spec)
     {
         JsonObject[] containersWithoutToken =
         [
-            .. spec.Items("initContainers")
-                .Concat(spec.Items("containers"))
+            .. spec.GetObjects("initContainers")
+                .Concat(spec.GetObjects("containers"))
                 .Where(static container =>
-                    container.Items("volumeMounts").All(static mount => mount.Text("mountPath") != TokenFolder)
+                    container
+                        .GetObjects("volumeMounts")
+                        .All(static mount => mount.GetString("mountPath") != TokenFolder)
                 ),
         ];
         if (containersWithoutToken.Length == 0)

@@ -21,16 +21,16 @@ internal sealed class ServiceAddresses(byte block)
     /// <exception cref="ApiException">All addresses are in use.</exception>
     internal void Allocate(JsonObject service, IReadOnlyList<StoredObject> services)
     {
-        JsonObject spec = service.Make("spec");
-        if (spec.Text("type") == "ExternalName")
+        JsonObject spec = service.GetOrAddObject("spec");
+        if (spec.GetString("type") == "ExternalName")
         {
             return;
         }
 
         spec["clusterIP"] ??= TakeNextAddress([
-            .. services.Select(static otherService => otherService.Json.Text("spec", "clusterIP")),
+            .. services.Select(static otherService => otherService.Json.GetString("spec", "clusterIP")),
         ]);
-        spec["clusterIPs"] ??= new JsonArray(spec.Text("clusterIP"));
+        spec["clusterIPs"] ??= new JsonArray(spec.GetString("clusterIP"));
         spec["ipFamilies"] ??= new JsonArray("IPv4");
         spec["ipFamilyPolicy"] ??= "SingleStack";
     }

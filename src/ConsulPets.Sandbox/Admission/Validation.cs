@@ -33,19 +33,19 @@ internal static partial class Validation
         $"updates to statefulset spec for fields other than '{string.Join("', '", MutableFields)}' are forbidden";
 
     /// <summary>Returns the problems of an object that already has its defaults.</summary>
-    public static IReadOnlyList<FieldProblem> Problems(ResourceKind kind, JsonObject json, JsonObject? live)
+    public static IReadOnlyList<FieldProblem> FindProblems(ResourceKind kind, JsonObject json, JsonObject? live)
     {
         List<FieldProblem> problems = [.. CheckMetadata(kind, json)];
-        JsonObject? spec = json.Part("spec");
+        JsonObject? spec = json.GetObject("spec");
         switch (kind.Kind)
         {
             case "Pod":
                 problems.AddRange(CheckPodSpec(spec, "spec"));
                 break;
             case "StatefulSet" or "DaemonSet":
-                problems.AddRange(CheckWorkload(spec, live.Part("spec"), kind == ResourceKinds.StatefulSets));
+                problems.AddRange(CheckWorkload(spec, live.GetObject("spec"), kind == ResourceKinds.StatefulSets));
                 break;
-            case "Service" when NeedsPorts(spec) && !spec.Items("ports").Any():
+            case "Service" when NeedsPorts(spec) && !spec.GetObjects("ports").Any():
                 problems.Add(CreateRequiredProblem("spec.ports"));
                 break;
             case "PersistentVolumeClaim":
@@ -57,12 +57,12 @@ internal static partial class Validation
     }
 
     private static bool NeedsPorts(JsonObject? serviceSpec) =>
-        serviceSpec.Text("clusterIP") != "None" && serviceSpec.Text("type") != "ExternalName";
+        serviceSpec.GetString("clusterIP") != "None" && serviceSpec.GetString("type") != "ExternalName";
 
     private static IEnumerable<FieldProblem> CheckMetadata(ResourceKind kind, JsonObject json)
     {
-        string name = json.Text("metadata", "name") ?? string.Empty;
-        IEnumerable<FieldProblem> problems = CheckLabels(json.Map("metadata", "labels"), "metadata.labels");
+        string name = json.GetString("metadata", "name") ?? string.Empty;
+        IEnumerable<FieldProblem> problems = CheckLabels(json.GetStringMap("metadata", "labels"), "metadata.labels");
         return IsValidName(kind, name)
             ? problems
             : problems.Prepend(CreateInvalidProblem("metadata.name", name, NameRule));
@@ -101,12 +101,12 @@ internal static partial class Validation
 
     private static IEnumerable<FieldProblem> CheckWorkload(JsonObject? spec, JsonObject? liveSpec, bool isStatefulSet)
     {
-        IReadOnlyDictionary<string, string> labels = spec.Map("template", "metadata", "labels");
-        if (spec.Part("selector") is not { Count: > 0 } selector)
+        IReadOnlyDictionary<string, string> labels = spec.GetStringMap("template", "metadata", "labels");
+        if (spec.GetObject("selector") is not { Count: > 0 } selector)
         {
             yield return CreateRequiredProblem("spec.selector");
         }
-        else if (!ObjectSelector.OfManifest(selector).Matches(labels))
+        else if (!ObjectSelector.FromManifest(selector).Matches(labels))
         {
             yield return CreateInvalidProblem(
                 "spec.template.metadata.labels",
@@ -133,7 +133,7 @@ internal static partial class Validation
         }
 
         IEnumerable<FieldProblem> labelProblems = CheckLabels(labels, "spec.template.labels");
-        IEnumerable<FieldProblem> podProblems = CheckPodSpec(spec.Part("template", "spec"), "spec.template.spec");
+        IEnumerable<FieldProblem> podProblems = CheckPodSpec(spec.GetObject("template", "spec"), "spec.template.spec");
         foreach (FieldProblem problem in labelProblems.Concat(podProblems))
         {
             yield return problem;
@@ -149,17 +149,17 @@ internal static partial class Validation
 
     private static IEnumerable<FieldProblem> CheckPodSpec(JsonObject? spec, string path)
     {
-        if (!spec.Items("containers").Any())
+        if (!spec.GetObjects("containers").Any())
         {
             yield return CreateRequiredProblem($"{path}.containers");
         }
 
-        foreach ((int index, JsonObject container) in spec.Items("containers").Index())
+        foreach ((int index, JsonObject container) in spec.GetObjects("containers").Index())
         {
             string containerPath = FormattableString.Invariant($"{path}.containers[{index}]");
             foreach (string field in (string[])["name", "image"])
             {
-                if (container.Text(field) is null or "")
+                if (container.GetString(field) is null or "")
                 {
                     yield return CreateRequiredProblem($"{containerPath}.{field}");
                 }
@@ -176,7 +176,7 @@ internal static partial class Validation
     {
         foreach (string section in (string[])["requests", "limits"])
         {
-            foreach ((string resource, string quantity) in json.Map("resources", section))
+            foreach ((string resource, string quantity) in json.GetStringMap("resources", section))
             {
                 if (!QuantityPattern().IsMatch(quantity))
                 {

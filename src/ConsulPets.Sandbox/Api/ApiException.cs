@@ -35,7 +35,7 @@ internal sealed class ApiException(int code, string reason, string message, Json
         );
 
     /// <summary>Refuses a deletion whose precondition names another object or version.</summary>
-    public static ApiException NotMeant(
+    public static ApiException PreconditionFailed(
         ResourceKind kind,
         string name,
         string field,

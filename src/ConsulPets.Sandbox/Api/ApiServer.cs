@@ -23,7 +23,7 @@ namespace ConsulPets.Sandbox.Api;
 internal sealed record ApiServerSettings(
     ObjectRegistry Registry,
     IPodRuntime Runtime,
-    FaultGate Faults,
+    FaultInjector Faults,
     string AdministratorToken,
     SandboxCertificates Certificates,
     Func<HttpContext, Task<bool>>? AdministratorRoutes = null

@@ -69,7 +69,7 @@ internal sealed class RequestHandler : IDisposable
         catch (Exception exception)
         {
             context.Response.Clear();
-            await Answers.SendAsync(context, ToApiException(exception));
+            await Responses.SendAsync(context, ToApiException(exception));
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class RequestHandler : IDisposable
             return;
         }
 
-        await settings.Faults.PassAsync(context, request, () => AnswerAsync(context, request, user));
+        await settings.Faults.InvokeAsync(context, request, () => AnswerAsync(context, request, user));
     }
 
     private async Task AnswerSandboxRequestAsync(HttpContext context, RequestInfo request)
@@ -106,7 +106,7 @@ internal sealed class RequestHandler : IDisposable
         if (request.Path == "/sandbox/credentials" && HttpMethods.IsPost(context.Request.Method))
         {
             string userName = context.Request.Query["user"].ToString();
-            await Answers.SendAsync(context, 200, clientCertificates.Issue(userName));
+            await Responses.SendAsync(context, 200, clientCertificates.Issue(userName));
             return;
         }
 
@@ -119,7 +119,7 @@ internal sealed class RequestHandler : IDisposable
 
     private Task AnswerAsync(HttpContext context, RequestInfo request, User user)
     {
-        access.Require(user, request);
+        access.Authorize(user, request);
         if (!request.IsResource)
         {
             return new DiscoveryPaths(settings.Registry).AnswerAsync(context, request);

@@ -8,7 +8,7 @@ namespace ConsulPets.Sandbox.Api;
 
 /// <summary>
 /// What a request asks for, as access rules and faults see it. The verb is that of the API, such as <c>list</c>, or the
-/// HTTP method in lowercase for a path without a resource. <c>Path</c> and <see cref="Rest"/>, which follows
+/// HTTP method in lowercase for a path without a resource. <c>Path</c> and <see cref="ProxyPath"/>, which follows
 /// <c>proxy</c>, are percent-encoded as they were sent.
 /// </summary>
 internal sealed partial record RequestInfo(
@@ -20,7 +20,7 @@ internal sealed partial record RequestInfo(
     string Namespace = "",
     string Name = "",
     string Subresource = "",
-    string Rest = ""
+    string ProxyPath = ""
 )
 {
     public bool IsResource => Resource.Length > 0;
@@ -57,7 +57,7 @@ internal sealed partial record RequestInfo(
     private static string GetVerb(HttpRequest request, bool isCollection, bool hasNoSubresource) =>
         request.Method switch
         {
-            "GET" or "HEAD" when hasNoSubresource && request.Query.Flag("watch") => "watch",
+            "GET" or "HEAD" when hasNoSubresource && request.Query.IsFlagSet("watch") => "watch",
             "GET" or "HEAD" => isCollection ? "list" : "get",
             "POST" => "create",
             "PUT" => "update",

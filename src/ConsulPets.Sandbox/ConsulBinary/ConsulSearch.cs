@@ -25,7 +25,7 @@ internal sealed record ConsulSearch
 
     /// <summary>Returns the search that this process's environment describes.</summary>
     /// <param name="program">A program that replaces CONSUL_BINARY.</param>
-    public static ConsulSearch OfMachine(string? program = null)
+    public static ConsulSearch FromEnvironment(string? program = null)
     {
         string home = Environment.GetFolderPath(
             Environment.SpecialFolder.UserProfile,

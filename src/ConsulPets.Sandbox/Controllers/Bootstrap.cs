@@ -9,7 +9,7 @@ namespace ConsulPets.Sandbox.Controllers;
 /// <summary>Creates the objects that a new cluster has: namespaces, nodes, and the default StorageClass.</summary>
 internal static class Bootstrap
 {
-    public static void Write(ControllerContext context)
+    public static void CreateInitialObjects(ControllerContext context)
     {
         foreach (string name in (string[])["default", "kube-public", "kube-system"])
         {
@@ -34,7 +34,7 @@ internal static class Bootstrap
             string name = string.Create(CultureInfo.InvariantCulture, $"sandbox-{number}");
             char zone = (char)('a' + ((number - 1) % 26));
             Create(context, ResourceKinds.Nodes, name, BuildNode(name, zone, context.Images));
-            NodeController.Renew(context.Registry, name);
+            NodeController.RecordHeartbeat(context.Registry, name);
         }
 
         Create(
@@ -43,7 +43,10 @@ internal static class Bootstrap
             "standard",
             new JsonObject
             {
-                ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Defaults.DefaultClass] = "true" } },
+                ["metadata"] = new JsonObject
+                {
+                    ["annotations"] = new JsonObject { [Defaults.DefaultClassAnnotation] = "true" },
+                },
                 ["provisioner"] = ClaimController.Provisioner,
                 ["reclaimPolicy"] = "Delete",
                 ["volumeBindingMode"] = "Immediate",
@@ -53,7 +56,7 @@ internal static class Bootstrap
 
     private static void Create(ControllerContext context, ResourceKind kind, string name, JsonObject json)
     {
-        json.Make("metadata")["name"] = name;
+        json.GetOrAddObject("metadata")["name"] = name;
         context.Registry.Create(kind, string.Empty, json, WriteRequest.Controller);
     }
 

@@ -15,12 +15,12 @@ internal sealed class BudgetController(ControllerContext context)
 {
     protected override TimeSpan? Sync(StoredObject budget)
     {
-        ObjectSelector selector = ObjectSelector.OfManifest(budget.Json.Part("spec", "selector"));
+        ObjectSelector selector = ObjectSelector.FromManifest(budget.Json.GetObject("spec", "selector"));
         StoredObject[] pods =
         [
             .. Registry.List(ResourceKinds.Pods, budget.Namespace).Where(pod => selector.Matches(pod.Json)),
         ];
-        Change(
+        UpdateObject(
             budget,
             json => SetStatus(json, pods, CountExpectedPods(budget.Namespace, pods), Now),
             WriteRequest.Status
@@ -39,7 +39,7 @@ internal sealed class BudgetController(ControllerContext context)
         string[] evictedNames =
         [
             .. budget
-                .Map("status", "disruptedPods")
+                .GetStringMap("status", "disruptedPods")
                 .Keys.Where(name => pods.Any(pod => pod.Name == name && !pod.IsBeingDeleted)),
         ];
         long currentHealthy = pods.Count(pod =>
@@ -47,13 +47,13 @@ internal sealed class BudgetController(ControllerContext context)
         );
         long desiredHealthy = CountDesiredHealthy(budget, expectedPods);
         long disruptionsAllowed = expectedPods == 0 ? 0 : Math.Max(0, currentHealthy - desiredHealthy);
-        JsonObject status = budget.Make("status");
+        JsonObject status = budget.GetOrAddObject("status");
         status["disruptedPods"] = new JsonObject(
             evictedNames.Select(name =>
-                KeyValuePair.Create(name, budget.At("status", "disruptedPods", name)?.DeepClone())
+                KeyValuePair.Create(name, budget.GetNode("status", "disruptedPods", name)?.DeepClone())
             )
         );
-        status["observedGeneration"] = budget.Number("metadata", "generation");
+        status["observedGeneration"] = budget.GetNumber("metadata", "generation");
         status["disruptionsAllowed"] = disruptionsAllowed;
         status["currentHealthy"] = currentHealthy;
         status["desiredHealthy"] = desiredHealthy;
@@ -69,23 +69,23 @@ internal sealed class BudgetController(ControllerContext context)
 
     private static long CountDesiredHealthy(JsonObject budget, long expectedPods)
     {
-        long? maxUnavailable = IntOrPercent.Of(budget.At("spec", "maxUnavailable"), expectedPods);
+        long? maxUnavailable = IntOrPercent.Resolve(budget.GetNode("spec", "maxUnavailable"), expectedPods);
         if (maxUnavailable is not null)
         {
             return Math.Max(0, expectedPods - maxUnavailable.Value);
         }
 
-        return IntOrPercent.Of(budget.At("spec", "minAvailable"), expectedPods) ?? 0;
+        return IntOrPercent.Resolve(budget.GetNode("spec", "minAvailable"), expectedPods) ?? 0;
     }
 
     // A StatefulSet that is still starting counts with all its replicas.
     private long CountExpectedPods(string namespaceName, StoredObject[] pods)
     {
-        HashSet<string?> ownerUids = [.. pods.Select(static pod => Owner.ControllerOf(pod)?.Uid)];
+        HashSet<string?> ownerUids = [.. pods.Select(static pod => Owner.FindController(pod)?.Uid)];
         long desiredReplicas = Registry
             .List(ResourceKinds.StatefulSets, namespaceName)
             .Where(set => ownerUids.Contains(set.Uid))
-            .Sum(static set => set.Json.Number("spec", "replicas") ?? 1);
+            .Sum(static set => set.Json.GetNumber("spec", "replicas") ?? 1);
         return Math.Max(desiredReplicas, pods.Length);
     }
 }

@@ -22,11 +22,15 @@ internal sealed class ClaimController(ControllerContext context)
 
     protected override TimeSpan? Sync(StoredObject claim)
     {
-        if (!claim.IsBeingDeleted && claim.Json.Text("status", "phase") == "Bound")
+        if (!claim.IsBeingDeleted && claim.Json.GetString("status", "phase") == "Bound")
         {
             // A folder has no size, so each expansion succeeds.
-            JsonNode? size = claim.Json.At("spec", "resources", "requests", "storage");
-            Change(claim, json => json.Make("status", "capacity")["storage"] = size?.DeepClone(), WriteRequest.Status);
+            JsonNode? size = claim.Json.GetNode("spec", "resources", "requests", "storage");
+            UpdateObject(
+                claim,
+                json => json.GetOrAddObject("status", "capacity")["storage"] = size?.DeepClone(),
+                WriteRequest.Status
+            );
             return null;
         }
 
@@ -37,16 +41,16 @@ internal sealed class ClaimController(ControllerContext context)
         if (claim.IsBeingDeleted)
         {
             // A Pod without a node has not started, and never starts with a claim that is being deleted.
-            if (consumerPods.All(static pod => PodState.Node(pod.Json) is null))
+            if (consumerPods.All(static pod => PodState.GetNodeName(pod.Json) is null))
             {
-                Change(claim, static json => SetFinalizers(json, []), WriteRequest.Controller);
+                UpdateObject(claim, static json => SetFinalizers(json, []), WriteRequest.Controller);
             }
 
             return null;
         }
 
-        Change(claim, static json => SetFinalizers(json, [ProtectionFinalizer]), WriteRequest.Controller);
-        string? volumeName = claim.Json.Text("spec", "volumeName")
+        UpdateObject(claim, static json => SetFinalizers(json, [ProtectionFinalizer]), WriteRequest.Controller);
+        string? volumeName = claim.Json.GetString("spec", "volumeName")
             ?? Provision(claim, hasConsumer: consumerPods.Length > 0);
         if (volumeName is not null && Registry.Find(ResourceKinds.Volumes, string.Empty, volumeName) is { } volume)
         {
@@ -58,30 +62,32 @@ internal sealed class ClaimController(ControllerContext context)
 
     private static bool UsesClaim(StoredObject pod, StoredObject claim) =>
         pod
-            .Json.Items("spec", "volumes")
-            .Any(volume => volume.Text("persistentVolumeClaim", "claimName") == claim.Name);
+            .Json.GetObjects("spec", "volumes")
+            .Any(volume => volume.GetString("persistentVolumeClaim", "claimName") == claim.Name);
 
     private static void SetFinalizers(JsonObject json, string[] controllerFinalizers)
     {
         string[] finalizers =
         [
-            .. json.Texts("metadata", "finalizers").Where(static name => name != ProtectionFinalizer),
+            .. json.GetStrings("metadata", "finalizers").Where(static name => name != ProtectionFinalizer),
             .. controllerFinalizers,
         ];
-        json.Make("metadata")["finalizers"] = new JsonArray([.. finalizers.Select(static name => (JsonNode)name)]);
+        json.GetOrAddObject("metadata")["finalizers"] = new JsonArray([
+            .. finalizers.Select(static name => (JsonNode)name),
+        ]);
     }
 
     // Returns the name of the new volume, or null and an event if the claim has to wait.
     private string? Provision(StoredObject claim, bool hasConsumer)
     {
-        string? className = claim.Json.Text("spec", "storageClassName");
+        string? className = claim.Json.GetString("spec", "storageClassName");
         JsonObject? storageClass = Registry
             .Find(ResourceKinds.StorageClasses, string.Empty, className ?? string.Empty)
             ?.Json;
         if (FindProvisioningProblem(className, storageClass, hasConsumer) is { } problem)
         {
             string type = problem.Reason == "ProvisioningFailed" ? "Warning" : "Normal";
-            Context.Events.Record(claim, type, problem.Reason, problem.Message, Name, isRepeated: false);
+            Context.Events.Record(claim, type, problem.Reason, problem.Message, Name, countsRepeats: false);
             return null;
         }
 
@@ -95,7 +101,7 @@ internal sealed class ClaimController(ControllerContext context)
                 BuildVolume(claim, storageClass!, name, folder),
                 WriteRequest.Controller
             );
-            Event(claim, "Normal", "ProvisioningSucceeded", $"Successfully provisioned volume {name}");
+            RecordEvent(claim, "Normal", "ProvisioningSucceeded", $"Successfully provisioned volume {name}");
         }
 
         return name;
@@ -117,12 +123,12 @@ internal sealed class ClaimController(ControllerContext context)
             return ("ProvisioningFailed", $"storageclass.storage.k8s.io \"{className}\" not found");
         }
 
-        if (storageClass.Text("volumeBindingMode") == "WaitForFirstConsumer" && !hasConsumer)
+        if (storageClass.GetString("volumeBindingMode") == "WaitForFirstConsumer" && !hasConsumer)
         {
             return ("WaitForFirstConsumer", "waiting for first consumer to be created before binding");
         }
 
-        string? provisioner = storageClass.Text("provisioner");
+        string? provisioner = storageClass.GetString("provisioner");
         if (provisioner != Provisioner)
         {
             return (
@@ -146,10 +152,10 @@ internal sealed class ClaimController(ControllerContext context)
             {
                 ["capacity"] = new JsonObject
                 {
-                    ["storage"] = claim.Json.Text("spec", "resources", "requests", "storage") ?? "1Gi",
+                    ["storage"] = claim.Json.GetString("spec", "resources", "requests", "storage") ?? "1Gi",
                 },
                 ["hostPath"] = new JsonObject { ["path"] = folder, ["type"] = "DirectoryOrCreate" },
-                ["accessModes"] = claim.Json.At("spec", "accessModes")?.DeepClone(),
+                ["accessModes"] = claim.Json.GetNode("spec", "accessModes")?.DeepClone(),
                 ["claimRef"] = new JsonObject
                 {
                     ["apiVersion"] = "v1",
@@ -158,31 +164,31 @@ internal sealed class ClaimController(ControllerContext context)
                     ["name"] = claim.Name,
                     ["uid"] = claim.Uid,
                 },
-                ["persistentVolumeReclaimPolicy"] = storageClass.Text("reclaimPolicy") ?? "Delete",
-                ["storageClassName"] = storageClass.Text("metadata", "name"),
+                ["persistentVolumeReclaimPolicy"] = storageClass.GetString("reclaimPolicy") ?? "Delete",
+                ["storageClassName"] = storageClass.GetString("metadata", "name"),
             },
         };
 
     private void Bind(StoredObject claim, StoredObject volume)
     {
-        Change(
+        UpdateObject(
             claim,
             json =>
             {
-                JsonObject spec = json.Make("spec");
+                JsonObject spec = json.GetOrAddObject("spec");
                 spec["volumeName"] = volume.Name;
-                spec["storageClassName"] = volume.Json.Text("spec", "storageClassName") ?? string.Empty;
+                spec["storageClassName"] = volume.Json.GetString("spec", "storageClassName") ?? string.Empty;
             },
             WriteRequest.Controller
         );
-        Change(
+        UpdateObject(
             claim,
             json =>
                 json["status"] = new JsonObject
                 {
                     ["phase"] = "Bound",
-                    ["accessModes"] = volume.Json.At("spec", "accessModes")?.DeepClone(),
-                    ["capacity"] = volume.Json.At("spec", "capacity")?.DeepClone(),
+                    ["accessModes"] = volume.Json.GetNode("spec", "accessModes")?.DeepClone(),
+                    ["capacity"] = volume.Json.GetNode("spec", "capacity")?.DeepClone(),
                 },
             WriteRequest.Status
         );

@@ -62,7 +62,7 @@ internal abstract class Controller(
     /// <summary>Runs before each round.</summary>
     protected virtual void BeginRound() { }
 
-    protected virtual IEnumerable<StoredObject> Items() => Registry.List(kind);
+    protected virtual IEnumerable<StoredObject> ListObjects() => Registry.List(kind);
 
     /// <summary>
     /// Brings one object closer to its desired state. Returns when to check it again if nothing changes.
@@ -70,14 +70,14 @@ internal abstract class Controller(
     protected abstract TimeSpan? Sync(StoredObject item);
 
     /// <summary>Changes an object, unless it was replaced by another one with the same name.</summary>
-    protected void Change(StoredObject item, Action<JsonObject> change, WriteRequest request) =>
+    protected void UpdateObject(StoredObject item, Action<JsonObject> change, WriteRequest request) =>
         Registry.Update(
             ResourceKinds.Find(item.Key.Group, item.Key.Resource)!,
             item.Namespace,
             item.Name,
             json =>
             {
-                if (json.Text("metadata", "uid") != item.Uid)
+                if (json.GetString("metadata", "uid") != item.Uid)
                 {
                     return null;
                 }
@@ -88,7 +88,7 @@ internal abstract class Controller(
             request
         );
 
-    protected void Event(StoredObject involvedObject, string type, string reason, string message) =>
+    protected void RecordEvent(StoredObject involvedObject, string type, string reason, string message) =>
         context.Events.Record(involvedObject, type, reason, message, name);
 
     // Returns false if the watch has ended, or if the controller is stopping.
@@ -128,7 +128,7 @@ internal abstract class Controller(
             context.Log($"{name}: {exception.Message}");
         }
 
-        foreach (StoredObject item in Items())
+        foreach (StoredObject item in ListObjects())
         {
             try
             {

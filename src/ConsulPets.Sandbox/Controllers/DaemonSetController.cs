@@ -14,17 +14,17 @@ internal sealed class DaemonSetController(ControllerContext context)
             return null;
         }
 
-        List<StoredObject> pods = OwnedBy(set, ResourceKinds.Pods);
-        string hash = Revise(set, pods).Latest.Labels.Text(RevisionLabel)!;
-        JsonObject template = set.Json.Part("spec", "template")!;
+        List<StoredObject> pods = SyncOwnership(set, ResourceKinds.Pods);
+        string hash = SyncRevisions(set, pods).Latest.Labels.GetString(RevisionLabel)!;
+        JsonObject template = set.Json.GetObject("spec", "template")!;
         IEnumerable<StoredObject> eligibleNodes = Registry
             .List(ResourceKinds.Nodes)
-            .Where(node => Placement.WhyNot(template, node, isDaemon: true) is null);
+            .Where(node => Placement.FindNodeProblem(template, node, isDaemon: true) is null);
         HashSet<string> nodes = [.. eligibleNodes.Select(static node => node.Name)];
         try
         {
             EnsureOnePodPerNode(set, template, hash, nodes, pods);
-            if (set.Json.Text("spec", "updateStrategy", "type") != "OnDelete")
+            if (set.Json.GetString("spec", "updateStrategy", "type") != "OnDelete")
             {
                 ReplaceOutdatedPods(set, hash, nodes.Count, pods);
             }
@@ -37,8 +37,8 @@ internal sealed class DaemonSetController(ControllerContext context)
         return FindTimeUntilNextAvailablePod(set, pods);
     }
 
-    protected override string? RevisionName(StoredObject workload, StoredObject pod) =>
-        $"{workload.Name}-{pod.Labels.Text(RevisionLabel)}";
+    protected override string? GetRevisionName(StoredObject workload, StoredObject pod) =>
+        $"{workload.Name}-{pod.Labels.GetString(RevisionLabel)}";
 
     private void EnsureOnePodPerNode(
         StoredObject set,
@@ -50,9 +50,11 @@ internal sealed class DaemonSetController(ControllerContext context)
     {
         foreach (StoredObject pod in pods.Where(static pod => !pod.IsBeingDeleted))
         {
-            string node = PodState.Node(pod.Json) ?? string.Empty;
+            string node = PodState.GetNodeName(pod.Json) ?? string.Empty;
             bool isDuplicate = pods.Any(otherPod =>
-                otherPod.Revision < pod.Revision && !otherPod.IsBeingDeleted && PodState.Node(otherPod.Json) == node
+                otherPod.Revision < pod.Revision
+                && !otherPod.IsBeingDeleted
+                && PodState.GetNodeName(otherPod.Json) == node
             );
             if (isDuplicate || PodState.HasFinished(pod.Json) || !nodes.Contains(node))
             {
@@ -60,11 +62,11 @@ internal sealed class DaemonSetController(ControllerContext context)
             }
         }
 
-        foreach (string node in nodes.Where(node => pods.All(pod => PodState.Node(pod.Json) != node)))
+        foreach (string node in nodes.Where(node => pods.All(pod => PodState.GetNodeName(pod.Json) != node)))
         {
-            JsonObject pod = PodFromTemplate(set, template, hash);
-            pod.Make("spec")["nodeName"] = node;
-            Do(
+            JsonObject pod = BuildPod(set, template, hash);
+            pod.GetOrAddObject("spec")["nodeName"] = node;
+            WriteWithEvent(
                 set,
                 "Create",
                 () => Registry.Create(ResourceKinds.Pods, set.Namespace, pod, WriteRequest.Controller),
@@ -76,14 +78,14 @@ internal sealed class DaemonSetController(ControllerContext context)
 
     private void ReplaceOutdatedPods(StoredObject set, string hash, int nodeCount, List<StoredObject> pods)
     {
-        long maxUnavailable = IntOrPercent.Of(
-            set.Json.At("spec", "updateStrategy", "rollingUpdate", "maxUnavailable"),
+        long maxUnavailable = IntOrPercent.Resolve(
+            set.Json.GetNode("spec", "updateStrategy", "rollingUpdate", "maxUnavailable"),
             nodeCount
         ) ?? 1;
         StoredObject[] availablePods = [.. pods.Where(pod => IsAvailable(set, pod))];
         StoredObject[] outdatedPods =
         [
-            .. pods.Where(pod => !pod.IsBeingDeleted && pod.Labels.Text(RevisionLabel) != hash),
+            .. pods.Where(pod => !pod.IsBeingDeleted && pod.Labels.GetString(RevisionLabel) != hash),
         ];
 
         // An outdated Pod that is already unavailable is deleted regardless of maxUnavailable.
@@ -97,23 +99,26 @@ internal sealed class DaemonSetController(ControllerContext context)
     }
 
     private bool IsAvailable(StoredObject set, StoredObject pod) =>
-        !pod.IsBeingDeleted && PodState.UntilAvailable(pod.Json, set.Json, Now) == TimeSpan.Zero;
+        !pod.IsBeingDeleted && PodState.GetTimeUntilAvailable(pod.Json, set.Json, Now) == TimeSpan.Zero;
 
     private void DeletePodWithEvent(StoredObject set, StoredObject pod) =>
-        Do(set, "Delete", () => Delete(pod), static name => $"Deleted pod: {name}", "Error deleting");
+        WriteWithEvent(set, "Delete", () => DeletePod(pod), static name => $"Deleted pod: {name}", "Error deleting");
 
     private JsonObject BuildStatus(StoredObject set, string hash, HashSet<string> nodes, List<StoredObject> pods)
     {
-        StoredObject[] scheduledPods = [.. pods.Where(pod => nodes.Contains(PodState.Node(pod.Json) ?? string.Empty))];
+        StoredObject[] scheduledPods =
+        [
+            .. pods.Where(pod => nodes.Contains(PodState.GetNodeName(pod.Json) ?? string.Empty)),
+        ];
         int availableCount = scheduledPods.Count(pod => IsAvailable(set, pod));
         return new JsonObject
         {
-            ["observedGeneration"] = set.Json.Number("metadata", "generation"),
+            ["observedGeneration"] = set.Json.GetNumber("metadata", "generation"),
             ["desiredNumberScheduled"] = nodes.Count,
             ["currentNumberScheduled"] = scheduledPods.Length,
             ["numberMisscheduled"] = pods.Count - scheduledPods.Length,
             ["numberReady"] = scheduledPods.Count(static pod => PodState.IsReady(pod.Json)),
-            ["updatedNumberScheduled"] = scheduledPods.Count(pod => pod.Labels.Text(RevisionLabel) == hash),
+            ["updatedNumberScheduled"] = scheduledPods.Count(pod => pod.Labels.GetString(RevisionLabel) == hash),
             ["numberAvailable"] = availableCount,
             ["numberUnavailable"] = nodes.Count - availableCount,
         };

@@ -16,7 +16,7 @@ internal sealed class EndpointController(ControllerContext context)
         // The slices have an owner reference. Endpoints have none, as in a real cluster.
         foreach (StoredObject endpoints in Registry.List(ResourceKinds.Endpoints))
         {
-            bool isManaged = endpoints.Json.Text("metadata", "annotations", TriggerTimeAnnotation) is not null;
+            bool isManaged = endpoints.Json.GetString("metadata", "annotations", TriggerTimeAnnotation) is not null;
             if (isManaged && Registry.Find(ResourceKinds.Services, endpoints.Namespace, endpoints.Name) is null)
             {
                 Registry.Delete(
@@ -31,32 +31,36 @@ internal sealed class EndpointController(ControllerContext context)
 
     protected override TimeSpan? Sync(StoredObject service)
     {
-        IReadOnlyDictionary<string, string> selectorLabels = service.Json.Map("spec", "selector");
-        if (service.IsBeingDeleted || selectorLabels.Count == 0 || service.Json.Text("spec", "type") == "ExternalName")
+        IReadOnlyDictionary<string, string> selectorLabels = service.Json.GetStringMap("spec", "selector");
+        if (
+            service.IsBeingDeleted
+            || selectorLabels.Count == 0
+            || service.Json.GetString("spec", "type") == "ExternalName"
+        )
         {
             return null;
         }
 
-        ObjectSelector selector = ObjectSelector.OfMap(selectorLabels);
+        ObjectSelector selector = ObjectSelector.FromLabels(selectorLabels);
         StoredObject[] pods =
         [
             .. Registry
                 .List(ResourceKinds.Pods, service.Namespace)
                 .Where(pod =>
                     selector.Matches(pod.Json)
-                    && pod.Json.Text("status", "podIP") is not null
+                    && pod.Json.GetString("status", "podIP") is not null
                     && !PodState.HasFinished(pod.Json)
                 ),
         ];
-        bool publishesNotReady = service.Json.Truth("spec", "publishNotReadyAddresses") == true;
+        bool publishesNotReady = service.Json.GetBoolean("spec", "publishNotReadyAddresses") == true;
         var labels = (JsonObject)(service.Labels ?? []).DeepClone();
-        if (service.Json.Text("spec", "clusterIP") == "None")
+        if (service.Json.GetString("spec", "clusterIP") == "None")
         {
             labels["service.kubernetes.io/headless"] = string.Empty;
         }
 
         var ports = new JsonArray([
-            .. service.Json.Items("spec", "ports").Select(port => BuildPort(port, pods)).OfType<JsonNode>(),
+            .. service.Json.GetObjects("spec", "ports").Select(port => BuildPort(port, pods)).OfType<JsonNode>(),
         ]);
         WriteIfChanged(
             ResourceKinds.Endpoints,
@@ -94,7 +98,7 @@ internal sealed class EndpointController(ControllerContext context)
         var notReadyAddresses = new JsonArray();
         foreach (StoredObject pod in pods.Where(pod => publishesNotReady || !pod.IsBeingDeleted))
         {
-            JsonNode address = BuildAddress(service, pod, "ip", pod.Json.Text("status", "podIP"));
+            JsonNode address = BuildAddress(service, pod, "ip", pod.Json.GetString("status", "podIP"));
             if (publishesNotReady || PodState.IsReady(pod.Json))
             {
                 readyAddresses.Add(address);
@@ -128,7 +132,12 @@ internal sealed class EndpointController(ControllerContext context)
     private static JsonObject BuildSliceEntry(StoredObject service, StoredObject pod, bool publishesNotReady)
     {
         bool isReady = PodState.IsReady(pod.Json);
-        JsonObject entry = BuildAddress(service, pod, "addresses", new JsonArray(pod.Json.Text("status", "podIP")));
+        JsonObject entry = BuildAddress(
+            service,
+            pod,
+            "addresses",
+            new JsonArray(pod.Json.GetString("status", "podIP"))
+        );
         entry["conditions"] = new JsonObject
         {
             ["ready"] = publishesNotReady || (isReady && !pod.IsBeingDeleted),
@@ -143,7 +152,7 @@ internal sealed class EndpointController(ControllerContext context)
         var json = new JsonObject
         {
             [field] = address,
-            ["nodeName"] = PodState.Node(pod.Json),
+            ["nodeName"] = PodState.GetNodeName(pod.Json),
             ["targetRef"] = new JsonObject
             {
                 ["kind"] = "Pod",
@@ -152,7 +161,10 @@ internal sealed class EndpointController(ControllerContext context)
                 ["uid"] = pod.Uid,
             },
         };
-        if (pod.Json.Text("spec", "hostname") is { } hostname && pod.Json.Text("spec", "subdomain") == service.Name)
+        if (
+            pod.Json.GetString("spec", "hostname") is { } hostname
+            && pod.Json.GetString("spec", "subdomain") == service.Name
+        )
         {
             json["hostname"] = hostname;
         }
@@ -164,10 +176,10 @@ internal sealed class EndpointController(ControllerContext context)
     // it.
     private static JsonObject? BuildPort(JsonObject port, StoredObject[] pods)
     {
-        string protocol = port.Text("protocol") ?? "TCP";
+        string protocol = port.GetString("protocol") ?? "TCP";
         long? number = FindTargetPort(port, protocol, pods);
         var json = new JsonObject { ["port"] = number, ["protocol"] = protocol };
-        if (port.Text("name") is { Length: > 0 } portName)
+        if (port.GetString("name") is { Length: > 0 } portName)
         {
             json["name"] = portName;
         }
@@ -177,10 +189,10 @@ internal sealed class EndpointController(ControllerContext context)
 
     private static long? FindTargetPort(JsonObject servicePort, string protocol, StoredObject[] pods)
     {
-        string? name = servicePort.Text("targetPort");
+        string? name = servicePort.GetString("targetPort");
         if (name is null)
         {
-            return servicePort.Number("targetPort") ?? servicePort.Number("port");
+            return servicePort.GetNumber("targetPort") ?? servicePort.GetNumber("port");
         }
 
         if (long.TryParse(name, CultureInfo.InvariantCulture, out long number))
@@ -188,10 +200,12 @@ internal sealed class EndpointController(ControllerContext context)
             return number;
         }
 
-        JsonObject? containerPort = pods.SelectMany(static pod => pod.Json.Items("spec", "containers"))
-            .SelectMany(static container => container.Items("ports"))
-            .FirstOrDefault(port => port.Text("name") == name && (port.Text("protocol") ?? "TCP") == protocol);
-        return containerPort.Number("containerPort");
+        JsonObject? containerPort = pods.SelectMany(static pod => pod.Json.GetObjects("spec", "containers"))
+            .SelectMany(static container => container.GetObjects("ports"))
+            .FirstOrDefault(port =>
+                port.GetString("name") == name && (port.GetString("protocol") ?? "TCP") == protocol
+            );
+        return containerPort.GetNumber("containerPort");
     }
 
     private void WriteIfChanged(ResourceKind kind, StoredObject service, JsonObject labels, JsonObject content)
@@ -212,11 +226,11 @@ internal sealed class EndpointController(ControllerContext context)
         {
             ["name"] = service.Name,
             ["labels"] = labels.DeepClone(),
-            ["annotations"] = new JsonObject { [TriggerTimeAnnotation] = JsonText.Timestamp(Now) },
+            ["annotations"] = new JsonObject { [TriggerTimeAnnotation] = JsonText.FormatTimestamp(Now) },
         };
         if (kind == ResourceKinds.EndpointSlices)
         {
-            metadata["ownerReferences"] = new JsonArray(Owner.Reference(service));
+            metadata["ownerReferences"] = new JsonArray(Owner.CreateReference(service));
         }
 
         content["metadata"] = metadata;

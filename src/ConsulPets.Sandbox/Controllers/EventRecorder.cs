@@ -19,7 +19,7 @@ internal sealed class EventRecorder(ObjectRegistry registry)
     /// <param name="message">The sentence.</param>
     /// <param name="component">The reporting component, such as <c>kubelet</c>.</param>
     /// <param name="fieldPath">A part of the object, such as <c>spec.containers{consul}</c>.</param>
-    /// <param name="isRepeated">False for a state that each round of a controller reports again.</param>
+    /// <param name="countsRepeats">False for a state that each round of a controller reports again.</param>
     public void Record(
         StoredObject involvedObject,
         string type,
@@ -27,7 +27,7 @@ internal sealed class EventRecorder(ObjectRegistry registry)
         string message,
         string component,
         string? fieldPath = null,
-        bool isRepeated = true
+        bool countsRepeats = true
     )
     {
         string namespaceName = involvedObject.Namespace.Length == 0 ? "default" : involvedObject.Namespace;
@@ -35,7 +35,7 @@ internal sealed class EventRecorder(ObjectRegistry registry)
             Encoding.UTF8.GetBytes($"{involvedObject.Uid}\n{type}\n{reason}\n{message}\n{component}\n{fieldPath}")
         );
         string name = $"{involvedObject.Name}.{Convert.ToHexStringLower(hash.AsSpan(0, 8))}";
-        string now = JsonText.Timestamp(registry.Clock.GetUtcNow());
+        string now = JsonText.FormatTimestamp(registry.Clock.GetUtcNow());
         var request = new WriteRequest(component);
         try
         {
@@ -43,7 +43,7 @@ internal sealed class EventRecorder(ObjectRegistry registry)
             {
                 registry.Create(ResourceKinds.Events, namespaceName, BuildEvent(), request);
             }
-            else if (isRepeated)
+            else if (countsRepeats)
             {
                 registry.Update(ResourceKinds.Events, namespaceName, name, IncrementCount, request);
             }
@@ -57,11 +57,11 @@ internal sealed class EventRecorder(ObjectRegistry registry)
         {
             var reference = new JsonObject
             {
-                ["kind"] = involvedObject.Json.Text("kind"),
+                ["kind"] = involvedObject.Json.GetString("kind"),
                 ["namespace"] = involvedObject.Namespace,
                 ["name"] = involvedObject.Name,
                 ["uid"] = involvedObject.Uid,
-                ["apiVersion"] = involvedObject.Json.Text("apiVersion"),
+                ["apiVersion"] = involvedObject.Json.GetString("apiVersion"),
                 ["resourceVersion"] = involvedObject.Revision.ToString(CultureInfo.InvariantCulture),
                 ["fieldPath"] = fieldPath ?? string.Empty,
             };
@@ -83,7 +83,7 @@ internal sealed class EventRecorder(ObjectRegistry registry)
 
         JsonObject IncrementCount(JsonObject json)
         {
-            json["count"] = (json.Number("count") ?? 1) + 1;
+            json["count"] = (json.GetNumber("count") ?? 1) + 1;
             json["lastTimestamp"] = now;
             return json;
         }

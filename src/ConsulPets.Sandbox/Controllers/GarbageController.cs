@@ -17,11 +17,11 @@ internal sealed class GarbageController(ControllerContext context)
     private ILookup<string, (StoredObject Item, Owner Owner)>? dependentsByOwnerUid;
 
     protected override void BeginRound() =>
-        dependentsByOwnerUid = Items()
-            .SelectMany(static item => Owner.Of(item).Select(owner => (Item: item, Owner: owner)))
+        dependentsByOwnerUid = ListObjects()
+            .SelectMany(static item => Owner.ReadAll(item).Select(owner => (Item: item, Owner: owner)))
             .ToLookup(static pair => pair.Owner.Uid);
 
-    protected override IEnumerable<StoredObject> Items() => Kinds.SelectMany(kind => Registry.List(kind));
+    protected override IEnumerable<StoredObject> ListObjects() => Kinds.SelectMany(kind => Registry.List(kind));
 
     protected override TimeSpan? Sync(StoredObject item)
     {
@@ -31,7 +31,7 @@ internal sealed class GarbageController(ControllerContext context)
             return null;
         }
 
-        Owner[] owners = [.. Owner.Of(item)];
+        Owner[] owners = [.. Owner.ReadAll(item)];
         if (owners.Length > 0 && owners.All(IsGone))
         {
             Registry.Delete(
@@ -46,12 +46,12 @@ internal sealed class GarbageController(ControllerContext context)
     }
 
     private static void RemoveFinalizers(JsonObject json) =>
-        (json.At("metadata", "finalizers") as JsonArray)?.RemoveAll(static name =>
-            name.Text() is Deletion.Orphan or Deletion.Foreground
+        (json.GetNode("metadata", "finalizers") as JsonArray)?.RemoveAll(static name =>
+            name.GetString() is Deletion.Orphan or Deletion.Foreground
         );
 
     private static bool HasFinalizer(StoredObject item, string finalizer) =>
-        item.Json.Texts("metadata", "finalizers").Contains(finalizer);
+        item.Json.GetStrings("metadata", "finalizers").Contains(finalizer);
 
     // An owner that is deleted in the foreground waits for its dependents, so they count as abandoned too.
     private bool IsGone(Owner owner)
@@ -90,7 +90,7 @@ internal sealed class GarbageController(ControllerContext context)
         {
             foreach (StoredObject dependent in remainingDependents)
             {
-                Change(dependent, json => Owner.Remove(json, item.Uid), WriteRequest.Controller);
+                UpdateObject(dependent, json => Owner.Remove(json, item.Uid), WriteRequest.Controller);
             }
         }
 
@@ -98,7 +98,7 @@ internal sealed class GarbageController(ControllerContext context)
         // meantime is lost.
         if (remainingDependents.Length == 0)
         {
-            Change(item, RemoveFinalizers, WriteRequest.Controller);
+            UpdateObject(item, RemoveFinalizers, WriteRequest.Controller);
         }
     }
 }

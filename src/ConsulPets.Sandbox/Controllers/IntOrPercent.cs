@@ -8,14 +8,14 @@ namespace ConsulPets.Sandbox.Controllers;
 internal static class IntOrPercent
 {
     /// <summary>Returns the number, rounded up, or null if the value is missing or invalid.</summary>
-    public static long? Of(JsonNode? value, long total)
+    public static long? Resolve(JsonNode? value, long total)
     {
-        if (value.Number() is { } number)
+        if (value.GetNumber() is { } number)
         {
             return number;
         }
 
-        string text = value.Text() ?? string.Empty;
+        string text = value.GetString() ?? string.Empty;
         if (!long.TryParse(text.TrimEnd('%'), NumberStyles.None, CultureInfo.InvariantCulture, out long amount))
         {
             return null;

@@ -31,7 +31,11 @@ internal sealed class NamespaceController(ControllerContext context)
 
         if (isEmpty)
         {
-            Change(item, static json => json.Make("spec")["finalizers"] = new JsonArray(), WriteRequest.Controller);
+            UpdateObject(
+                item,
+                static json => json.GetOrAddObject("spec")["finalizers"] = new JsonArray(),
+                WriteRequest.Controller
+            );
         }
 
         return null;

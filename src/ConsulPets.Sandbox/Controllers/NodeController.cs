@@ -11,7 +11,7 @@ internal sealed class NodeController(ControllerContext context)
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(40);
 
     /// <summary>Records that a node is alive. The node must call this more often than the grace period.</summary>
-    public static void Renew(ObjectRegistry registry, string node) =>
+    public static void RecordHeartbeat(ObjectRegistry registry, string node) =>
         registry.Update(
             ResourceKinds.Nodes,
             string.Empty,
@@ -20,7 +20,7 @@ internal sealed class NodeController(ControllerContext context)
             {
                 DateTimeOffset now = registry.Clock.GetUtcNow();
                 PodState.SetCondition(json, "Ready", "True", now, "KubeletReady", "kubelet is posting ready status");
-                PodState.Condition(json, "Ready")!["lastHeartbeatTime"] = JsonText.Timestamp(now);
+                PodState.FindCondition(json, "Ready")!["lastHeartbeatTime"] = JsonText.FormatTimestamp(now);
                 return json;
             },
             WriteRequest.NodeStatus
@@ -28,17 +28,17 @@ internal sealed class NodeController(ControllerContext context)
 
     protected override TimeSpan? Sync(StoredObject node)
     {
-        JsonObject? readyCondition = PodState.Condition(node.Json, "Ready");
-        DateTimeOffset lastHeartbeat = PodState.Time(readyCondition.Text("lastHeartbeatTime")) ?? Now;
+        JsonObject? readyCondition = PodState.FindCondition(node.Json, "Ready");
+        DateTimeOffset lastHeartbeat = PodState.ParseTime(readyCondition.GetString("lastHeartbeatTime")) ?? Now;
         TimeSpan remainingTime = lastHeartbeat + GracePeriod - Now;
         if (remainingTime > TimeSpan.Zero)
         {
             return remainingTime;
         }
 
-        if (readyCondition.Text("status") != "Unknown")
+        if (readyCondition.GetString("status") != "Unknown")
         {
-            Change(
+            UpdateObject(
                 node,
                 json =>
                     PodState.SetCondition(
@@ -51,16 +51,16 @@ internal sealed class NodeController(ControllerContext context)
                     ),
                 WriteRequest.Status
             );
-            Event(node, "Normal", "NodeNotReady", $"Node {node.Name} status is now: NodeNotReady");
+            RecordEvent(node, "Normal", "NodeNotReady", $"Node {node.Name} status is now: NodeNotReady");
         }
 
         IEnumerable<StoredObject> readyPods = Registry
             .List(ResourceKinds.Pods)
-            .Where(pod => PodState.Node(pod.Json) == node.Name && PodState.IsReady(pod.Json));
+            .Where(pod => PodState.GetNodeName(pod.Json) == node.Name && PodState.IsReady(pod.Json));
         foreach (StoredObject pod in readyPods)
         {
-            Change(pod, json => PodState.SetCondition(json, "Ready", "False", Now), WriteRequest.Status);
-            Event(pod, "Warning", "NodeNotReady", "Node is not ready");
+            UpdateObject(pod, json => PodState.SetCondition(json, "Ready", "False", Now), WriteRequest.Status);
+            RecordEvent(pod, "Warning", "NodeNotReady", "Node is not ready");
         }
 
         return null;

@@ -6,17 +6,18 @@ namespace ConsulPets.Sandbox.Controllers;
 /// <summary>One of an object's owner references.</summary>
 internal sealed record Owner(string Uid, ObjectKey? Key, bool IsController, bool BlocksDeletion)
 {
-    public static IEnumerable<Owner> Of(StoredObject item) =>
-        item.Json.Items("metadata", "ownerReferences").Select(reference => FromJson(reference, item.Namespace));
+    public static IEnumerable<Owner> ReadAll(StoredObject item) =>
+        item.Json.GetObjects("metadata", "ownerReferences").Select(reference => FromJson(reference, item.Namespace));
 
-    public static Owner? ControllerOf(StoredObject item) => Of(item).FirstOrDefault(static owner => owner.IsController);
+    public static Owner? FindController(StoredObject item) =>
+        ReadAll(item).FirstOrDefault(static owner => owner.IsController);
 
     /// <summary>Returns the reference that a controller adds to the objects that it creates.</summary>
-    public static JsonObject Reference(StoredObject owner) =>
+    public static JsonObject CreateReference(StoredObject owner) =>
         new()
         {
-            ["apiVersion"] = owner.Json.Text("apiVersion"),
-            ["kind"] = owner.Json.Text("kind"),
+            ["apiVersion"] = owner.Json.GetString("apiVersion"),
+            ["kind"] = owner.Json.GetString("kind"),
             ["name"] = owner.Name,
             ["uid"] = owner.Uid,
             ["controller"] = true,
@@ -26,27 +27,27 @@ internal sealed record Owner(string Uid, ObjectKey? Key, bool IsController, bool
     /// <summary>Removes the references to one owner.</summary>
     public static void Remove(JsonObject json, string uid)
     {
-        if (json.At("metadata", "ownerReferences") is not JsonArray references)
+        if (json.GetNode("metadata", "ownerReferences") is not JsonArray references)
         {
             return;
         }
 
-        references.RemoveAll(reference => reference.Text("uid") == uid);
+        references.RemoveAll(reference => reference.GetString("uid") == uid);
         if (references.Count == 0)
         {
-            json.Make("metadata").Remove("ownerReferences");
+            json.GetOrAddObject("metadata").Remove("ownerReferences");
         }
     }
 
     private static Owner FromJson(JsonObject reference, string namespaceName)
     {
-        ResourceKind? kind = ResourceKinds.OfManifest(reference.Text("apiVersion"), reference.Text("kind"));
-        string name = reference.Text("name") ?? string.Empty;
+        ResourceKind? kind = ResourceKinds.FindByKind(reference.GetString("apiVersion"), reference.GetString("kind"));
+        string name = reference.GetString("name") ?? string.Empty;
         return new Owner(
-            reference.Text("uid") ?? string.Empty,
+            reference.GetString("uid") ?? string.Empty,
             kind?.Key(namespaceName, name),
-            IsController: reference.Truth("controller") == true,
-            BlocksDeletion: reference.Truth("blockOwnerDeletion") == true
+            IsController: reference.GetBoolean("controller") == true,
+            BlocksDeletion: reference.GetBoolean("blockOwnerDeletion") == true
         );
     }
 }

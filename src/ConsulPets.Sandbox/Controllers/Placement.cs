@@ -10,26 +10,26 @@ namespace ConsulPets.Sandbox.Controllers;
 internal static class Placement
 {
     /// <summary>Returns why a Pod cannot run on a node, or null if it can.</summary>
-    public static string? WhyNot(JsonObject pod, StoredObject node, bool isDaemon = false)
+    public static string? FindNodeProblem(JsonObject pod, StoredObject node, bool isDaemon = false)
     {
-        if (node.Json.Truth("spec", "unschedulable") == true && !isDaemon)
+        if (node.Json.GetBoolean("spec", "unschedulable") == true && !isDaemon)
         {
             return "node(s) were unschedulable";
         }
 
-        JsonObject[] tolerations = [.. pod.Items("spec", "tolerations")];
+        JsonObject[] tolerations = [.. pod.GetObjects("spec", "tolerations")];
         JsonObject? taint = node
-            .Json.Items("spec", "taints")
+            .Json.GetObjects("spec", "taints")
             .FirstOrDefault(taint =>
-                taint.Text("effect") != "PreferNoSchedule"
+                taint.GetString("effect") != "PreferNoSchedule"
                 && !tolerations.Any(toleration => Tolerates(toleration, taint))
             );
         if (taint is not null)
         {
-            return $"node(s) had untolerated taint {{{taint.Text("key")}: {taint.Text("value")}}}";
+            return $"node(s) had untolerated taint {{{taint.GetString("key")}: {taint.GetString("value")}}}";
         }
 
-        return ObjectSelector.OfMap(pod.Map("spec", "nodeSelector")).Matches(node.Json)
+        return ObjectSelector.FromLabels(pod.GetStringMap("spec", "nodeSelector")).Matches(node.Json)
             ? null
             : "node(s) didn't match Pod's node affinity/selector";
     }
@@ -37,28 +37,28 @@ internal static class Placement
     /// <summary>Chooses the node with the fewest Pods of the same owner, then the fewest Pods.</summary>
     /// <param name="scheduledPods">All Pods that are bound to a node.</param>
     /// <returns>The node, or null and the reason.</returns>
-    public static (StoredObject? Node, string Reason) Choose(
+    public static (StoredObject? Node, string Reason) ChooseNode(
         StoredObject pod,
         IReadOnlyList<StoredObject> nodes,
         IReadOnlyList<StoredObject> scheduledPods
     )
     {
         ILookup<string?, StoredObject> podsByNode = scheduledPods.ToLookup(static otherPod =>
-            PodState.Node(otherPod.Json)
+            PodState.GetNodeName(otherPod.Json)
         );
         (StoredObject Node, string? Problem)[] candidates =
         [
             .. nodes.Select(node =>
-                (node, WhyNot(pod.Json, node) ?? FindAntiAffinityConflict(pod, node, nodes, podsByNode))
+                (node, FindNodeProblem(pod.Json, node) ?? FindAntiAffinityConflict(pod, node, nodes, podsByNode))
             ),
         ];
-        string? ownerUid = Owner.ControllerOf(pod)?.Uid;
+        string? ownerUid = Owner.FindController(pod)?.Uid;
         StoredObject? bestNode = candidates
             .Where(static candidate => candidate.Problem is null)
             .Select(static candidate => candidate.Node)
             .OrderBy(node =>
                 podsByNode[node.Name]
-                    .Count(otherPod => ownerUid is not null && Owner.ControllerOf(otherPod)?.Uid == ownerUid)
+                    .Count(otherPod => ownerUid is not null && Owner.FindController(otherPod)?.Uid == ownerUid)
             )
             .ThenBy(node => podsByNode[node.Name].Count())
             .FirstOrDefault();
@@ -71,21 +71,21 @@ internal static class Placement
 
     private static bool Tolerates(JsonObject toleration, JsonObject taint)
     {
-        string? effect = toleration.Text("effect");
-        if (!string.IsNullOrEmpty(effect) && effect != taint.Text("effect"))
+        string? effect = toleration.GetString("effect");
+        if (!string.IsNullOrEmpty(effect) && effect != taint.GetString("effect"))
         {
             return false;
         }
 
-        string? key = toleration.Text("key");
-        if (!string.IsNullOrEmpty(key) && key != taint.Text("key"))
+        string? key = toleration.GetString("key");
+        if (!string.IsNullOrEmpty(key) && key != taint.GetString("key"))
         {
             return false;
         }
 
-        string toleratedValue = toleration.Text("value") ?? string.Empty;
-        string taintValue = taint.Text("value") ?? string.Empty;
-        return toleration.Text("operator") == "Exists" || toleratedValue == taintValue;
+        string toleratedValue = toleration.GetString("value") ?? string.Empty;
+        string taintValue = taint.GetString("value") ?? string.Empty;
+        return toleration.GetString("operator") == "Exists" || toleratedValue == taintValue;
     }
 
     private static string? FindAntiAffinityConflict(
@@ -95,13 +95,13 @@ internal static class Placement
         ILookup<string?, StoredObject> podsByNode
     )
     {
-        JsonObject? antiAffinity = pod.Json.Part("spec", "affinity", "podAntiAffinity");
-        foreach (JsonObject term in antiAffinity.Items("requiredDuringSchedulingIgnoredDuringExecution"))
+        JsonObject? antiAffinity = pod.Json.GetObject("spec", "affinity", "podAntiAffinity");
+        foreach (JsonObject term in antiAffinity.GetObjects("requiredDuringSchedulingIgnoredDuringExecution"))
         {
-            string topologyKey = term.Text("topologyKey") ?? string.Empty;
-            ObjectSelector selector = ObjectSelector.OfManifest(term.Part("labelSelector"));
+            string topologyKey = term.GetString("topologyKey") ?? string.Empty;
+            ObjectSelector selector = ObjectSelector.FromManifest(term.GetObject("labelSelector"));
             bool hasConflict = nodes
-                .Where(otherNode => otherNode.Labels.Text(topologyKey) == node.Labels.Text(topologyKey))
+                .Where(otherNode => otherNode.Labels.GetString(topologyKey) == node.Labels.GetString(topologyKey))
                 .SelectMany(otherNode => podsByNode[otherNode.Name])
                 .Any(otherPod => otherPod.Namespace == pod.Namespace && selector.Matches(otherPod.Json));
             if (hasConflict)

@@ -7,34 +7,35 @@ namespace ConsulPets.Sandbox.Controllers;
 /// <summary>Reads and writes the state of Pods. Conditions work in the same way for all kinds.</summary>
 internal static class PodState
 {
-    public static string Phase(JsonObject pod) => pod.Text("status", "phase") ?? "Pending";
+    public static string GetPhase(JsonObject pod) => pod.GetString("status", "phase") ?? "Pending";
 
-    public static string? Node(JsonObject pod) => pod.Text("spec", "nodeName") is { Length: > 0 } node ? node : null;
+    public static string? GetNodeName(JsonObject pod) =>
+        pod.GetString("spec", "nodeName") is { Length: > 0 } node ? node : null;
 
-    public static bool HasFinished(JsonObject pod) => Phase(pod) is "Succeeded" or "Failed";
+    public static bool HasFinished(JsonObject pod) => GetPhase(pod) is "Succeeded" or "Failed";
 
-    public static JsonObject? Condition(JsonObject json, string type) =>
-        json.Items("status", "conditions").FirstOrDefault(item => item.Text("type") == type);
+    public static JsonObject? FindCondition(JsonObject json, string type) =>
+        json.GetObjects("status", "conditions").FirstOrDefault(item => item.GetString("type") == type);
 
-    public static bool IsReady(JsonObject json) => Condition(json, "Ready").Text("status") == "True";
+    public static bool IsReady(JsonObject json) => FindCondition(json, "Ready").GetString("status") == "True";
 
     /// <summary>
     /// Returns how long a ready Pod must stay ready until it counts as available, or null if it is not ready.
     /// </summary>
-    public static TimeSpan? UntilAvailable(JsonObject pod, JsonObject workload, DateTimeOffset now)
+    public static TimeSpan? GetTimeUntilAvailable(JsonObject pod, JsonObject workload, DateTimeOffset now)
     {
-        if (Phase(pod) != "Running" || !IsReady(pod))
+        if (GetPhase(pod) != "Running" || !IsReady(pod))
         {
             return null;
         }
 
-        DateTimeOffset readySince = Time(Condition(pod, "Ready").Text("lastTransitionTime")) ?? now;
-        TimeSpan minReadyTime = TimeSpan.FromSeconds(workload.Number("spec", "minReadySeconds") ?? 0);
+        DateTimeOffset readySince = ParseTime(FindCondition(pod, "Ready").GetString("lastTransitionTime")) ?? now;
+        TimeSpan minReadyTime = TimeSpan.FromSeconds(workload.GetNumber("spec", "minReadySeconds") ?? 0);
         TimeSpan remainingTime = readySince + minReadyTime - now;
         return remainingTime > TimeSpan.Zero ? remainingTime : TimeSpan.Zero;
     }
 
-    public static DateTimeOffset? Time(string? text) =>
+    public static DateTimeOffset? ParseTime(string? text) =>
         DateTimeOffset.TryParse(
             text,
             CultureInfo.InvariantCulture,
@@ -54,20 +55,20 @@ internal static class PodState
         string? message = null
     )
     {
-        if (Condition(json, type) is not { } condition)
+        if (FindCondition(json, type) is not { } condition)
         {
             condition = new JsonObject { ["type"] = type };
-            JsonObject status = json.Make("status");
+            JsonObject status = json.GetOrAddObject("status");
             status["conditions"] = new JsonArray([
-                .. status.Items("conditions").Select(static otherCondition => otherCondition.DeepClone()),
+                .. status.GetObjects("conditions").Select(static otherCondition => otherCondition.DeepClone()),
                 condition,
             ]);
         }
 
-        if (condition.Text("status") != value)
+        if (condition.GetString("status") != value)
         {
             condition["status"] = value;
-            condition["lastTransitionTime"] = JsonText.Timestamp(now);
+            condition["lastTransitionTime"] = JsonText.FormatTimestamp(now);
         }
 
         foreach ((string field, string? text) in new[] { ("reason", reason), ("message", message) })

@@ -6,8 +6,8 @@ namespace ConsulPets.Sandbox.Controllers;
 internal sealed class Scheduler(ControllerContext context)
     : Controller(context, "default-scheduler", ResourceKinds.Pods, ResourceKinds.Nodes, ResourceKinds.Claims)
 {
-    protected override IEnumerable<StoredObject> Items() =>
-        base.Items().Where(static pod => PodState.Node(pod.Json) is null && !pod.IsBeingDeleted);
+    protected override IEnumerable<StoredObject> ListObjects() =>
+        base.ListObjects().Where(static pod => PodState.GetNodeName(pod.Json) is null && !pod.IsBeingDeleted);
 
     protected override TimeSpan? Sync(StoredObject pod)
     {
@@ -16,11 +16,11 @@ internal sealed class Scheduler(ControllerContext context)
             .. Registry
                 .List(ResourceKinds.Pods)
                 .Where(static otherPod =>
-                    PodState.Node(otherPod.Json) is not null && !PodState.HasFinished(otherPod.Json)
+                    PodState.GetNodeName(otherPod.Json) is not null && !PodState.HasFinished(otherPod.Json)
                 ),
         ];
         IReadOnlyList<StoredObject> nodes = Registry.List(ResourceKinds.Nodes);
-        (StoredObject? node, string reason) = Placement.Choose(pod, nodes, scheduledPods);
+        (StoredObject? node, string reason) = Placement.ChooseNode(pod, nodes, scheduledPods);
         if (FindClaimProblem(pod) is { } problem)
         {
             MarkUnschedulable(pod, $"0/{nodes.Count} nodes are available: {problem}.");
@@ -40,8 +40,8 @@ internal sealed class Scheduler(ControllerContext context)
     private string? FindClaimProblem(StoredObject pod)
     {
         IEnumerable<string> claimNames = pod
-            .Json.Items("spec", "volumes")
-            .Select(static volume => volume.Text("persistentVolumeClaim", "claimName"))
+            .Json.GetObjects("spec", "volumes")
+            .Select(static volume => volume.GetString("persistentVolumeClaim", "claimName"))
             .OfType<string>();
         foreach (string name in claimNames)
         {
@@ -56,7 +56,7 @@ internal sealed class Scheduler(ControllerContext context)
                 return $"persistentvolumeclaim \"{name}\" is being deleted";
             }
 
-            if (claim.Json.Text("status", "phase") != "Bound")
+            if (claim.Json.GetString("status", "phase") != "Bound")
             {
                 return "pod has unbound immediate PersistentVolumeClaims";
             }
@@ -67,22 +67,22 @@ internal sealed class Scheduler(ControllerContext context)
 
     private void MarkUnschedulable(StoredObject pod, string reason)
     {
-        if (PodState.Condition(pod.Json, "PodScheduled").Text("message") == reason)
+        if (PodState.FindCondition(pod.Json, "PodScheduled").GetString("message") == reason)
         {
             return;
         }
 
-        Change(
+        UpdateObject(
             pod,
             json => PodState.SetCondition(json, "PodScheduled", "False", Now, "Unschedulable", reason),
             WriteRequest.Status
         );
-        Event(pod, "Warning", "FailedScheduling", reason);
+        RecordEvent(pod, "Warning", "FailedScheduling", reason);
     }
 
     private void Bind(StoredObject pod, string node)
     {
-        Change(pod, json => json.Make("spec")["nodeName"] = node, new WriteRequest());
-        Event(pod, "Normal", "Scheduled", $"Successfully assigned {pod.Namespace}/{pod.Name} to {node}");
+        UpdateObject(pod, json => json.GetOrAddObject("spec")["nodeName"] = node, new WriteRequest());
+        RecordEvent(pod, "Normal", "Scheduled", $"Successfully assigned {pod.Namespace}/{pod.Name} to {node}");
     }
 }

@@ -49,21 +49,23 @@ internal sealed class TokenController(ControllerContext context)
 {
     private const string AccountUidAnnotation = "kubernetes.io/service-account.uid";
 
-    protected override IEnumerable<StoredObject> Items() =>
-        base.Items().Where(static secret => secret.Json.Text("type") == "kubernetes.io/service-account-token");
+    protected override IEnumerable<StoredObject> ListObjects() =>
+        base.ListObjects()
+            .Where(static secret => secret.Json.GetString("type") == "kubernetes.io/service-account-token");
 
     protected override TimeSpan? Sync(StoredObject secret)
     {
-        string name = secret.Json.Text("metadata", "annotations", "kubernetes.io/service-account.name") ?? string.Empty;
+        string name = secret.Json.GetString("metadata", "annotations", "kubernetes.io/service-account.name")
+            ?? string.Empty;
         StoredObject? account = Registry.Find(ResourceKinds.ServiceAccounts, secret.Namespace, name);
-        string? uid = secret.Json.Text("metadata", "annotations", AccountUidAnnotation);
+        string? uid = secret.Json.GetString("metadata", "annotations", AccountUidAnnotation);
         if (account is null || (uid is not null && uid != account.Uid))
         {
             Registry.Delete(ResourceKinds.Secrets, secret.Namespace, secret.Name, new DeleteRequest(Uid: secret.Uid));
         }
-        else if (secret.Json.Text("data", "token") is null)
+        else if (secret.Json.GetString("data", "token") is null)
         {
-            Change(secret, json => WriteToken(json, account), WriteRequest.Controller);
+            UpdateObject(secret, json => WriteToken(json, account), WriteRequest.Controller);
         }
 
         return null;
@@ -74,8 +76,8 @@ internal sealed class TokenController(ControllerContext context)
     // The API server finds the token in the Secret, so it needs no signature.
     private void WriteToken(JsonObject json, StoredObject account)
     {
-        json.Make("metadata", "annotations")[AccountUidAnnotation] = account.Uid;
-        JsonObject data = json.Make("data");
+        json.GetOrAddObject("metadata", "annotations")[AccountUidAnnotation] = account.Uid;
+        JsonObject data = json.GetOrAddObject("data");
         data["ca.crt"] = ToBase64(Context.CaPem);
         data["namespace"] = ToBase64(account.Namespace);
         data["token"] = ToBase64(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(48)));

@@ -25,10 +25,10 @@ internal sealed class StatefulSetController(ControllerContext context)
             return null;
         }
 
-        List<StoredObject> pods = OwnedBy(set, ResourceKinds.Pods, name => ParseOrdinal(set, name) is not null);
-        (StoredObject updateRevision, IReadOnlyList<StoredObject> revisions) = Revise(set, pods);
+        List<StoredObject> pods = SyncOwnership(set, ResourceKinds.Pods, name => ParseOrdinal(set, name) is not null);
+        (StoredObject updateRevision, IReadOnlyList<StoredObject> revisions) = SyncRevisions(set, pods);
         StoredObject currentRevision = revisions.FirstOrDefault(revision =>
-            revision.Name == set.Json.Text("status", "currentRevision")
+            revision.Name == set.Json.GetString("status", "currentRevision")
         ) ?? updateRevision;
         try
         {
@@ -43,7 +43,8 @@ internal sealed class StatefulSetController(ControllerContext context)
         return FindTimeUntilNextAvailablePod(set, pods);
     }
 
-    protected override string? RevisionName(StoredObject workload, StoredObject pod) => pod.Labels.Text(RevisionLabel);
+    protected override string? GetRevisionName(StoredObject workload, StoredObject pod) =>
+        pod.Labels.GetString(RevisionLabel);
 
     private static int? ParseOrdinal(StoredObject set, string podName)
     {
@@ -100,13 +101,13 @@ internal sealed class StatefulSetController(ControllerContext context)
     // A claim is deleted with its owner, so the retention policy decides who owns it.
     private static StoredObject? FindClaimOwner(Round round, int ordinal, StoredObject pod)
     {
-        JsonObject? policy = round.Set.Json.Part("spec", "persistentVolumeClaimRetentionPolicy");
-        if (ordinal >= round.Replicas && policy.Text("whenScaled") == "Delete")
+        JsonObject? policy = round.Set.Json.GetObject("spec", "persistentVolumeClaimRetentionPolicy");
+        if (ordinal >= round.Replicas && policy.GetString("whenScaled") == "Delete")
         {
             return pod;
         }
 
-        return policy.Text("whenDeleted") == "Delete" ? round.Set : null;
+        return policy.GetString("whenDeleted") == "Delete" ? round.Set : null;
     }
 
     // Claims without a Pod keep their owner.
@@ -116,19 +117,22 @@ internal sealed class StatefulSetController(ControllerContext context)
         {
             StoredObject? owner = FindClaimOwner(round, ordinal, pod);
             string[] ownerUids = owner is null ? [] : [owner.Uid];
-            foreach (JsonObject template in round.Set.Json.Items("spec", "volumeClaimTemplates"))
+            foreach (JsonObject template in round.Set.Json.GetObjects("spec", "volumeClaimTemplates"))
             {
                 StoredObject? claim = Registry.Find(
                     ResourceKinds.Claims,
                     round.Set.Namespace,
                     GetClaimName(round, template, ordinal)
                 );
-                if (claim is null || Owner.Of(claim).Select(static reference => reference.Uid).SequenceEqual(ownerUids))
+                if (
+                    claim is null
+                    || Owner.ReadAll(claim).Select(static reference => reference.Uid).SequenceEqual(ownerUids)
+                )
                 {
                     continue;
                 }
 
-                Change(
+                UpdateObject(
                     claim,
                     json =>
                     {
@@ -136,7 +140,9 @@ internal sealed class StatefulSetController(ControllerContext context)
                         Owner.Remove(json, pod.Uid);
                         if (owner is not null)
                         {
-                            json.Make("metadata")["ownerReferences"] = new JsonArray(Owner.Reference(owner));
+                            json.GetOrAddObject("metadata")["ownerReferences"] = new JsonArray(
+                                Owner.CreateReference(owner)
+                            );
                         }
                     },
                     WriteRequest.Controller
@@ -165,7 +171,7 @@ internal sealed class StatefulSetController(ControllerContext context)
             return false;
         }
 
-        if (PodState.Phase(pod.Json) == "Pending")
+        if (PodState.GetPhase(pod.Json) == "Pending")
         {
             CreateClaims(round, ordinal);
         }
@@ -179,7 +185,7 @@ internal sealed class StatefulSetController(ControllerContext context)
         {
             // A Pod that was created in this round is not available yet.
             StoredObject? pod = round.Pods.GetValueOrDefault(ordinal);
-            if (pod is { IsBeingDeleted: false } && pod.Labels.Text(RevisionLabel) != round.Update.Name)
+            if (pod is { IsBeingDeleted: false } && pod.Labels.GetString(RevisionLabel) != round.UpdateRevision.Name)
             {
                 DeletePodWithEvent(round, pod);
                 return;
@@ -193,17 +199,23 @@ internal sealed class StatefulSetController(ControllerContext context)
     }
 
     private bool IsAvailable(Round round, StoredObject pod) =>
-        !pod.IsBeingDeleted && PodState.UntilAvailable(pod.Json, round.Set.Json, Now) == TimeSpan.Zero;
+        !pod.IsBeingDeleted && PodState.GetTimeUntilAvailable(pod.Json, round.Set.Json, Now) == TimeSpan.Zero;
 
     private void DeletePodWithEvent(Round round, StoredObject pod)
     {
         string action = $"delete Pod {pod.Name} in StatefulSet {round.Set.Name}";
-        Do(round.Set, "Delete", () => Delete(pod), _ => $"{action} successful", $"{action} failed error");
+        WriteWithEvent(
+            round.Set,
+            "Delete",
+            () => DeletePod(pod),
+            _ => $"{action} successful",
+            $"{action} failed error"
+        );
     }
 
     private void CreateClaims(Round round, int ordinal)
     {
-        foreach (JsonObject template in round.Set.Json.Items("spec", "volumeClaimTemplates"))
+        foreach (JsonObject template in round.Set.Json.GetObjects("spec", "volumeClaimTemplates"))
         {
             string name = GetClaimName(round, template, ordinal);
             if (Registry.Find(ResourceKinds.Claims, round.Set.Namespace, name) is not null)
@@ -213,14 +225,14 @@ internal sealed class StatefulSetController(ControllerContext context)
 
             var claim = (JsonObject)template.DeepClone();
             claim.Remove("status");
-            claim.Make("metadata")["name"] = name;
-            foreach ((string label, string value) in round.Set.Json.Map("spec", "selector", "matchLabels"))
+            claim.GetOrAddObject("metadata")["name"] = name;
+            foreach ((string label, string value) in round.Set.Json.GetStringMap("spec", "selector", "matchLabels"))
             {
-                claim.Make("metadata", "labels")[label] = value;
+                claim.GetOrAddObject("metadata", "labels")[label] = value;
             }
 
-            string podDescription = $"Pod {round.PodName(ordinal)} in StatefulSet {round.Set.Name}";
-            Do(
+            string podDescription = $"Pod {round.GetPodName(ordinal)} in StatefulSet {round.Set.Name}";
+            WriteWithEvent(
                 round.Set,
                 "Create",
                 () => Registry.Create(ResourceKinds.Claims, round.Set.Namespace, claim, WriteRequest.Controller),
@@ -232,33 +244,34 @@ internal sealed class StatefulSetController(ControllerContext context)
 
     private void CreatePod(Round round, int ordinal)
     {
-        StoredObject revision = !round.IsOnDelete && ordinal < round.Partition ? round.Current : round.Update;
-        JsonObject pod = PodFromTemplate(round.Set, revision.Json.Part("data", "spec", "template")!, revision.Name);
-        string name = round.PodName(ordinal);
-        pod.Make("metadata")["name"] = name;
-        JsonObject labels = pod.Make("metadata", "labels");
+        StoredObject revision =
+            !round.IsOnDelete && ordinal < round.Partition ? round.CurrentRevision : round.UpdateRevision;
+        JsonObject pod = BuildPod(round.Set, revision.Json.GetObject("data", "spec", "template")!, revision.Name);
+        string name = round.GetPodName(ordinal);
+        pod.GetOrAddObject("metadata")["name"] = name;
+        JsonObject labels = pod.GetOrAddObject("metadata", "labels");
         labels["statefulset.kubernetes.io/pod-name"] = name;
         labels["apps.kubernetes.io/pod-index"] = ordinal.ToString(CultureInfo.InvariantCulture);
-        JsonObject spec = pod.Make("spec");
+        JsonObject spec = pod.GetOrAddObject("spec");
         spec["hostname"] = name;
-        if (round.Set.Json.Text("spec", "serviceName") is { Length: > 0 } service)
+        if (round.Set.Json.GetString("spec", "serviceName") is { Length: > 0 } service)
         {
             spec["subdomain"] = service;
         }
 
         // A claim replaces a volume of the template with the same name.
-        JsonObject[] templates = [.. round.Set.Json.Items("spec", "volumeClaimTemplates")];
-        string?[] names = [.. templates.Select(static template => template.Text("metadata", "name"))];
+        JsonObject[] templates = [.. round.Set.Json.GetObjects("spec", "volumeClaimTemplates")];
+        string?[] names = [.. templates.Select(static template => template.GetString("metadata", "name"))];
         IEnumerable<JsonNode> claims = templates.Select(template => new JsonObject
         {
-            ["name"] = template.Text("metadata", "name"),
+            ["name"] = template.GetString("metadata", "name"),
             ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = GetClaimName(round, template, ordinal) },
         });
-        IEnumerable<JsonObject> otherVolumes = spec.Items("volumes")
-            .Where(volume => !names.Contains(volume.Text("name")));
+        IEnumerable<JsonObject> otherVolumes = spec.GetObjects("volumes")
+            .Where(volume => !names.Contains(volume.GetString("name")));
         spec["volumes"] = new JsonArray([.. claims, .. otherVolumes.Select(static volume => volume.DeepClone())]);
         string action = $"create Pod {name} in StatefulSet {round.Set.Name}";
-        Do(
+        WriteWithEvent(
             round.Set,
             "Create",
             () => Registry.Create(ResourceKinds.Pods, round.Set.Namespace, pod, WriteRequest.Controller),
@@ -268,7 +281,7 @@ internal sealed class StatefulSetController(ControllerContext context)
     }
 
     private static string GetClaimName(Round round, JsonObject template, int ordinal) =>
-        $"{template.Text("metadata", "name")}-{round.PodName(ordinal)}";
+        $"{template.GetString("metadata", "name")}-{round.GetPodName(ordinal)}";
 
     private JsonObject BuildStatus(
         StoredObject set,
@@ -278,24 +291,24 @@ internal sealed class StatefulSetController(ControllerContext context)
     )
     {
         int CountPods(string revision) =>
-            pods.Count(pod => !pod.IsBeingDeleted && pod.Labels.Text(RevisionLabel) == revision);
+            pods.Count(pod => !pod.IsBeingDeleted && pod.Labels.GetString(RevisionLabel) == revision);
 
-        long replicas = set.Json.Number("spec", "replicas") ?? 1;
+        long replicas = set.Json.GetNumber("spec", "replicas") ?? 1;
         TimeSpan?[] readyPodWaits =
         [
-            .. pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now))
+            .. pods.Select(pod => PodState.GetTimeUntilAvailable(pod.Json, set.Json, Now))
                 .Where(static remainingTime => remainingTime is not null),
         ];
         bool isRolloutComplete =
             CountPods(updateRevision) == replicas && readyPodWaits.Length == replicas && pods.Count == replicas;
-        if (isRolloutComplete && set.Json.Text("spec", "updateStrategy", "type") != "OnDelete")
+        if (isRolloutComplete && set.Json.GetString("spec", "updateStrategy", "type") != "OnDelete")
         {
             currentRevision = updateRevision;
         }
 
         return new JsonObject
         {
-            ["observedGeneration"] = set.Json.Number("metadata", "generation"),
+            ["observedGeneration"] = set.Json.GetNumber("metadata", "generation"),
             ["replicas"] = pods.Count,
             ["readyReplicas"] = readyPodWaits.Length,
             ["currentReplicas"] = CountPods(currentRevision),
@@ -310,21 +323,21 @@ internal sealed class StatefulSetController(ControllerContext context)
     /// <summary>The StatefulSet, its revisions, and its Pods by ordinal, as one reconciliation reads them.</summary>
     private sealed record Round(
         StoredObject Set,
-        StoredObject Current,
-        StoredObject Update,
+        StoredObject CurrentRevision,
+        StoredObject UpdateRevision,
         IReadOnlyDictionary<int, StoredObject> Pods
     )
     {
-        public int Replicas { get; } = (int)(Set.Json.Number("spec", "replicas") ?? 1);
+        public int Replicas { get; } = (int)(Set.Json.GetNumber("spec", "replicas") ?? 1);
 
-        public bool IsParallel { get; } = Set.Json.Text("spec", "podManagementPolicy") == "Parallel";
+        public bool IsParallel { get; } = Set.Json.GetString("spec", "podManagementPolicy") == "Parallel";
 
-        public bool IsOnDelete { get; } = Set.Json.Text("spec", "updateStrategy", "type") == "OnDelete";
+        public bool IsOnDelete { get; } = Set.Json.GetString("spec", "updateStrategy", "type") == "OnDelete";
 
         // Pods below this ordinal keep the current template.
         public int Partition { get; } =
-            (int)(Set.Json.Number("spec", "updateStrategy", "rollingUpdate", "partition") ?? 0);
+            (int)(Set.Json.GetNumber("spec", "updateStrategy", "rollingUpdate", "partition") ?? 0);
 
-        public string PodName(int ordinal) => string.Create(CultureInfo.InvariantCulture, $"{Set.Name}-{ordinal}");
+        public string GetPodName(int ordinal) => string.Create(CultureInfo.InvariantCulture, $"{Set.Name}-{ordinal}");
     }
 }

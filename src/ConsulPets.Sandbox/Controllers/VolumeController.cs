@@ -9,19 +9,19 @@ internal sealed class VolumeController(ControllerContext context)
 {
     protected override TimeSpan? Sync(StoredObject volume)
     {
-        JsonObject? claimReference = volume.Json.Part("spec", "claimRef");
+        JsonObject? claimReference = volume.Json.GetObject("spec", "claimRef");
         StoredObject? claim = Registry.Find(
             ResourceKinds.Claims,
-            claimReference.Text("namespace") ?? string.Empty,
-            claimReference.Text("name") ?? string.Empty
+            claimReference.GetString("namespace") ?? string.Empty,
+            claimReference.GetString("name") ?? string.Empty
         );
-        string phase = GetPhase(claimReference.Text("uid"), claim);
+        string phase = GetPhase(claimReference.GetString("uid"), claim);
         bool isProvisionedBySandbox =
-            Guid.TryParse(claimReference.Text("uid"), out Guid id) && volume.Name == $"pvc-{id}";
+            Guid.TryParse(claimReference.GetString("uid"), out Guid id) && volume.Name == $"pvc-{id}";
         if (
             phase == "Released"
             && isProvisionedBySandbox
-            && volume.Json.Text("spec", "persistentVolumeReclaimPolicy") == "Delete"
+            && volume.Json.GetString("spec", "persistentVolumeReclaimPolicy") == "Delete"
         )
         {
             string folder = Path.Combine(Context.VolumeFolder, volume.Name);
@@ -32,9 +32,9 @@ internal sealed class VolumeController(ControllerContext context)
 
             Registry.Delete(ResourceKinds.Volumes, string.Empty, volume.Name, new DeleteRequest(Uid: volume.Uid));
         }
-        else if (volume.Json.Text("status", "phase") != phase)
+        else if (volume.Json.GetString("status", "phase") != phase)
         {
-            Change(volume, json => json.Make("status")["phase"] = phase, WriteRequest.Status);
+            UpdateObject(volume, json => json.GetOrAddObject("status")["phase"] = phase, WriteRequest.Status);
         }
 
         return null;

@@ -22,17 +22,17 @@ internal abstract class WorkloadController(
     /// Returns the objects that a workload owns. Adopts orphans that its selector matches, and releases objects that it
     /// no longer matches.
     /// </summary>
-    protected List<StoredObject> OwnedBy(
+    protected List<StoredObject> SyncOwnership(
         StoredObject workload,
         ResourceKind ownedKind,
         Func<string, bool>? matchesName = null
     )
     {
-        ObjectSelector selector = ObjectSelector.OfManifest(workload.Json.Part("spec", "selector"));
+        ObjectSelector selector = ObjectSelector.FromManifest(workload.Json.GetObject("spec", "selector"));
         var ownedObjects = new List<StoredObject>();
         foreach (StoredObject item in Registry.List(ownedKind, workload.Namespace))
         {
-            Owner? owner = Owner.ControllerOf(item);
+            Owner? owner = Owner.FindController(item);
             bool isOwned = owner is not null && owner.Uid == workload.Uid;
             bool canAdopt = owner is null && !item.IsBeingDeleted;
             if (!isOwned && !canAdopt)
@@ -45,7 +45,7 @@ internal abstract class WorkloadController(
             bool shouldRelease = isOwned && !isMatch;
             if (shouldAdopt || shouldRelease)
             {
-                Change(item, json => ChangeOwner(json, workload, isMatch), WriteRequest.Controller);
+                UpdateObject(item, json => ChangeOwner(json, workload, isMatch), WriteRequest.Controller);
             }
 
             if (isMatch)
@@ -60,16 +60,16 @@ internal abstract class WorkloadController(
     /// <summary>
     /// Returns the revision of the current template, and all revisions. Deletes old revisions that no Pod uses.
     /// </summary>
-    protected (StoredObject Latest, IReadOnlyList<StoredObject> All) Revise(
+    protected (StoredObject Latest, IReadOnlyList<StoredObject> All) SyncRevisions(
         StoredObject workload,
         IReadOnlyList<StoredObject> pods
     )
     {
         List<StoredObject> revisions =
         [
-            .. OwnedBy(workload, ResourceKinds.ControllerRevisions).OrderBy(GetRevisionNumber),
+            .. SyncOwnership(workload, ResourceKinds.ControllerRevisions).OrderBy(GetRevisionNumber),
         ];
-        var template = (JsonObject)workload.Json.Part("spec", "template")!.DeepClone();
+        var template = (JsonObject)workload.Json.GetObject("spec", "template")!.DeepClone();
         template["$patch"] = "replace";
         var data = new JsonObject { ["spec"] = new JsonObject { ["template"] = template } };
         long nextNumber = revisions.Count == 0 ? 1 : GetRevisionNumber(revisions[^1]) + 1;
@@ -84,17 +84,17 @@ internal abstract class WorkloadController(
         else if (latestRevision != revisions[^1])
         {
             // After a rollback, the old revision is in use again under a new number.
-            Change(latestRevision, json => json["revision"] = nextNumber, WriteRequest.Controller);
+            UpdateObject(latestRevision, json => json["revision"] = nextNumber, WriteRequest.Controller);
         }
 
         HashSet<string?> usedNames =
         [
             latestRevision.Name,
-            workload.Json.Text("status", "currentRevision"),
-            .. pods.Select(pod => RevisionName(workload, pod)),
+            workload.Json.GetString("status", "currentRevision"),
+            .. pods.Select(pod => GetRevisionName(workload, pod)),
         ];
         StoredObject[] unusedRevisions = [.. revisions.Where(revision => !usedNames.Contains(revision.Name))];
-        int historyLimit = (int)(workload.Json.Number("spec", "revisionHistoryLimit") ?? 10);
+        int historyLimit = (int)(workload.Json.GetNumber("spec", "revisionHistoryLimit") ?? 10);
         foreach (StoredObject oldRevision in unusedRevisions.SkipLast(historyLimit))
         {
             Registry.Delete(
@@ -109,22 +109,22 @@ internal abstract class WorkloadController(
     }
 
     /// <summary>Returns the name of the revision that a Pod was created from.</summary>
-    protected abstract string? RevisionName(StoredObject workload, StoredObject pod);
+    protected abstract string? GetRevisionName(StoredObject workload, StoredObject pod);
 
-    protected static JsonObject PodFromTemplate(StoredObject workload, JsonObject template, string revision)
+    protected static JsonObject BuildPod(StoredObject workload, JsonObject template, string revision)
     {
         var pod = (JsonObject)template.DeepClone();
         pod.Remove("$patch");
-        JsonObject metadata = pod.Make("metadata");
+        JsonObject metadata = pod.GetOrAddObject("metadata");
         metadata.Remove("name");
         metadata["generateName"] = $"{workload.Name}-";
-        metadata["ownerReferences"] = new JsonArray(Owner.Reference(workload));
-        metadata.Make("labels")[RevisionLabel] = revision;
+        metadata["ownerReferences"] = new JsonArray(Owner.CreateReference(workload));
+        metadata.GetOrAddObject("labels")[RevisionLabel] = revision;
         return pod;
     }
 
     /// <summary>Creates or deletes an object for a workload, and records the result as an event.</summary>
-    protected void Do(
+    protected void WriteWithEvent(
         StoredObject workload,
         string verb,
         Func<StoredObject> write,
@@ -135,28 +135,28 @@ internal abstract class WorkloadController(
         try
         {
             StoredObject writtenObject = write();
-            Event(workload, "Normal", $"Successful{verb}", describeSuccess(writtenObject.Name));
+            RecordEvent(workload, "Normal", $"Successful{verb}", describeSuccess(writtenObject.Name));
         }
         catch (ApiException exception) when (exception.Code != 404 && exception.Reason != "AlreadyExists")
         {
-            Event(workload, "Warning", $"Failed{verb}", $"{failurePrefix}: {exception.Message}");
+            RecordEvent(workload, "Warning", $"Failed{verb}", $"{failurePrefix}: {exception.Message}");
             throw;
         }
     }
 
-    protected StoredObject Delete(StoredObject pod) =>
+    protected StoredObject DeletePod(StoredObject pod) =>
         Registry.Delete(ResourceKinds.Pods, pod.Namespace, pod.Name, new DeleteRequest(Uid: pod.Uid)).Object;
 
     protected void WriteStatus(StoredObject workload, JsonObject status) =>
-        Change(workload, json => json["status"] = status.DeepClone(), WriteRequest.Status);
+        UpdateObject(workload, json => json["status"] = status.DeepClone(), WriteRequest.Status);
 
     /// <summary>Returns null if no ready Pod is still waiting for <c>minReadySeconds</c> to pass.</summary>
     protected TimeSpan? FindTimeUntilNextAvailablePod(StoredObject workload, IEnumerable<StoredObject> pods) =>
-        pods.Select(pod => PodState.UntilAvailable(pod.Json, workload.Json, Now))
+        pods.Select(pod => PodState.GetTimeUntilAvailable(pod.Json, workload.Json, Now))
             .Where(static remainingTime => remainingTime is not null && remainingTime.Value > TimeSpan.Zero)
             .Min();
 
-    private static long GetRevisionNumber(StoredObject revision) => revision.Json.Number("revision") ?? 0;
+    private static long GetRevisionNumber(StoredObject revision) => revision.Json.GetNumber("revision") ?? 0;
 
     private void ChangeOwner(JsonObject json, StoredObject workload, bool isAdopted)
     {
@@ -171,9 +171,12 @@ internal abstract class WorkloadController(
         StoredObject? liveWorkload = Registry.Store.Get(workload.Key);
         if (liveWorkload is { IsBeingDeleted: false } && liveWorkload.Uid == workload.Uid)
         {
-            IEnumerable<JsonNode> otherReferences = json.Items("metadata", "ownerReferences")
+            IEnumerable<JsonNode> otherReferences = json.GetObjects("metadata", "ownerReferences")
                 .Select(static reference => reference.DeepClone());
-            json.Make("metadata")["ownerReferences"] = new JsonArray([.. otherReferences, Owner.Reference(workload)]);
+            json.GetOrAddObject("metadata")["ownerReferences"] = new JsonArray([
+                .. otherReferences,
+                Owner.CreateReference(workload),
+            ]);
         }
     }
 
@@ -182,15 +185,15 @@ internal abstract class WorkloadController(
         string hash = Convert.ToHexStringLower(
             SHA256.HashData(Encoding.UTF8.GetBytes(data.ToJsonString())).AsSpan(0, 5)
         );
-        var labels = (JsonObject)(data.Part("spec", "template", "metadata", "labels") ?? []).DeepClone();
+        var labels = (JsonObject)(data.GetObject("spec", "template", "metadata", "labels") ?? []).DeepClone();
         labels[hashLabel] = hash;
         var metadata = new JsonObject
         {
             ["name"] = $"{workload.Name}-{hash}",
             ["labels"] = labels,
-            ["ownerReferences"] = new JsonArray(Owner.Reference(workload)),
+            ["ownerReferences"] = new JsonArray(Owner.CreateReference(workload)),
         };
-        if (workload.Json.Part("metadata", "annotations") is { } annotations)
+        if (workload.Json.GetObject("metadata", "annotations") is { } annotations)
         {
             metadata["annotations"] = annotations.DeepClone();
         }

@@ -20,12 +20,12 @@ internal sealed class FaultRoutes(FaultRules rules, INodeFaults nodes)
                 {
                     string body = await reader.ReadToEndAsync(context.RequestAborted);
                     FaultRule rule = rules.Add(FaultRule.Parse(body));
-                    await Answers.SendAsync(context, 201, FaultRule.ToJson(rule));
+                    await Responses.SendAsync(context, 201, FaultRule.ToJson(rule));
                 }
 
                 return true;
             case ("GET", ["faults"]):
-                await Answers.SendAsync(context, 200, FaultRule.ToJson(new { faults = rules.List() }));
+                await Responses.SendAsync(context, 200, FaultRule.ToJson(new { faults = rules.List() }));
                 return true;
             case ("DELETE", ["faults"]):
                 rules.Clear();
@@ -47,7 +47,7 @@ internal sealed class FaultRoutes(FaultRules rules, INodeFaults nodes)
                 return false;
         }
 
-        await Answers.SendSuccessAsync(context, 200);
+        await Responses.SendSuccessAsync(context, 200);
         return true;
     }
 

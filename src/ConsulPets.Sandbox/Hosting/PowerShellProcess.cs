@@ -66,7 +66,7 @@ internal static class PowerShellProcess
         using Process process = Process.Start(startInfo)!;
         try
         {
-            await sandbox.WaitAsync(process.WaitForExitAsync(CancellationToken.None), signals.Ending);
+            await sandbox.WaitAsync(process.WaitForExitAsync(CancellationToken.None), signals.ShutdownToken);
         }
         finally
         {
@@ -79,7 +79,7 @@ internal static class PowerShellProcess
             }
         }
 
-        signals.Ending.ThrowIfCancellationRequested();
+        signals.ShutdownToken.ThrowIfCancellationRequested();
         return process.ExitCode;
     }
 

@@ -57,7 +57,7 @@ internal static class SandboxCommands
 
     public static async Task<int> FindConsulAsync(string? program, CancellationToken cancellationToken)
     {
-        using var finder = new ConsulFinder(ConsulSearch.OfMachine(program), Console.Error.WriteLine);
+        using var finder = new ConsulFinder(ConsulSearch.FromEnvironment(program), Console.Error.WriteLine);
         ConsulBinary binary = await finder.FindAsync(cancellationToken);
         Console.WriteLine(binary.Version);
         Console.WriteLine(binary.Path);
@@ -71,12 +71,12 @@ internal static class SandboxCommands
         Signals signals
     )
     {
-        Task installTask = PowerShellProcess.InstallAsync(signals.Ending);
+        Task installTask = PowerShellProcess.InstallAsync(signals.ShutdownToken);
         TextWriter messages = Console.Error;
         await using SandboxHost sandbox = await SandboxHost.StartAsync(
             options,
             text => messages.WriteLine(text),
-            signals.Ending
+            signals.ShutdownToken
         );
         await installTask;
 

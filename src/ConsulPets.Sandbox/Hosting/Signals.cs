@@ -18,7 +18,7 @@ internal sealed class Signals : IDisposable
             ),
         ];
 
-    public CancellationToken Ending => source.Token;
+    public CancellationToken ShutdownToken => source.Token;
 
     /// <summary>Whether Ctrl-C belongs to a program that shares the terminal.</summary>
     public bool IgnoreInterrupt { get; set; }

@@ -42,7 +42,7 @@ internal static class FieldPath
     public static bool IsMerged(string listName) => listName == Finalizers || MergeKeys.ContainsKey(listName);
 
     /// <summary>Returns the step to an item of a merged list.</summary>
-    public static string Step(string listName, JsonNode? item)
+    public static string GetItemStep(string listName, JsonNode? item)
     {
         if (listName == Finalizers || item is not JsonObject fields)
         {
@@ -75,16 +75,16 @@ internal static class FieldPath
     /// </summary>
     /// <param name="step">The step to the value.</param>
     /// <param name="value">The value.</param>
-    public static IEnumerable<(string Step, JsonNode? Value)> Below(string step, JsonNode? value) =>
+    public static IEnumerable<(string GetItemStep, JsonNode? Value)> GetChildren(string step, JsonNode? value) =>
         value switch
         {
             JsonObject fields => fields.Select(static field => ("f:" + field.Key, field.Value)),
-            JsonArray list when IsMerged(step[2..]) => list.Select(item => (Step(step[2..], item), item)),
+            JsonArray list when IsMerged(step[2..]) => list.Select(item => (GetItemStep(step[2..], item), item)),
             _ => [],
         };
 
     /// <summary>Returns the fields that managers can own, with their values: the status, or everything else.</summary>
-    public static Dictionary<string, JsonNode?> Of(JsonObject? json, string? subresource)
+    public static Dictionary<string, JsonNode?> GetOwnableFields(JsonObject? json, string? subresource)
     {
         var fields = new Dictionary<string, JsonNode?>(StringComparer.Ordinal);
         if (subresource == "status")
@@ -107,7 +107,7 @@ internal static class FieldPath
 
         foreach (string name in OwnedMetadata)
         {
-            if (json.At("metadata", name) is { } value)
+            if (json.GetNode("metadata", name) is { } value)
             {
                 CollectLeaves(Join("f:metadata", "f:" + name), "f:" + name, value, fields);
             }
@@ -117,7 +117,7 @@ internal static class FieldPath
     }
 
     /// <summary>Returns the fields that are new or have another value.</summary>
-    public static IEnumerable<string> Changes(
+    public static IEnumerable<string> FindChanges(
         Dictionary<string, JsonNode?> oldFields,
         Dictionary<string, JsonNode?> newFields
     )
@@ -167,14 +167,14 @@ internal static class FieldPath
         var fields = new JsonObject();
         foreach (string path in paths.Order(StringComparer.Ordinal))
         {
-            fields.Make(path.Split(Separator));
+            fields.GetOrAddObject(path.Split(Separator));
         }
 
         return fields;
     }
 
     /// <summary>Formats a path for messages: <c>.spec.ports[port=8500,protocol="TCP"].targetPort</c>.</summary>
-    public static string Show(string path) => string.Concat(path.Split(Separator).Select(FormatStep));
+    public static string Format(string path) => string.Concat(path.Split(Separator).Select(FormatStep));
 
     private static string FormatStep(string step)
     {
@@ -206,7 +206,7 @@ internal static class FieldPath
     private static void CollectLeaves(string path, string step, JsonNode? value, Dictionary<string, JsonNode?> fields)
     {
         bool isLeaf = true;
-        foreach ((string childStep, JsonNode? child) in Below(step, value))
+        foreach ((string childStep, JsonNode? child) in GetChildren(step, value))
         {
             isLeaf = false;
             CollectLeaves(Join(path, childStep), childStep, child, fields);

@@ -27,7 +27,7 @@ internal sealed record FieldOwner(
             operation,
             write.ApiVersion,
             write.Subresource,
-            JsonText.Timestamp(write.Time),
+            JsonText.FormatTimestamp(write.Time),
             [.. fields]
         ) { }
 
@@ -46,18 +46,18 @@ internal sealed record FieldOwner(
     /// Returns whether an entry has the same manager, operation, and subresource. The API version must match too,
     /// except for server-side apply.
     /// </summary>
-    public bool IsSame(FieldOwner other) =>
+    public bool IsSameManager(FieldOwner other) =>
         (Manager, Operation, Subresource) == (other.Manager, other.Operation, other.Subresource)
         && (Operation == Apply || ApiVersion == other.ApiVersion);
 
     public static FieldOwner Read(JsonObject entry) =>
         new(
-            entry.Text("manager") ?? string.Empty,
-            entry.Text("operation") ?? Update,
-            entry.Text("apiVersion") ?? string.Empty,
-            entry.Text("subresource"),
-            entry.Text("time"),
-            [.. FieldPath.Read(entry.Part("fieldsV1") ?? [])]
+            entry.GetString("manager") ?? string.Empty,
+            entry.GetString("operation") ?? Update,
+            entry.GetString("apiVersion") ?? string.Empty,
+            entry.GetString("subresource"),
+            entry.GetString("time"),
+            [.. FieldPath.Read(entry.GetObject("fieldsV1") ?? [])]
         );
 
     public JsonObject Write()
@@ -84,7 +84,11 @@ internal sealed record FieldOwner(
 internal static class ManagedFields
 {
     public static List<FieldOwner> Read(JsonObject? json) =>
-        [.. json.Items("metadata", "managedFields").Where(static entry => entry.Count > 0).Select(FieldOwner.Read)];
+        [
+            .. json.GetObjects("metadata", "managedFields")
+                .Where(static entry => entry.Count > 0)
+                .Select(FieldOwner.Read),
+        ];
 
     public static void Write(JsonObject json, IEnumerable<FieldOwner> owners)
     {
@@ -92,7 +96,8 @@ internal static class ManagedFields
         [
             .. owners.Where(static owner => owner.Fields.Count > 0).Select(static owner => owner.Write()),
         ];
-        json.Make("metadata").Put("managedFields", entries.Length == 0 ? null : new JsonArray(entries));
+        json.GetOrAddObject("metadata")
+            .SetOrRemove("managedFields", entries.Length == 0 ? null : new JsonArray(entries));
     }
 
     /// <summary>Makes the writer the only owner of the fields that it changed.</summary>
@@ -102,9 +107,9 @@ internal static class ManagedFields
     /// </param>
     public static void RecordUpdate(JsonObject? before, JsonObject after, FieldWrite write)
     {
-        Dictionary<string, JsonNode?> oldFields = FieldPath.Of(before, write.Subresource);
-        Dictionary<string, JsonNode?> newFields = FieldPath.Of(after, write.Subresource);
-        string[] changedPaths = [.. FieldPath.Changes(oldFields, newFields)];
+        Dictionary<string, JsonNode?> oldFields = FieldPath.GetOwnableFields(before, write.Subresource);
+        Dictionary<string, JsonNode?> newFields = FieldPath.GetOwnableFields(after, write.Subresource);
+        string[] changedPaths = [.. FieldPath.FindChanges(oldFields, newFields)];
         string[] removedPaths = [.. oldFields.Keys.Except(newFields.Keys)];
         if (changedPaths.Length + removedPaths.Length == 0)
         {
@@ -121,8 +126,8 @@ internal static class ManagedFields
 
         if (changedPaths.Length > 0)
         {
-            writer.Fields.UnionWith(owners.Where(writer.IsSame).SelectMany(static owner => owner.Fields));
-            owners.RemoveAll(writer.IsSame);
+            writer.Fields.UnionWith(owners.Where(writer.IsSameManager).SelectMany(static owner => owner.Fields));
+            owners.RemoveAll(writer.IsSameManager);
             owners.Add(writer);
         }
 

@@ -25,7 +25,7 @@ internal static class ObjectPatch
 
     private static void Merge(JsonObject target, JsonObject patch, bool isStrategic)
     {
-        if (isStrategic && patch.Text(PatchDirective) == "replace")
+        if (isStrategic && patch.GetString(PatchDirective) == "replace")
         {
             target.Clear();
         }
@@ -34,7 +34,7 @@ internal static class ObjectPatch
         {
             if (value is JsonObject childPatch)
             {
-                Merge(target.Make(name), childPatch, isStrategic);
+                Merge(target.GetOrAddObject(name), childPatch, isStrategic);
             }
             else if (isStrategic && value is JsonArray items && FieldPath.IsMerged(name))
             {
@@ -43,7 +43,7 @@ internal static class ObjectPatch
             }
             else
             {
-                target.Put(name, value);
+                target.SetOrRemove(name, value);
             }
         }
 
@@ -68,7 +68,7 @@ internal static class ObjectPatch
                 insertIndex = index < insertIndex ? insertIndex - 1 : index;
             }
 
-            if (item.Text(PatchDirective) == "delete")
+            if (item.GetString(PatchDirective) == "delete")
             {
                 continue;
             }
@@ -88,7 +88,7 @@ internal static class ObjectPatch
     {
         if (directive == RetainKeysDirective)
         {
-            foreach (string name in target.Select(static field => field.Key).Except(values.Texts()).ToArray())
+            foreach (string name in target.Select(static field => field.Key).Except(values.GetStrings()).ToArray())
             {
                 target.Remove(name);
             }
@@ -121,7 +121,7 @@ internal static class ObjectPatch
 
     private static int IndexOf(string name, JsonArray list, JsonNode? item)
     {
-        string step = FieldPath.Step(name, item);
-        return list.Select(candidate => FieldPath.Step(name, candidate)).ToList().IndexOf(step);
+        string step = FieldPath.GetItemStep(name, item);
+        return list.Select(candidate => FieldPath.GetItemStep(name, candidate)).ToList().IndexOf(step);
     }
 }

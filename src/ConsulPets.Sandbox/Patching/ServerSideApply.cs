@@ -21,13 +21,13 @@ internal static class ServerSideApply
     public static JsonObject Apply(JsonObject? live, JsonObject desiredObject, FieldWrite write, bool isForced)
     {
         desiredObject.DropNulls();
-        Dictionary<string, JsonNode?> fields = FieldPath.Of(desiredObject, write.Subresource);
-        string[] changedPaths = [.. FieldPath.Changes(FieldPath.Of(live, write.Subresource), fields)];
+        Dictionary<string, JsonNode?> fields = FieldPath.GetOwnableFields(desiredObject, write.Subresource);
+        string[] changedPaths = [.. FieldPath.FindChanges(FieldPath.GetOwnableFields(live, write.Subresource), fields)];
 
         var newEntry = new FieldOwner(write, FieldOwner.Apply, fields.Keys);
         List<FieldOwner> otherOwners = ManagedFields.Read(live);
-        FieldOwner? previousEntry = otherOwners.Find(newEntry.IsSame);
-        otherOwners.RemoveAll(newEntry.IsSame);
+        FieldOwner? previousEntry = otherOwners.Find(newEntry.IsSameManager);
+        otherOwners.RemoveAll(newEntry.IsSameManager);
         if (!isForced)
         {
             RequireNoConflict(otherOwners, changedPaths, write.Manager);
@@ -61,7 +61,7 @@ internal static class ServerSideApply
         {
             foreach (string path in owner.Fields.Intersect(changedPaths).Order(StringComparer.Ordinal))
             {
-                conflicts.Add((owner, FieldPath.Show(path)));
+                conflicts.Add((owner, FieldPath.Format(path)));
             }
         }
 
@@ -106,7 +106,7 @@ internal static class ServerSideApply
         HashSet<string> ownedPaths
     )
     {
-        foreach ((string childStep, JsonNode? child) in FieldPath.Below(step, value).ToArray())
+        foreach ((string childStep, JsonNode? child) in FieldPath.GetChildren(step, value).ToArray())
         {
             string childPath = FieldPath.Join(path, childStep);
             if (!previousPaths.Contains(childPath))

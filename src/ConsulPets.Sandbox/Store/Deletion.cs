@@ -13,18 +13,18 @@ internal static class Deletion
 
     public static void Mark(ResourceKind kind, JsonObject json, DeleteRequest request, DateTimeOffset now)
     {
-        JsonObject metadata = json.Make("metadata");
+        JsonObject metadata = json.GetOrAddObject("metadata");
         long graceSeconds = GetGraceSeconds(kind, json, request);
-        bool wasMarked = metadata.Text("deletionTimestamp") is not null;
+        bool wasMarked = metadata.GetString("deletionTimestamp") is not null;
 
         // A later request can shorten the grace period, but not extend it.
-        if (!wasMarked || graceSeconds < (metadata.Number("deletionGracePeriodSeconds") ?? 0))
+        if (!wasMarked || graceSeconds < (metadata.GetNumber("deletionGracePeriodSeconds") ?? 0))
         {
-            metadata["deletionTimestamp"] = JsonText.Timestamp(now.AddSeconds(graceSeconds));
+            metadata["deletionTimestamp"] = JsonText.FormatTimestamp(now.AddSeconds(graceSeconds));
             metadata["deletionGracePeriodSeconds"] = graceSeconds;
             if (kind.HasGeneration && !wasMarked)
             {
-                metadata["generation"] = (metadata.Number("generation") ?? 0) + 1;
+                metadata["generation"] = (metadata.GetNumber("generation") ?? 0) + 1;
             }
         }
 
@@ -32,7 +32,7 @@ internal static class Deletion
         {
             List<string> finalizers =
             [
-                .. metadata.Texts("finalizers").Where(static name => name is not (Foreground or Orphan)),
+                .. metadata.GetStrings("finalizers").Where(static name => name is not (Foreground or Orphan)),
             ];
             if (request.Propagation == "Foreground")
             {
@@ -43,7 +43,7 @@ internal static class Deletion
                 finalizers.Add(Orphan);
             }
 
-            metadata.Put(
+            metadata.SetOrRemove(
                 "finalizers",
                 finalizers.Count == 0 ? null : new JsonArray([.. finalizers.Select(static name => (JsonNode)name)])
             );
@@ -51,22 +51,22 @@ internal static class Deletion
 
         if (kind == ResourceKinds.Namespaces)
         {
-            json.Make("status")["phase"] = "Terminating";
+            json.GetOrAddObject("status")["phase"] = "Terminating";
         }
     }
 
     /// <summary>Returns whether nothing keeps a marked object anymore.</summary>
     public static bool IsFinished(ResourceKind kind, JsonObject json)
     {
-        if (json.Text("metadata", "deletionTimestamp") is null)
+        if (json.GetString("metadata", "deletionTimestamp") is null)
         {
             return false;
         }
 
-        bool hasFinalizers = json.At("metadata", "finalizers") is JsonArray { Count: > 0 };
+        bool hasFinalizers = json.GetNode("metadata", "finalizers") is JsonArray { Count: > 0 };
         bool hasNamespaceFinalizers =
-            kind == ResourceKinds.Namespaces && json.At("spec", "finalizers") is JsonArray { Count: > 0 };
-        long graceSeconds = json.Number("metadata", "deletionGracePeriodSeconds") ?? 0;
+            kind == ResourceKinds.Namespaces && json.GetNode("spec", "finalizers") is JsonArray { Count: > 0 };
+        long graceSeconds = json.GetNumber("metadata", "deletionGracePeriodSeconds") ?? 0;
         return !hasFinalizers && !hasNamespaceFinalizers && graceSeconds == 0;
     }
 
@@ -75,13 +75,13 @@ internal static class Deletion
     {
         bool isRunning =
             kind == ResourceKinds.Pods
-            && json.Text("spec", "nodeName") is { Length: > 0 }
-            && json.Text("status", "phase") is not ("Succeeded" or "Failed");
+            && json.GetString("spec", "nodeName") is { Length: > 0 }
+            && json.GetString("status", "phase") is not ("Succeeded" or "Failed");
         if (!isRunning)
         {
             return 0;
         }
 
-        return request.GracePeriodSeconds ?? json.Number("spec", "terminationGracePeriodSeconds") ?? 30;
+        return request.GracePeriodSeconds ?? json.GetNumber("spec", "terminationGracePeriodSeconds") ?? 30;
     }
 }

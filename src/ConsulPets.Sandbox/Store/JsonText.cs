@@ -14,7 +14,7 @@ internal static class JsonText
     public static JsonSerializerOptions Options { get; } =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static JsonNode? At(this JsonNode? json, params ReadOnlySpan<string> path)
+    public static JsonNode? GetNode(this JsonNode? json, params ReadOnlySpan<string> path)
     {
         foreach (string name in path)
         {
@@ -24,23 +24,23 @@ internal static class JsonText
         return json;
     }
 
-    public static JsonObject? Part(this JsonNode? json, params ReadOnlySpan<string> path) =>
-        json.At(path) as JsonObject;
+    public static JsonObject? GetObject(this JsonNode? json, params ReadOnlySpan<string> path) =>
+        json.GetNode(path) as JsonObject;
 
     /// <summary>Returns the objects in the list at a path.</summary>
-    public static IEnumerable<JsonObject> Items(this JsonNode? json, params ReadOnlySpan<string> path) =>
-        (json.At(path) as JsonArray ?? []).OfType<JsonObject>();
+    public static IEnumerable<JsonObject> GetObjects(this JsonNode? json, params ReadOnlySpan<string> path) =>
+        (json.GetNode(path) as JsonArray ?? []).OfType<JsonObject>();
 
     /// <summary>Returns the strings in the list at a path.</summary>
-    public static IEnumerable<string> Texts(this JsonNode? json, params ReadOnlySpan<string> path) =>
-        (json.At(path) as JsonArray ?? []).Select(static item => item.Text()).OfType<string>();
+    public static IEnumerable<string> GetStrings(this JsonNode? json, params ReadOnlySpan<string> path) =>
+        (json.GetNode(path) as JsonArray ?? []).Select(static item => item.GetString()).OfType<string>();
 
-    public static string? Text(this JsonNode? json, params ReadOnlySpan<string> path) =>
-        json.At(path) is JsonValue value && value.TryGetValue(out string? text) ? text : null;
+    public static string? GetString(this JsonNode? json, params ReadOnlySpan<string> path) =>
+        json.GetNode(path) is JsonValue value && value.TryGetValue(out string? text) ? text : null;
 
-    public static long? Number(this JsonNode? json, params ReadOnlySpan<string> path)
+    public static long? GetNumber(this JsonNode? json, params ReadOnlySpan<string> path)
     {
-        if (json.At(path) is not JsonValue value)
+        if (json.GetNode(path) is not JsonValue value)
         {
             return null;
         }
@@ -53,17 +53,20 @@ internal static class JsonText
         return value.TryGetValue(out int intValue) ? intValue : null;
     }
 
-    public static bool? Truth(this JsonNode? json, params ReadOnlySpan<string> path) =>
-        json.At(path) is JsonValue value && value.TryGetValue(out bool boolean) ? boolean : null;
+    public static bool? GetBoolean(this JsonNode? json, params ReadOnlySpan<string> path) =>
+        json.GetNode(path) is JsonValue value && value.TryGetValue(out bool boolean) ? boolean : null;
 
     /// <summary>Returns the labels, or another map of strings, at a path. A missing map is empty.</summary>
-    public static IReadOnlyDictionary<string, string> Map(this JsonNode? json, params ReadOnlySpan<string> path) =>
-        (json.Part(path) ?? [])
-            .Where(static pair => pair.Value.Text() is not null)
-            .ToDictionary(static pair => pair.Key, static pair => pair.Value.Text()!, StringComparer.Ordinal);
+    public static IReadOnlyDictionary<string, string> GetStringMap(
+        this JsonNode? json,
+        params ReadOnlySpan<string> path
+    ) =>
+        (json.GetObject(path) ?? [])
+            .Where(static pair => pair.Value.GetString() is not null)
+            .ToDictionary(static pair => pair.Key, static pair => pair.Value.GetString()!, StringComparer.Ordinal);
 
     /// <summary>Returns the object at a path, and creates it if it is missing.</summary>
-    public static JsonObject Make(this JsonObject json, params ReadOnlySpan<string> path)
+    public static JsonObject GetOrAddObject(this JsonObject json, params ReadOnlySpan<string> path)
     {
         foreach (string name in path)
         {
@@ -80,7 +83,7 @@ internal static class JsonText
     }
 
     /// <summary>Sets a field to a copy of a value. Null removes the field.</summary>
-    internal static void Put(this JsonObject json, string name, JsonNode? value)
+    internal static void SetOrRemove(this JsonObject json, string name, JsonNode? value)
     {
         if (value is null)
         {
@@ -115,6 +118,6 @@ internal static class JsonText
     }
 
     /// <summary>Formats a time as most fields have it: <c>2026-01-31T12:00:00Z</c>.</summary>
-    public static string Timestamp(DateTimeOffset time) =>
+    public static string FormatTimestamp(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 }

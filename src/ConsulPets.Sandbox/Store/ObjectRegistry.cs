@@ -50,7 +50,7 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
     /// </exception>
     public StoredObject Create(ResourceKind kind, string namespaceName, JsonObject json, WriteRequest request)
     {
-        JsonObject metadata = json.Make("metadata");
+        JsonObject metadata = json.GetOrAddObject("metadata");
         string name = GetOrGenerateName(metadata, kind);
         if (kind.IsNamespaced)
         {
@@ -74,13 +74,13 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
             metadata.Remove(field);
         }
 
-        if (!request.OwnsFieldRecord)
+        if (!request.SetsManagedFields)
         {
             metadata.Remove("managedFields");
         }
 
         metadata["uid"] = Guid.NewGuid().ToString();
-        metadata["creationTimestamp"] = JsonText.Timestamp(clock.GetUtcNow());
+        metadata["creationTimestamp"] = JsonText.FormatTimestamp(clock.GetUtcNow());
         if (kind.HasGeneration)
         {
             metadata["generation"] = 1;
@@ -175,12 +175,12 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
     private static string GetOrGenerateName(JsonObject metadata, ResourceKind kind)
     {
-        if (metadata.Text("name") is { Length: > 0 } name)
+        if (metadata.GetString("name") is { Length: > 0 } name)
         {
             return name;
         }
 
-        if (metadata.Text("generateName") is not { Length: > 0 } prefix)
+        if (metadata.GetString("generateName") is not { Length: > 0 } prefix)
         {
             var problem = new FieldProblem(
                 "FieldValueRequired",
@@ -204,13 +204,20 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
     {
         if (request.Uid is not null && request.Uid != live.Uid)
         {
-            throw ApiException.NotMeant(kind, live.Name, "UID", request.Uid, live.Uid, "deleted and then recreated");
+            throw ApiException.PreconditionFailed(
+                kind,
+                live.Name,
+                "UID",
+                request.Uid,
+                live.Uid,
+                "deleted and then recreated"
+            );
         }
 
         string version = live.Revision.ToString(CultureInfo.InvariantCulture);
         if (request.ResourceVersion is not null && request.ResourceVersion != version)
         {
-            throw ApiException.NotMeant(
+            throw ApiException.PreconditionFailed(
                 kind,
                 live.Name,
                 "ResourceVersion",
@@ -239,14 +246,14 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
     // Fields that the writer cannot change come from the live object.
     private JsonObject Merge(ResourceKind kind, StoredObject live, JsonObject desiredObject, WriteRequest request)
     {
-        JsonObject metadata = desiredObject.Make("metadata");
-        string? version = metadata.Text("resourceVersion");
+        JsonObject metadata = desiredObject.GetOrAddObject("metadata");
+        string? version = metadata.GetString("resourceVersion");
         if (!string.IsNullOrEmpty(version) && version != live.Revision.ToString(CultureInfo.InvariantCulture))
         {
             throw ApiException.Conflict(kind, live.Name);
         }
 
-        if (metadata.Text("uid") is { Length: > 0 } uid && uid != live.Uid)
+        if (metadata.GetString("uid") is { Length: > 0 } uid && uid != live.Uid)
         {
             throw ApiException.Conflict(
                 kind,
@@ -258,11 +265,11 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         if (request.Subresource == "status")
         {
             JsonObject updatedObject = live.Copy();
-            updatedObject.Put("status", desiredObject["status"]);
+            updatedObject.SetOrRemove("status", desiredObject["status"]);
             updatedObject["status"].DropNulls();
-            if (request.OwnsFieldRecord)
+            if (request.SetsManagedFields)
             {
-                updatedObject.Make("metadata").Put("managedFields", metadata["managedFields"]);
+                updatedObject.GetOrAddObject("metadata").SetOrRemove("managedFields", metadata["managedFields"]);
             }
 
             RecordManagedFields(kind, live.Json, updatedObject, request);
@@ -271,19 +278,22 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
         foreach (string field in (ReadOnlySpan<string>)["name", "namespace", .. ServerFields])
         {
-            metadata.Put(field, live.Json.At("metadata", field));
+            metadata.SetOrRemove(field, live.Json.GetNode("metadata", field));
         }
 
-        metadata.Put("managedFields", metadata["managedFields"] ?? live.Json.At("metadata", "managedFields"));
+        metadata.SetOrRemove(
+            "managedFields",
+            metadata["managedFields"] ?? live.Json.GetNode("metadata", "managedFields")
+        );
         if (kind.HasStatus)
         {
-            desiredObject.Put("status", live.Json["status"]);
+            desiredObject.SetOrRemove("status", live.Json["status"]);
         }
 
         Admit(kind, desiredObject, live.Json, request);
         if (kind.HasGeneration && !JsonNode.DeepEquals(desiredObject["spec"], live.Json["spec"]))
         {
-            metadata["generation"] = (live.Json.Number("metadata", "generation") ?? 0) + 1;
+            metadata["generation"] = (live.Json.GetNumber("metadata", "generation") ?? 0) + 1;
         }
 
         return desiredObject;
@@ -300,10 +310,10 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         json["apiVersion"] = kind.ApiVersion();
         json["kind"] = kind.Kind;
         Defaults.Fill(store, kind, json, live);
-        IReadOnlyList<FieldProblem> problems = Validation.Problems(kind, json, live);
+        IReadOnlyList<FieldProblem> problems = Validation.FindProblems(kind, json, live);
         if (problems.Count > 0)
         {
-            throw ApiException.Invalid(kind, json.Text("metadata", "name") ?? string.Empty, problems);
+            throw ApiException.Invalid(kind, json.GetString("metadata", "name") ?? string.Empty, problems);
         }
 
         RecordManagedFields(kind, live, json, request);
@@ -318,7 +328,7 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
     private void RecordManagedFields(ResourceKind kind, JsonObject? before, JsonObject after, WriteRequest request)
     {
-        if (!request.OwnsFieldRecord && request.Manager is not null)
+        if (!request.SetsManagedFields && request.Manager is not null)
         {
             var write = new FieldWrite(
                 request.Manager,

@@ -24,27 +24,31 @@ internal sealed partial class ObjectSelector
     /// <summary>
     /// Reads the <c>selector</c> of a workload or a disruption budget. A missing selector selects nothing.
     /// </summary>
-    public static ObjectSelector OfManifest(JsonObject? selector)
+    public static ObjectSelector FromManifest(JsonObject? selector)
     {
         if (selector is null)
         {
             return new ObjectSelector(requirements: null);
         }
 
-        List<Requirement> requirements = [.. ToRequirements(selector.Map("matchLabels"))];
-        foreach (JsonObject expression in selector.Items("matchExpressions"))
+        List<Requirement> requirements = [.. ToRequirements(selector.GetStringMap("matchLabels"))];
+        foreach (JsonObject expression in selector.GetObjects("matchExpressions"))
         {
-            string key = expression.Text("key") ?? string.Empty;
-            requirements.Add(new Requirement(key, expression.Text("operator"), [.. expression.Texts("values")]));
+            string key = expression.GetString("key") ?? string.Empty;
+            requirements.Add(
+                new Requirement(key, expression.GetString("operator"), [.. expression.GetStrings("values")])
+            );
         }
 
         return new ObjectSelector(requirements);
     }
 
     /// <summary>Creates the selector of a Service, which requires all of the labels.</summary>
-    public static ObjectSelector OfMap(IReadOnlyDictionary<string, string> labels) => new([.. ToRequirements(labels)]);
+    public static ObjectSelector FromLabels(IReadOnlyDictionary<string, string> labels) =>
+        new([.. ToRequirements(labels)]);
 
-    public bool Matches(JsonObject json) => requirements is { Count: 0 } || Matches(json.Map("metadata", "labels"));
+    public bool Matches(JsonObject json) =>
+        requirements is { Count: 0 } || Matches(json.GetStringMap("metadata", "labels"));
 
     /// <summary>Returns whether an object with these labels is selected.</summary>
     public bool Matches(IReadOnlyDictionary<string, string> labels) =>

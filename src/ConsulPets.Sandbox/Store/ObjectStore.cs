@@ -15,10 +15,10 @@ internal sealed class ObjectStore
     /// The number of remembered changes. Watches that start at an older revision are refused, as after a compaction of
     /// etcd.
     /// </summary>
-    public const int RememberedChanges = 4096;
+    public const int MaxHistoryLength = 4096;
 
     /// <summary>The number of changes that can wait for a slow watcher before its watch ends.</summary>
-    public const int WaitingChanges = 8192;
+    public const int MaxPendingChanges = 8192;
 
     private static readonly Comparer<NamespacedName> ByNamespaceAndName = Comparer<NamespacedName>.Create(
         static (left, right) =>
@@ -40,7 +40,7 @@ internal sealed class ObjectStore
     /// <summary>The revision of the latest write. It starts above zero because zero means "any" in a request.</summary>
     public long Revision { get; private set; } = 1;
 
-    public int Watchers
+    public int WatcherCount
     {
         get
         {
@@ -145,7 +145,7 @@ internal sealed class ObjectStore
 
             var watcher = new Watcher(
                 filter,
-                Channel.CreateBounded<Change>(new BoundedChannelOptions(WaitingChanges) { SingleReader = true })
+                Channel.CreateBounded<Change>(new BoundedChannelOptions(MaxPendingChanges) { SingleReader = true })
             );
             long startRevision = afterRevision ?? Revision;
             foreach (Change change in history)
@@ -168,7 +168,7 @@ internal sealed class ObjectStore
     {
         lock (gate)
         {
-            return CloseWatchers([.. watchers.Where(watcher => key is null || watcher.Wanted(key))]);
+            return CloseWatchers([.. watchers.Where(watcher => key is null || watcher.Filter(key))]);
         }
     }
 
@@ -196,20 +196,20 @@ internal sealed class ObjectStore
     private StoredObject CreateNextRevision(ObjectKey key, JsonObject json)
     {
         Revision++;
-        json.Make("metadata")["resourceVersion"] = Revision.ToString(CultureInfo.InvariantCulture);
+        json.GetOrAddObject("metadata")["resourceVersion"] = Revision.ToString(CultureInfo.InvariantCulture);
         return new StoredObject(key, json, Revision);
     }
 
     private void Publish(Change change)
     {
         history.Enqueue(change);
-        while (history.Count > RememberedChanges)
+        while (history.Count > MaxHistoryLength)
         {
             compactedRevision = history.Dequeue().After.Revision;
         }
 
         var slowWatchers = new List<Watcher>();
-        foreach (Watcher watcher in watchers.Where(watcher => watcher.Wanted(change.After.Key)))
+        foreach (Watcher watcher in watchers.Where(watcher => watcher.Filter(change.After.Key)))
         {
             if (!watcher.Channel.Writer.TryWrite(change))
             {
@@ -236,7 +236,7 @@ internal sealed class ObjectStore
 
     private sealed class Watcher(Func<ObjectKey, bool> filter, Channel<Change> channel)
     {
-        public Func<ObjectKey, bool> Wanted => filter;
+        public Func<ObjectKey, bool> Filter => filter;
 
         public Channel<Change> Channel => channel;
     }

@@ -33,7 +33,7 @@ internal static class ResourceKinds
         "ClusterRoleBinding",
         []
     );
-    public static readonly ResourceKind Definitions = ClusterWide(
+    public static readonly ResourceKind CustomResourceDefinitions = ClusterWide(
         "apiextensions.k8s.io",
         "customresourcedefinitions",
         "CustomResourceDefinition",
@@ -135,21 +135,24 @@ internal static class ResourceKinds
         RoleBindings,
         ClusterRoles,
         ClusterRoleBindings,
-        Definitions,
+        CustomResourceDefinitions,
     ];
 
     /// <summary>
     /// Returns the kind of a CustomResourceDefinition. Discovery lists it, but the sandbox stores none of its objects.
     /// </summary>
-    public static ResourceKind Defined(StoredObject definition) =>
+    public static ResourceKind FromDefinition(StoredObject definition) =>
         Namespaced(
-            definition.Json.Text("spec", "group")!,
-            definition.Json.Text("spec", "names", "plural")!,
-            definition.Json.Text("spec", "names", "kind")!,
+            definition.Json.GetString("spec", "group")!,
+            definition.Json.GetString("spec", "names", "plural")!,
+            definition.Json.GetString("spec", "names", "kind")!,
             []
         ) with
         {
-            Versions = [.. definition.Json.Items("spec", "versions").Select(static version => version.Text("name")!)],
+            Versions =
+            [
+                .. definition.Json.GetObjects("spec", "versions").Select(static version => version.GetString("name")!),
+            ],
         };
 
     /// <summary>Returns the kind that a path names.</summary>
@@ -157,7 +160,7 @@ internal static class ResourceKinds
         All.FirstOrDefault(kind => kind.Group == group && kind.Plural == plural);
 
     /// <summary>Returns the kind that a manifest or an owner reference names, in any version.</summary>
-    public static ResourceKind? OfManifest(string? apiVersion, string? kindName)
+    public static ResourceKind? FindByKind(string? apiVersion, string? kindName)
     {
         string group = apiVersion?.Split('/') is [string name, _] ? name : string.Empty;
         return All.FirstOrDefault(kind => kind.Group == group && kind.Kind == kindName);

@@ -25,12 +25,12 @@ internal sealed class StoredObject(ObjectKey key, JsonObject json, long revision
 
     public string Name => key.Name;
 
-    public string Uid => json.Text("metadata", "uid") ?? string.Empty;
+    public string Uid => json.GetString("metadata", "uid") ?? string.Empty;
 
     /// <summary>Whether the object waits for a grace period or a finalizer before it is removed.</summary>
-    public bool IsBeingDeleted => json.Text("metadata", "deletionTimestamp") is not null;
+    public bool IsBeingDeleted => json.GetString("metadata", "deletionTimestamp") is not null;
 
-    public JsonObject? Labels => json.Part("metadata", "labels");
+    public JsonObject? Labels => json.GetObject("metadata", "labels");
 
     /// <summary>The serialized object. It is cached because lists and watches send an object often.</summary>
     public ReadOnlyMemory<byte> Utf8 => utf8 ??= JsonSerializer.SerializeToUtf8Bytes(json, JsonText.Options);

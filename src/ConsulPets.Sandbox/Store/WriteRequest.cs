@@ -5,7 +5,7 @@ namespace ConsulPets.Sandbox.Store;
 /// <param name="Version">The version of the kind that the writer uses. Null for the preferred one.</param>
 /// <param name="Subresource"><c>status</c>, <c>scale</c>, or null for the object itself.</param>
 /// <param name="DryRun">Whether to do everything except the write.</param>
-/// <param name="OwnsFieldRecord">
+/// <param name="SetsManagedFields">
 /// Whether the caller has already updated <c>managedFields</c>, as server-side apply does.
 /// </param>
 internal sealed record WriteRequest(
@@ -13,7 +13,7 @@ internal sealed record WriteRequest(
     string? Version = null,
     string? Subresource = null,
     bool DryRun = false,
-    bool OwnsFieldRecord = false
+    bool SetsManagedFields = false
 )
 {
     public static WriteRequest Controller { get; } = new("kube-controller-manager");

@@ -35,12 +35,12 @@ internal sealed class ChannelSocket : IAsyncDisposable
     }
 
     /// <summary>Canceled when the client ends the connection.</summary>
-    public CancellationToken Gone => disconnectSource.Token;
+    public CancellationToken DisconnectToken => disconnectSource.Token;
 
     /// <summary>
     /// Accepts the client's upgrade to a WebSocket with a number of channels that the client can send on.
     /// </summary>
-    public static async Task<ChannelSocket> AcceptAsync(HttpContext context, int channels)
+    public static async Task<ChannelSocket> AcceptAsync(HttpContext context, int channelCount)
     {
         string? protocol = context.WebSockets.WebSocketRequestedProtocols.FirstOrDefault(Protocols.Contains);
         if (!context.WebSockets.IsWebSocketRequest || protocol is null)
@@ -51,11 +51,11 @@ internal sealed class ChannelSocket : IAsyncDisposable
         }
 
         WebSocket socket = await context.WebSockets.AcceptWebSocketAsync(protocol);
-        return new ChannelSocket(socket, channels, context.RequestAborted);
+        return new ChannelSocket(socket, channelCount, context.RequestAborted);
     }
 
     /// <summary>Copies what the client sends on a channel until it ends.</summary>
-    public Task CopyToAsync(int channel, Stream target) => inputs[channel].Reader.CopyToAsync(target, Gone);
+    public Task CopyToAsync(int channel, Stream target) => inputs[channel].Reader.CopyToAsync(target, DisconnectToken);
 
     /// <summary>Sends a stream to its end.</summary>
     public async Task SendAsync(int channel, Stream output)
@@ -63,7 +63,7 @@ internal sealed class ChannelSocket : IAsyncDisposable
         byte[] buffer = new byte[32 * 1024];
         while (true)
         {
-            int length = await output.ReadAsync(buffer, Gone);
+            int length = await output.ReadAsync(buffer, DisconnectToken);
             if (length == 0)
             {
                 return;
@@ -75,10 +75,15 @@ internal sealed class ChannelSocket : IAsyncDisposable
     public async Task SendAsync(int channel, ReadOnlyMemory<byte> data)
     {
         byte[] message = [(byte)channel, .. data.Span];
-        await writeLock.WaitAsync(Gone);
+        await writeLock.WaitAsync(DisconnectToken);
         try
         {
-            await socket.SendAsync(message.AsMemory(), WebSocketMessageType.Binary, endOfMessage: true, Gone);
+            await socket.SendAsync(
+                message.AsMemory(),
+                WebSocketMessageType.Binary,
+                endOfMessage: true,
+                DisconnectToken
+            );
         }
         finally
         {
@@ -89,7 +94,7 @@ internal sealed class ChannelSocket : IAsyncDisposable
     /// <summary>Ends the connection. Waits for the client, because data could otherwise get lost.</summary>
     public async Task CloseAsync()
     {
-        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, Gone);
+        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, DisconnectToken);
         disconnectSource.CancelAfter(TimeSpan.FromSeconds(5));
         await receiveTask;
     }
@@ -111,7 +116,7 @@ internal sealed class ChannelSocket : IAsyncDisposable
         {
             while (true)
             {
-                ValueWebSocketReceiveResult frame = await socket.ReceiveAsync(buffer.AsMemory(), Gone);
+                ValueWebSocketReceiveResult frame = await socket.ReceiveAsync(buffer.AsMemory(), DisconnectToken);
                 if (frame.MessageType == WebSocketMessageType.Close)
                 {
                     break;
@@ -146,7 +151,7 @@ internal sealed class ChannelSocket : IAsyncDisposable
         }
         else if (channel >= 0 && channel < inputs.Length)
         {
-            await inputs[channel].Writer.WriteAsync(data, Gone);
+            await inputs[channel].Writer.WriteAsync(data, DisconnectToken);
         }
     }
 }

@@ -20,18 +20,18 @@ internal static class Exec
     public static async Task RunAsync(HttpContext context, StoredObject pod, IPodRuntime runtime)
     {
         IQueryCollection query = context.Request.Query;
-        if (query.Flag("tty"))
+        if (query.IsFlagSet("tty"))
         {
             throw ApiException.BadRequest("the sandbox has no terminals: run kubectl exec without --tty");
         }
 
         string[] arguments = [.. query["command"].OfType<string>()];
-        await using ChannelSocket socket = await ChannelSocket.AcceptAsync(context, channels: 1);
+        await using ChannelSocket socket = await ChannelSocket.AcceptAsync(context, channelCount: 1);
         JsonObject result;
         try
         {
-            await using IPodCommand command = runtime.Start(pod, query.Text("container"), arguments);
-            result = await RunAsync(command, socket, query.Flag("stdin"));
+            await using IPodCommand command = runtime.Start(pod, query.GetString("container"), arguments);
+            result = await RunAsync(command, socket, query.IsFlagSet("stdin"));
         }
         catch (ApiException exception)
         {
@@ -47,7 +47,7 @@ internal static class Exec
         // Not awaited: it ends with the connection, and the client can keep that open without sending more.
         _ = CopyInputAsync(command, socket, hasInput);
         await Task.WhenAll(socket.SendAsync(Stdout, command.Output), socket.SendAsync(Stderr, command.Error));
-        int exitCode = await command.ExitCode.WaitAsync(socket.Gone);
+        int exitCode = await command.ExitCode.WaitAsync(socket.DisconnectToken);
         return CreateStatus(exitCode);
     }
 

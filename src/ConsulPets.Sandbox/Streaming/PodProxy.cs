@@ -36,7 +36,7 @@ internal sealed class PodProxy(IPodRuntime runtime, IHttpForwarder forwarder) : 
             destination,
             client,
             ForwarderConfig,
-            new PodRequestTransformer(pod, call.Request.Rest)
+            new PodRequestTransformer(pod, call.Request.ProxyPath)
         );
         if (error != ForwarderError.None && !call.Http.Response.HasStarted)
         {

@@ -37,22 +37,22 @@ internal sealed class PodStreams(ObjectRegistry registry, IPodRuntime runtime, I
     {
         IQueryCollection query = context.Request.Query;
         DateTimeOffset? since = null;
-        if (query.Number("sinceSeconds") is { } seconds)
+        if (query.GetNumber("sinceSeconds") is { } seconds)
         {
             since = DateTimeOffset.UtcNow.AddSeconds(-seconds);
         }
-        else if (query.Text("sinceTime") is { } time)
+        else if (query.GetString("sinceTime") is { } time)
         {
             since = DateTimeOffset.Parse(time, System.Globalization.CultureInfo.InvariantCulture);
         }
         var request = new LogRequest(
-            query.Text("container"),
-            query.Flag("follow"),
-            (int?)query.Number("tailLines"),
-            query.Number("limitBytes"),
+            query.GetString("container"),
+            query.IsFlagSet("follow"),
+            (int?)query.GetNumber("tailLines"),
+            query.GetNumber("limitBytes"),
             since,
-            query.Flag("timestamps"),
-            query.Flag("previous")
+            query.IsFlagSet("timestamps"),
+            query.IsFlagSet("previous")
         );
         context.Response.ContentType = "text/plain";
         PipeWriter writer = context.Response.BodyWriter;

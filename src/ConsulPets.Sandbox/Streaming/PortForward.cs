@@ -28,7 +28,7 @@ internal static class PortForward
             throw ApiException.BadRequest("query parameter \"ports\" is required");
         }
 
-        await using ChannelSocket socket = await ChannelSocket.AcceptAsync(context, channels: ports.Length * 2);
+        await using ChannelSocket socket = await ChannelSocket.AcceptAsync(context, channelCount: ports.Length * 2);
         await Task.WhenAll(ports.Select((port, index) => ForwardAsync(socket, index * 2, pod, port, runtime)));
         await socket.CloseAsync();
     }
@@ -52,7 +52,7 @@ internal static class PortForward
         await socket.SendAsync(channel + 1, portBytes);
         try
         {
-            await using Stream connection = await runtime.ConnectAsync(pod, port, socket.Gone);
+            await using Stream connection = await runtime.ConnectAsync(pod, port, socket.DisconnectToken);
 
             // Not awaited: it ends with the connection, and the client can keep that open without sending more.
             _ = CopyInputAsync(socket, channel, connection);

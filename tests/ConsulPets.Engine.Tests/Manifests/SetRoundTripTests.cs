@@ -187,7 +187,7 @@ public class SetRoundTripTests
             [
                 .. objects.Select(item =>
                 {
-                    ResourceKind kind = ResourceKinds.OfManifest((string)item["apiVersion"]!, (string)item["kind"]!)!;
+                    ResourceKind kind = ResourceKinds.FindByKind((string)item["apiVersion"]!, (string)item["kind"]!)!;
                     JsonObject stored = registry.Create(kind, namespaceName, item, new WriteRequest()).Json;
                     return new LiveObject(
                         new KubernetesResource(kind.Group, kind.Versions[0], kind.Plural, kind.Kind),

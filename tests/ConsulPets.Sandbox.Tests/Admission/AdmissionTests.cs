@@ -59,7 +59,7 @@ public sealed class AdmissionTests
         );
 
         string scaled = Set.Replace("\"serviceName\"", "\"replicas\":2,\"serviceName\"", StringComparison.Ordinal);
-        Assert.Equal(2, Replace(ResourceKinds.StatefulSets, "db", scaled).Number("spec", "replicas"));
+        Assert.Equal(2, Replace(ResourceKinds.StatefulSets, "db", scaled).GetNumber("spec", "replicas"));
     }
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class AdmissionTests
     {
         JsonObject pod = Pod($$"""{"containers":[{"name":"c","image":"{{image}}"}]}""");
 
-        Assert.Equal(policy, pod.Items("spec", "containers").Single().Text("imagePullPolicy"));
+        Assert.Equal(policy, pod.GetObjects("spec", "containers").Single().GetString("imagePullPolicy"));
     }
 
     [Theory]
@@ -89,7 +89,7 @@ public sealed class AdmissionTests
 
         Assert.Equal(
             hasToken,
-            Pod(spec).Items("spec", "volumes").Any(static volume => volume.Part("projected") is not null)
+            Pod(spec).GetObjects("spec", "volumes").Any(static volume => volume.GetObject("projected") is not null)
         );
     }
 
@@ -104,7 +104,7 @@ public sealed class AdmissionTests
             100,
             registry
                 .List(ResourceKinds.Services)
-                .Select(static service => service.Json.Text("spec", "clusterIP"))
+                .Select(static service => service.Json.GetString("spec", "clusterIP"))
                 .Distinct()
                 .Count()
         );
@@ -115,9 +115,9 @@ public sealed class AdmissionTests
     {
         const string service = """{"metadata":{"name":"s"},"spec":{"ports":[{"port":80}]}}""";
 
-        string? address = Create(ResourceKinds.Services, service).Text("spec", "clusterIP");
+        string? address = Create(ResourceKinds.Services, service).GetString("spec", "clusterIP");
 
-        Assert.Equal(address, Replace(ResourceKinds.Services, "s", service).Text("spec", "clusterIP"));
+        Assert.Equal(address, Replace(ResourceKinds.Services, "s", service).GetString("spec", "clusterIP"));
     }
 
     private JsonObject Pod(string spec)

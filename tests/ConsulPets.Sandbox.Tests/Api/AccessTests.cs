@@ -64,7 +64,7 @@ public sealed class AccessTests
         Assert.Equal(expected, code);
         Assert.Equal(
             expected == HttpStatusCode.Forbidden,
-            json.Text("message")?.Contains("\"system:serviceaccount:default:operator\" cannot") == true
+            json.GetString("message")?.Contains("\"system:serviceaccount:default:operator\" cannot") == true
         );
     }
 

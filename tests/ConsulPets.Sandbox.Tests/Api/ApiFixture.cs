@@ -45,7 +45,7 @@ internal sealed class ApiFixture : IAsyncDisposable
         var settings = new ApiServerSettings(
             registry,
             pods,
-            new FaultGate(rules, registry.Store),
+            new FaultInjector(rules, registry.Store),
             Token,
             certificates,
             new FaultRoutes(rules, pods).TryAnswerAsync
@@ -61,7 +61,7 @@ internal sealed class ApiFixture : IAsyncDisposable
     public static JsonObject Named(string name, JsonObject? content = null)
     {
         JsonObject json = content ?? [];
-        json.Make("metadata")["name"] = name;
+        json.GetOrAddObject("metadata")["name"] = name;
         return json;
     }
 

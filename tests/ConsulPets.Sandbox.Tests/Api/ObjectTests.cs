@@ -31,7 +31,7 @@ public sealed class ObjectTests
             (await api.SendAsync("DELETE", Map, """{ "preconditions": { "uid": "another" } }""")).Code
         );
         Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("DELETE", Map)).Code);
-        Assert.Equal("NotFound", (await api.SendAsync("GET", Map)).Json.Text("reason"));
+        Assert.Equal("NotFound", (await api.SendAsync("GET", Map)).Json.GetString("reason"));
     }
 
     [Fact]
@@ -56,12 +56,12 @@ public sealed class ObjectTests
             ApplyType
         );
         Assert.Equal(HttpStatusCode.Conflict, code);
-        Assert.Equal(".data.a", refusal.Items("details", "causes").Single().Text("field"));
+        Assert.Equal(".data.a", refusal.GetObjects("details", "causes").Single().GetString("field"));
         Assert.Equal(
             HttpStatusCode.OK,
             (await api.SendAsync("PATCH", $"{Map}?fieldManager=two&force=true", Manifest("2"), ApplyType)).Code
         );
-        Assert.Equal("2", (await api.SendAsync("GET", Map)).Json.Text("data", "a"));
+        Assert.Equal("2", (await api.SendAsync("GET", Map)).Json.GetString("data", "a"));
     }
 
     [Theory]
@@ -76,10 +76,10 @@ public sealed class ObjectTests
         api.CreatePod("consul-0");
         api.CreatePod("consul-1");
         JsonNode list = (await api.SendAsync("GET", $"{Namespace}/pods?{query}")).Json;
-        Assert.Equal("PodList", list.Text("kind"));
+        Assert.Equal("PodList", list.GetString("kind"));
         Assert.Equal(
             expected,
-            string.Join(',', list.Items("items").Select(static pod => pod.Text("metadata", "name")))
+            string.Join(',', list.GetObjects("items").Select(static pod => pod.GetString("metadata", "name")))
         );
     }
 
@@ -92,16 +92,16 @@ public sealed class ObjectTests
         JsonNode last = (
             await api.SendAsync(
                 "GET",
-                $"{Namespace}/pods?limit=2&continue={Uri.EscapeDataString(first.Text("metadata", "continue")!)}"
+                $"{Namespace}/pods?limit=2&continue={Uri.EscapeDataString(first.GetString("metadata", "continue")!)}"
             )
         ).Json;
         Assert.Equal(
             ["consul-0,consul-1", "consul-10,consul-2"],
             ((JsonNode[])[first, last]).Select(static page =>
-                string.Join(',', page.Items("items").Select(static pod => pod.Text("metadata", "name")))
+                string.Join(',', page.GetObjects("items").Select(static pod => pod.GetString("metadata", "name")))
             )
         );
-        Assert.Null(last.Text("metadata", "continue"));
+        Assert.Null(last.GetString("metadata", "continue"));
     }
 
     [Fact]
@@ -115,8 +115,8 @@ public sealed class ObjectTests
         async Task<string> NextAsync(StreamReader watch)
         {
             JsonNode change = JsonNode.Parse((await watch.ReadLineAsync())!)!;
-            return $"{change.Text("type")} "
-                + $"{change.Text("object", "metadata", "name") ?? change.Text("object", "reason")}";
+            return $"{change.GetString("type")} "
+                + $"{change.GetString("object", "metadata", "name") ?? change.GetString("object", "reason")}";
         }
 
         Assert.Equal("ADDED consul-0", await NextAsync(reader));

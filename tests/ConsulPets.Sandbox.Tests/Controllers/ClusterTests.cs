@@ -57,7 +57,7 @@ public sealed class ClusterTests
         await cluster.Until(
             () =>
                 cluster.Registry.List(ResourceKinds.Volumes) is [var volume]
-                && volume.Json.Text("status", "phase") == "Released",
+                && volume.Json.GetString("status", "phase") == "Released",
             "the volume is released"
         );
         Assert.Single(cluster.Folders);
@@ -74,7 +74,7 @@ public sealed class ClusterTests
                     node.Name,
                     json =>
                     {
-                        json.Make("spec")["unschedulable"] = isCordoned;
+                        json.GetOrAddObject("spec")["unschedulable"] = isCordoned;
                         return json;
                     },
                     new WriteRequest("test")
@@ -113,7 +113,7 @@ public sealed class ClusterTests
             3,
             cluster
                 .List(ResourceKinds.Pods)
-                .Select(static pod => PodState.Node(pod.Json))
+                .Select(static pod => PodState.GetNodeName(pod.Json))
                 .OfType<string>()
                 .Distinct()
                 .Count()
@@ -138,19 +138,19 @@ public sealed class ClusterTests
             () =>
                 cluster
                     .Find(ResourceKinds.Endpoints, "consul")
-                    ?.Json.Items("subsets")
+                    ?.Json.GetObjects("subsets")
                     .FirstOrDefault()
-                    .Items("addresses")
+                    .GetObjects("addresses")
                     .Count() == 3
                 && cluster.List(ResourceKinds.EndpointSlices) is [{ } slice]
-                && slice.Json.Items("endpoints").Count() == 3,
+                && slice.Json.GetObjects("endpoints").Count() == 3,
             "three addresses exist"
         );
-        JsonObject subset = Assert.Single(cluster.Get(ResourceKinds.Endpoints).Items("subsets"));
-        Assert.Equal(8500, Assert.Single(subset.Items("ports")).Number("port"));
+        JsonObject subset = Assert.Single(cluster.Get(ResourceKinds.Endpoints).GetObjects("subsets"));
+        Assert.Equal(8500, Assert.Single(subset.GetObjects("ports")).GetNumber("port"));
         Assert.Equal(
             ["consul-0", "consul-1", "consul-2"],
-            subset.Items("addresses").Select(static address => address.Text("hostname")).Order()
+            subset.GetObjects("addresses").Select(static address => address.GetString("hostname")).Order()
         );
         cluster.Delete(ResourceKinds.Services);
         await cluster.Until(
@@ -180,13 +180,13 @@ public sealed class ClusterTests
         );
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.Until(
-            () => cluster.Get(ResourceKinds.DisruptionBudgets).Number("status", "currentHealthy") == 3,
+            () => cluster.Get(ResourceKinds.DisruptionBudgets).GetNumber("status", "currentHealthy") == 3,
             "all Pods are healthy"
         );
         JsonObject budget = cluster.Get(ResourceKinds.DisruptionBudgets);
         Assert.Equal(
             ((long?)allowed, (long?)desired),
-            (budget.Number("status", "disruptionsAllowed"), budget.Number("status", "desiredHealthy"))
+            (budget.GetNumber("status", "disruptionsAllowed"), budget.GetNumber("status", "desiredHealthy"))
         );
     }
 
@@ -196,7 +196,7 @@ public sealed class ClusterTests
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.UntilRolledOut();
-        cluster.DeadNode = PodState.Node(cluster.Get(ResourceKinds.Pods, "consul-1"));
+        cluster.DeadNode = PodState.GetNodeName(cluster.Get(ResourceKinds.Pods, "consul-1"));
         cluster.Delete(ResourceKinds.StatefulSets, propagation: "Foreground");
         await cluster.Until(() => cluster.List(ResourceKinds.Pods) is [{ IsBeingDeleted: true }], "one Pod is left");
         Assert.NotNull(cluster.Find(ResourceKinds.StatefulSets, "consul"));
@@ -230,14 +230,14 @@ public sealed class ClusterTests
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.UntilRolledOut();
-        string node = cluster.DeadNode = PodState.Node(cluster.Get(ResourceKinds.Pods, "consul-1"))!;
+        string node = cluster.DeadNode = PodState.GetNodeName(cluster.Get(ResourceKinds.Pods, "consul-1"))!;
         cluster.Registry.Update(
             ResourceKinds.Nodes,
             string.Empty,
             node,
             static json =>
             {
-                PodState.Condition(json, "Ready")!["lastHeartbeatTime"] = "2026-01-31T12:00:00Z";
+                PodState.FindCondition(json, "Ready")!["lastHeartbeatTime"] = "2026-01-31T12:00:00Z";
                 return json;
             },
             WriteRequest.NodeStatus
@@ -249,8 +249,8 @@ public sealed class ClusterTests
         Assert.Equal(
             "Unknown",
             PodState
-                .Condition(cluster.Registry.Find(ResourceKinds.Nodes, string.Empty, node)!.Json, "Ready")
-                .Text("status")
+                .FindCondition(cluster.Registry.Find(ResourceKinds.Nodes, string.Empty, node)!.Json, "Ready")
+                .GetString("status")
         );
         Assert.True(PodState.IsReady(cluster.Get(ResourceKinds.Pods, "consul-2")));
     }
@@ -270,7 +270,7 @@ public sealed class ClusterTests
             """
         );
         await cluster.Until(
-            () => cluster.Get(ResourceKinds.Secrets, "token").Text("data", "token") is { Length: > 0 },
+            () => cluster.Get(ResourceKinds.Secrets, "token").GetString("data", "token") is { Length: > 0 },
             "the token exists"
         );
         cluster.Delete(ResourceKinds.ServiceAccounts);

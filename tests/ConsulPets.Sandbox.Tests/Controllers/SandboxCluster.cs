@@ -30,7 +30,7 @@ internal sealed class SandboxCluster : IAsyncDisposable
             VolumeFolder = folder,
             Log = Problems.Enqueue,
         };
-        Bootstrap.Write(Context);
+        Bootstrap.CreateInitialObjects(Context);
         Registry.Create(
             ResourceKinds.Namespaces,
             string.Empty,
@@ -93,10 +93,10 @@ internal sealed class SandboxCluster : IAsyncDisposable
         );
 
     public static void SetImage(JsonObject set, string image) =>
-        set.Items("spec", "template", "spec", "containers").First()["image"] = image;
+        set.GetObjects("spec", "template", "spec", "containers").First()["image"] = image;
 
     public static void SetPartition(JsonObject set, int partition) =>
-        set.Make("spec", "updateStrategy", "rollingUpdate")["partition"] = partition;
+        set.GetOrAddObject("spec", "updateStrategy", "rollingUpdate")["partition"] = partition;
 
     public StoredObject? Find(ResourceKind kind, string name) => Registry.Find(kind, Namespace, name);
 
@@ -128,21 +128,21 @@ internal sealed class SandboxCluster : IAsyncDisposable
     public string[] Events(string objectName) =>
         [
             .. List(ResourceKinds.Events)
-                .Where(item => item.Json.Text("involvedObject", "name") == objectName)
-                .Select(static item => $"{item.Json.Text("reason")}: {item.Json.Text("message")}"),
+                .Where(item => item.Json.GetString("involvedObject", "name") == objectName)
+                .Select(static item => $"{item.Json.GetString("reason")}: {item.Json.GetString("message")}"),
         ];
 
     public string? Image(string pod) =>
-        Find(ResourceKinds.Pods, pod)?.Json.Items("spec", "containers").First().Text("image");
+        Find(ResourceKinds.Pods, pod)?.Json.GetObjects("spec", "containers").First().GetString("image");
 
     public Task UntilRolledOut() =>
         Until(() => IsRolledOut(Get(ResourceKinds.StatefulSets)), "the StatefulSet is rolled out");
 
     private static bool IsRolledOut(JsonObject set) =>
-        set.Number("status", "observedGeneration") == set.Number("metadata", "generation")
-        && set.Number("status", "updatedReplicas") == set.Number("spec", "replicas")
-        && set.Number("status", "availableReplicas") == set.Number("spec", "replicas")
-        && set.Text("status", "currentRevision") == set.Text("status", "updateRevision");
+        set.GetNumber("status", "observedGeneration") == set.GetNumber("metadata", "generation")
+        && set.GetNumber("status", "updatedReplicas") == set.GetNumber("spec", "replicas")
+        && set.GetNumber("status", "availableReplicas") == set.GetNumber("spec", "replicas")
+        && set.GetString("status", "currentRevision") == set.GetString("status", "updateRevision");
 
     /// <summary>Waits until a condition holds. Checks it after each change.</summary>
     public async Task Until(Func<bool> condition, string description)
@@ -178,12 +178,12 @@ internal sealed class SandboxCluster : IAsyncDisposable
     {
         protected override void BeginRound() =>
             Assert.All(Registry.List(ResourceKinds.Nodes).Where(node => node.Name != cluster.DeadNode), node =>
-                NodeController.Renew(Registry, node.Name)
+                NodeController.RecordHeartbeat(Registry, node.Name)
             );
 
         protected override TimeSpan? Sync(StoredObject item)
         {
-            if (PodState.Node(item.Json) is not { } node || node == cluster.DeadNode)
+            if (PodState.GetNodeName(item.Json) is not { } node || node == cluster.DeadNode)
             {
                 return null;
             }
@@ -192,7 +192,7 @@ internal sealed class SandboxCluster : IAsyncDisposable
             {
                 Registry.Delete(ResourceKinds.Pods, item.Namespace, item.Name, new DeleteRequest(0, Uid: item.Uid));
             }
-            else if (PodState.Phase(item.Json) == "Pending" && cluster.Image(item.Name) != "broken")
+            else if (PodState.GetPhase(item.Json) == "Pending" && cluster.Image(item.Name) != "broken")
             {
                 cluster.Started.Enqueue(item.Name);
                 Registry.Update(ResourceKinds.Pods, item.Namespace, item.Name, MarkRunning, WriteRequest.NodeStatus);
@@ -203,8 +203,8 @@ internal sealed class SandboxCluster : IAsyncDisposable
 
         private JsonObject MarkRunning(JsonObject json)
         {
-            json.Make("status")["phase"] = "Running";
-            json.Make("status")["podIP"] = "10.244.0.1";
+            json.GetOrAddObject("status")["phase"] = "Running";
+            json.GetOrAddObject("status")["podIP"] = "10.244.0.1";
             PodState.SetCondition(json, "Ready", "True", Now);
             return json;
         }

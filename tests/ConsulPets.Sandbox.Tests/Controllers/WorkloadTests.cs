@@ -15,19 +15,22 @@ public sealed class WorkloadTests
 
         Assert.Equal(["consul-0", "consul-1", "consul-2"], cluster.Started);
         JsonObject pod = cluster.Get(ResourceKinds.Pods, "consul-1");
-        Assert.Equal(("consul-1", "consul"), (pod.Text("spec", "hostname"), pod.Text("spec", "subdomain")));
-        Assert.Equal("consul-1", pod.Text("metadata", "labels", "statefulset.kubernetes.io/pod-name"));
+        Assert.Equal(("consul-1", "consul"), (pod.GetString("spec", "hostname"), pod.GetString("spec", "subdomain")));
+        Assert.Equal("consul-1", pod.GetString("metadata", "labels", "statefulset.kubernetes.io/pod-name"));
         Assert.Equal(
-            cluster.Get(ResourceKinds.StatefulSets).Text("status", "updateRevision"),
-            pod.Text("metadata", "labels", "controller-revision-hash")
+            cluster.Get(ResourceKinds.StatefulSets).GetString("status", "updateRevision"),
+            pod.GetString("metadata", "labels", "controller-revision-hash")
         );
-        Assert.Contains(pod.Items("spec", "volumes"), static volume =>
-            volume.Text("persistentVolumeClaim", "claimName") == "data-consul-1"
+        Assert.Contains(pod.GetObjects("spec", "volumes"), static volume =>
+            volume.GetString("persistentVolumeClaim", "claimName") == "data-consul-1"
         );
-        Assert.Equal("consul", cluster.Get(ResourceKinds.Claims, "data-consul-1").Text("metadata", "labels", "app"));
+        Assert.Equal(
+            "consul",
+            cluster.Get(ResourceKinds.Claims, "data-consul-1").GetString("metadata", "labels", "app")
+        );
         Assert.Equal(
             3,
-            cluster.List(ResourceKinds.Pods).Select(static item => PodState.Node(item.Json)).Distinct().Count()
+            cluster.List(ResourceKinds.Pods).Select(static item => PodState.GetNodeName(item.Json)).Distinct().Count()
         );
         Assert.Contains(
             "SuccessfulCreate: create Pod consul-0 in StatefulSet consul successful",
@@ -57,7 +60,7 @@ public sealed class WorkloadTests
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.UntilRolledOut();
-        string? first = cluster.Get(ResourceKinds.StatefulSets).Text("status", "currentRevision");
+        string? first = cluster.Get(ResourceKinds.StatefulSets).GetString("status", "currentRevision");
         cluster.Started.Clear();
 
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set =>
@@ -68,18 +71,18 @@ public sealed class WorkloadTests
         await cluster.Until(
             () =>
                 cluster.Get(ResourceKinds.StatefulSets) is var set
-                && set.Number("status", "updatedReplicas") == 1
-                && set.Number("status", "readyReplicas") == 3,
+                && set.GetNumber("status", "updatedReplicas") == 1
+                && set.GetNumber("status", "readyReplicas") == 3,
             "the canary is ready"
         );
-        Assert.Equal(first, cluster.Get(ResourceKinds.StatefulSets).Text("status", "currentRevision"));
+        Assert.Equal(first, cluster.Get(ResourceKinds.StatefulSets).GetString("status", "currentRevision"));
 
         // A lost Pod below the partition keeps the old template.
         cluster.Delete(ResourceKinds.Pods, "consul-0");
         await cluster.Until(
             () =>
                 cluster.Started.Count == 2
-                && cluster.Get(ResourceKinds.StatefulSets).Number("status", "readyReplicas") == 3,
+                && cluster.Get(ResourceKinds.StatefulSets).GetNumber("status", "readyReplicas") == 3,
             "the lost Pod is back"
         );
         Assert.Equal(
@@ -98,21 +101,21 @@ public sealed class WorkloadTests
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.UntilRolledOut();
-        string first = cluster.Get(ResourceKinds.StatefulSets).Text("status", "updateRevision")!;
+        string first = cluster.Get(ResourceKinds.StatefulSets).GetString("status", "updateRevision")!;
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => SandboxCluster.SetImage(set, "broken"));
         await cluster.Until(() => cluster.Image("consul-2") == "broken", "the broken Pod exists");
 
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => SandboxCluster.SetImage(set, "consul:1"));
         await cluster.Until(
-            () => cluster.Get(ResourceKinds.StatefulSets).Number("status", "observedGeneration") == 3,
+            () => cluster.Get(ResourceKinds.StatefulSets).GetNumber("status", "observedGeneration") == 3,
             "the controller has seen the rollback"
         );
         Assert.Equal("broken", cluster.Image("consul-2"));
 
         cluster.Delete(ResourceKinds.Pods, "consul-2");
         await cluster.UntilRolledOut();
-        Assert.Equal(first, cluster.Get(ResourceKinds.StatefulSets).Text("status", "updateRevision"));
-        Assert.Equal(3, cluster.Get(ResourceKinds.ControllerRevisions, first).Number("revision"));
+        Assert.Equal(first, cluster.Get(ResourceKinds.StatefulSets).GetString("status", "updateRevision"));
+        Assert.Equal(3, cluster.Get(ResourceKinds.ControllerRevisions, first).GetNumber("revision"));
     }
 
     [Fact]
@@ -124,7 +127,7 @@ public sealed class WorkloadTests
             SandboxCluster.StatefulSet(more: "\"updateStrategy\": { \"type\": \"OnDelete\" },")
         );
         await cluster.Until(
-            () => cluster.Get(ResourceKinds.StatefulSets).Number("status", "readyReplicas") == 3,
+            () => cluster.Get(ResourceKinds.StatefulSets).GetNumber("status", "readyReplicas") == 3,
             "all Pods are ready"
         );
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => SandboxCluster.SetImage(set, "consul:2"));
@@ -139,7 +142,7 @@ public sealed class WorkloadTests
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.UntilRolledOut();
-        cluster.Change(ResourceKinds.StatefulSets, "consul", static set => set.Make("spec")["replicas"] = 2);
+        cluster.Change(ResourceKinds.StatefulSets, "consul", static set => set.GetOrAddObject("spec")["replicas"] = 2);
         await cluster.UntilRolledOut();
         Assert.Equal(["consul-0", "consul-1"], cluster.List(ResourceKinds.Pods).Select(static pod => pod.Name));
         Assert.Equal(3, cluster.List(ResourceKinds.Claims).Count);
@@ -154,12 +157,14 @@ public sealed class WorkloadTests
         string[] before = [.. cluster.List(ResourceKinds.Pods).Select(static pod => pod.Uid)];
         cluster.Delete(ResourceKinds.StatefulSets, propagation: "Orphan");
         await cluster.Until(() => cluster.Find(ResourceKinds.StatefulSets, "consul") is null, "the set is gone");
-        Assert.All(cluster.List(ResourceKinds.Pods), static pod => Assert.Empty(Owner.Of(pod)));
+        Assert.All(cluster.List(ResourceKinds.Pods), static pod => Assert.Empty(Owner.ReadAll(pod)));
 
         StoredObject next = cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.UntilRolledOut();
         Assert.Equal(before, cluster.List(ResourceKinds.Pods).Select(static pod => pod.Uid));
-        Assert.All(cluster.List(ResourceKinds.Pods), pod => Assert.Equal(next.Uid, Assert.Single(Owner.Of(pod)).Uid));
+        Assert.All(cluster.List(ResourceKinds.Pods), pod =>
+            Assert.Equal(next.Uid, Assert.Single(Owner.ReadAll(pod)).Uid)
+        );
     }
 
     [Fact]
@@ -168,21 +173,21 @@ public sealed class WorkloadTests
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.DaemonSets, SandboxCluster.Workload("DaemonSet"));
         await cluster.Until(
-            () => cluster.Get(ResourceKinds.DaemonSets).Number("status", "numberAvailable") == 3,
+            () => cluster.Get(ResourceKinds.DaemonSets).GetNumber("status", "numberAvailable") == 3,
             "all Pods are available"
         );
         Assert.Equal(
             ["sandbox-1", "sandbox-2", "sandbox-3"],
-            cluster.List(ResourceKinds.Pods).Select(static pod => PodState.Node(pod.Json)).Order()
+            cluster.List(ResourceKinds.Pods).Select(static pod => PodState.GetNodeName(pod.Json)).Order()
         );
 
         cluster.Change(ResourceKinds.DaemonSets, "consul", static set => SandboxCluster.SetImage(set, "consul:2"));
         await cluster.Until(
             () =>
                 cluster.Get(ResourceKinds.DaemonSets) is var set
-                && set.Number("status", "observedGeneration") == 2
-                && set.Number("status", "updatedNumberScheduled") == 3
-                && set.Number("status", "numberAvailable") == 3,
+                && set.GetNumber("status", "observedGeneration") == 2
+                && set.GetNumber("status", "updatedNumberScheduled") == 3
+                && set.GetNumber("status", "numberAvailable") == 3,
             "the DaemonSet is rolled out"
         );
         Assert.All(cluster.List(ResourceKinds.Pods), pod => Assert.Equal("consul:2", cluster.Image(pod.Name)));

@@ -22,13 +22,13 @@ public sealed class FaultTests
 
         Assert.Equal(HttpStatusCode.NotFound, (await api.SendAsync("GET", $"{Pods}/none")).Code);
         Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("GET", Pods)).Code);
-        Assert.Equal("TooManyRequests", (await api.SendAsync("GET", Pods)).Json.Text("reason"));
+        Assert.Equal("TooManyRequests", (await api.SendAsync("GET", Pods)).Json.GetString("reason"));
         await api.SendAsync("GET", Pods);
         await Assert.ThrowsAsync<HttpRequestException>(() => api.SendAsync("GET", Pods));
         Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("GET", Pods)).Code);
 
         JsonNode faults = (await api.SendAsync("GET", "/sandbox/faults")).Json;
-        Assert.Equal([1, 1], faults.Items("faults").Select(static fault => (int)fault.Number("hits")!));
+        Assert.Equal([1, 1], faults.GetObjects("faults").Select(static fault => (int)fault.GetNumber("hits")!));
     }
 
     [Fact]

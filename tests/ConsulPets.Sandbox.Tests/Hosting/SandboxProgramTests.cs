@@ -56,7 +56,7 @@ public sealed class SandboxProgramTests : IDisposable
     [Trait(Tier.Trait, Tier.CI)]
     public async Task The_shell_stays_in_the_current_folder_and_writes_only_before_the_prompt()
     {
-        using var finder = new ConsulFinder(ConsulSearch.OfMachine());
+        using var finder = new ConsulFinder(ConsulSearch.FromEnvironment());
         ConsulBinary consul = await finder.FindAsync(CancellationToken.None);
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         var start = new ProcessStartInfo(

@@ -27,11 +27,11 @@ public sealed class ServerSideApplyTests
     [Fact]
     public void The_record_has_the_format_that_kubectl_reads()
     {
-        JsonObject entry = Apply("gitops", Service).Items("metadata", "managedFields").Single();
+        JsonObject entry = Apply("gitops", Service).GetObjects("metadata", "managedFields").Single();
 
         Assert.Equal(
             ("gitops", "Apply", "v1"),
-            (entry.Text("manager"), entry.Text("operation"), entry.Text("apiVersion"))
+            (entry.GetString("manager"), entry.GetString("operation"), entry.GetString("apiVersion"))
         );
         AssertSame(
             """
@@ -48,8 +48,8 @@ public sealed class ServerSideApplyTests
         JsonObject first = Apply("gitops", Service);
 
         Assert.Equal(
-            first.Text("metadata", "resourceVersion"),
-            Apply("gitops", Service).Text("metadata", "resourceVersion")
+            first.GetString("metadata", "resourceVersion"),
+            Apply("gitops", Service).GetString("metadata", "resourceVersion")
         );
     }
 
@@ -75,7 +75,7 @@ public sealed class ServerSideApplyTests
         ApiException refusal = Assert.Throws<ApiException>(() => Apply("third", Changed("9999")));
 
         Assert.Equal((409, message), (refusal.Code, refusal.Message));
-        Assert.Equal(TargetPort, refusal.Details.Items("causes").Single().Text("field"));
+        Assert.Equal(TargetPort, refusal.Details.GetObjects("causes").Single().GetString("field"));
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class ServerSideApplyTests
 
         JsonObject live = Apply("third", Changed("9999"), isForced: true);
 
-        Assert.Equal(9999, live.Items("spec", "ports").Single().Number("targetPort"));
+        Assert.Equal(9999, live.GetObjects("spec", "ports").Single().GetNumber("targetPort"));
         Assert.Equal(["third"], Owners(live, "f:targetPort"));
         Assert.Equal(["gitops", "third"], Owners(live, "f:app"));
     }
@@ -115,8 +115,8 @@ public sealed class ServerSideApplyTests
             labels.Replace(",\"finalizers\":[\"a/b\"]", string.Empty, StringComparison.Ordinal)
         );
 
-        AssertSame("""{"app":"web","a":"1"}""", live.At("metadata", "labels"));
-        Assert.Null(live.At("metadata", "finalizers"));
+        AssertSame("""{"app":"web","a":"1"}""", live.GetNode("metadata", "labels"));
+        Assert.Null(live.GetNode("metadata", "finalizers"));
     }
 
     [Fact]
@@ -137,8 +137,8 @@ public sealed class ServerSideApplyTests
 
         JsonObject live = Apply("gitops", set.Replace("REST", "}", StringComparison.Ordinal));
 
-        JsonObject container = live.Items("spec", "template", "spec", "containers").Single();
-        Assert.Equal(("main", null), (container.Text("name"), container["readinessProbe"]));
+        JsonObject container = live.GetObjects("spec", "template", "spec", "containers").Single();
+        Assert.Equal(("main", null), (container.GetString("name"), container["readinessProbe"]));
     }
 
     [Fact]
@@ -148,8 +148,8 @@ public sealed class ServerSideApplyTests
 
         JsonObject live = Update("human", static json => json["metadata"]!["labels"]!["app"] = "db");
 
-        JsonObject entry = live.Items("metadata", "managedFields")
-            .Single(static entry => entry.Text("manager") == "human");
+        JsonObject entry = live.GetObjects("metadata", "managedFields")
+            .Single(static entry => entry.GetString("manager") == "human");
         AssertSame("""{"f:metadata":{"f:labels":{"f:app":{}}}}""", entry["fieldsV1"]);
         Assert.Equal(["human"], Owners(live, "f:labels"));
     }
@@ -172,7 +172,7 @@ public sealed class ServerSideApplyTests
 
         JsonObject live = registry.Create(ResourceKinds.Services, "one", service, new WriteRequest("kubectl")).Json;
 
-        Assert.NotNull(live.Text("spec", "clusterIP"));
+        Assert.NotNull(live.GetString("spec", "clusterIP"));
         Assert.Empty(Owners(live, "f:clusterIP"));
         Assert.Equal(["kubectl"], Owners(live, "f:ports"));
     }
@@ -181,9 +181,9 @@ public sealed class ServerSideApplyTests
         Service.Replace("\"targetPort\":8500", $"\"targetPort\":{port}", StringComparison.Ordinal);
 
     private static IEnumerable<string?> Owners(JsonObject live, string field) =>
-        live.Items("metadata", "managedFields")
+        live.GetObjects("metadata", "managedFields")
             .Where(entry => entry["fieldsV1"]!.ToJsonString().Contains($"\"{field}\"", StringComparison.Ordinal))
-            .Select(static entry => entry.Text("manager"))
+            .Select(static entry => entry.GetString("manager"))
             .Order();
 
     private static void AssertSame(string expected, JsonNode? actual) =>
@@ -192,10 +192,10 @@ public sealed class ServerSideApplyTests
     private JsonObject Apply(string manager, string wanted, bool isForced = false)
     {
         JsonObject json = JsonNode.Parse(wanted)!.AsObject();
-        ResourceKind kind = ResourceKinds.OfManifest(json.Text("apiVersion"), json.Text("kind"))!;
-        string name = json.Text("metadata", "name")!;
+        ResourceKind kind = ResourceKinds.FindByKind(json.GetString("apiVersion"), json.GetString("kind"))!;
+        string name = json.GetString("metadata", "name")!;
         var write = new FieldWrite(manager, kind.ApiVersion(), null, DateTimeOffset.UtcNow);
-        var request = new WriteRequest(manager, OwnsFieldRecord: true);
+        var request = new WriteRequest(manager, SetsManagedFields: true);
         return registry.Find(kind, "one", name) is null
             ? registry.Create(kind, "one", ServerSideApply.Apply(null, json, write, isForced), request).Json
             : registry

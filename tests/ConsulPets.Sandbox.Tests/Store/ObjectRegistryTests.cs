@@ -21,9 +21,9 @@ public sealed class ObjectRegistryTests
         StoredObject made = registry.Create(ResourceKinds.Services, "one", sent, Write);
         Assert.NotEqual("mine", made.Uid);
         Assert.Equal(36, made.Uid.Length);
-        Assert.NotEqual("2000-01-01T00:00:00Z", made.Json.Text("metadata", "creationTimestamp"));
-        Assert.Equal("one", made.Json.Text("metadata", "namespace"));
-        Assert.Equal("Service", made.Json.Text("kind"));
+        Assert.NotEqual("2000-01-01T00:00:00Z", made.Json.GetString("metadata", "creationTimestamp"));
+        Assert.Equal("one", made.Json.GetString("metadata", "namespace"));
+        Assert.Equal("Service", made.Json.GetString("kind"));
     }
 
     [Fact]
@@ -69,14 +69,14 @@ public sealed class ObjectRegistryTests
     {
         Make();
         Assert.Equal(1, Generation());
-        Change(static json => json["metadata"]!.AsObject().Make("labels")["a"] = "b");
+        Change(static json => json["metadata"]!.AsObject().GetOrAddObject("labels")["a"] = "b");
         Assert.Equal(1, Generation());
         Change(static json => json["spec"]!["replicas"] = 5);
         Assert.Equal(2, Generation());
-        Change(static json => json.Make("status")["replicas"] = 5, Write with { Subresource = "status" });
+        Change(static json => json.GetOrAddObject("status")["replicas"] = 5, Write with { Subresource = "status" });
         Assert.Equal(2, Generation());
 
-        long Generation() => Get().Json.Number("metadata", "generation")!.Value;
+        long Generation() => Get().Json.GetNumber("metadata", "generation")!.Value;
     }
 
     [Fact]
@@ -87,17 +87,17 @@ public sealed class ObjectRegistryTests
             static json =>
             {
                 json["spec"]!["replicas"] = 9;
-                json.Make("status")["replicas"] = 2;
+                json.GetOrAddObject("status")["replicas"] = 2;
             },
             Write with
             {
                 Subresource = "status",
             }
         );
-        Assert.Equal(3, Get().Json.Number("spec", "replicas"));
-        Assert.Equal(2, Get().Json.Number("status", "replicas"));
+        Assert.Equal(3, Get().Json.GetNumber("spec", "replicas"));
+        Assert.Equal(2, Get().Json.GetNumber("status", "replicas"));
         Change(static json => json["status"] = new JsonObject { ["replicas"] = 7 });
-        Assert.Equal(2, Get().Json.Number("status", "replicas"));
+        Assert.Equal(2, Get().Json.GetNumber("status", "replicas"));
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class ObjectRegistryTests
         // Without a version, the writer replaces any version.
         staleCopy["metadata"]!.AsObject().Remove("resourceVersion");
         Replace();
-        Assert.Equal(3, Get().Json.Number("spec", "replicas"));
+        Assert.Equal(3, Get().Json.GetNumber("spec", "replicas"));
     }
 
     [Fact]
@@ -170,12 +170,12 @@ public sealed class ObjectRegistryTests
         Assert.False(registry.Delete(ResourceKinds.Pods, "one", "p", new DeleteRequest(asked)).IsGone);
         Assert.Equal(
             expected,
-            registry.Find(ResourceKinds.Pods, "one", "p")!.Json.Number("metadata", "deletionGracePeriodSeconds")
+            registry.Find(ResourceKinds.Pods, "one", "p")!.Json.GetNumber("metadata", "deletionGracePeriodSeconds")
         );
         registry.Delete(ResourceKinds.Pods, "one", "p", new DeleteRequest(60));
         Assert.Equal(
             expected,
-            registry.Find(ResourceKinds.Pods, "one", "p")!.Json.Number("metadata", "deletionGracePeriodSeconds")
+            registry.Find(ResourceKinds.Pods, "one", "p")!.Json.GetNumber("metadata", "deletionGracePeriodSeconds")
         );
         Assert.True(registry.Delete(ResourceKinds.Pods, "one", "p", new DeleteRequest(0)).IsGone);
         Assert.Null(registry.Find(ResourceKinds.Pods, "one", "p"));
@@ -190,14 +190,17 @@ public sealed class ObjectRegistryTests
         Assert.False(
             registry.Delete(ResourceKinds.StatefulSets, "one", "s", new DeleteRequest(Propagation: propagation)).IsGone
         );
-        Assert.Equal([finalizer], Get().Json.Texts("metadata", "finalizers"));
+        Assert.Equal([finalizer], Get().Json.GetStrings("metadata", "finalizers"));
     }
 
     [Fact]
     public void A_terminating_namespace_accepts_no_new_objects()
     {
         registry.Delete(ResourceKinds.Namespaces, "", "one", new DeleteRequest());
-        Assert.Equal("Terminating", registry.Find(ResourceKinds.Namespaces, "", "one")!.Json.Text("status", "phase"));
+        Assert.Equal(
+            "Terminating",
+            registry.Find(ResourceKinds.Namespaces, "", "one")!.Json.GetString("status", "phase")
+        );
         ApiException refusal = Assert.Throws<ApiException>(() =>
             registry.Create(ResourceKinds.Services, "one", Service(), Write)
         );

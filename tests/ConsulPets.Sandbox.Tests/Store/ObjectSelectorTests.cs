@@ -46,5 +46,5 @@ public sealed class ObjectSelectorTests
     )]
     [InlineData("""{"matchExpressions":[{"key":"tier","operator":"NotIn","values":["server"]}]}""", false)]
     public void A_manifest_selects_by_labels_and_expressions(string selector, bool matches) =>
-        Assert.Equal(matches, ObjectSelector.OfManifest(JsonNode.Parse(selector)!.AsObject()).Matches(Labels));
+        Assert.Equal(matches, ObjectSelector.FromManifest(JsonNode.Parse(selector)!.AsObject()).Matches(Labels));
 }

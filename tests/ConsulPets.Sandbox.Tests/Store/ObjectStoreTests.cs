@@ -15,7 +15,7 @@ public sealed class ObjectStoreTests
         StoredObject changed = store.Write(first.Key, first, first.Copy())!;
         Assert.Equal(first.Revision + 1, second.Revision);
         Assert.Equal(second.Revision + 1, changed.Revision);
-        Assert.Equal($"{changed.Revision}", changed.Json.Text("metadata", "resourceVersion"));
+        Assert.Equal($"{changed.Revision}", changed.Json.GetString("metadata", "resourceVersion"));
         Assert.Equal(changed.Revision, store.Revision);
     }
 
@@ -77,12 +77,12 @@ public sealed class ObjectStoreTests
     {
         using StoreWatch watch = store.Watch(static _ => true);
         StoredObject item = Write("a");
-        for (int count = 0; count <= ObjectStore.WaitingChanges; count++)
+        for (int count = 0; count <= ObjectStore.MaxPendingChanges; count++)
         {
             item = store.Write(item.Key, item, item.Copy())!;
         }
 
-        Assert.Equal(0, store.Watchers);
+        Assert.Equal(0, store.WatcherCount);
         while (watch.Changes.TryRead(out _)) { }
 
         await Assert.ThrowsAsync<RevisionExpiredException>(async () => await watch.Changes.Completion);
@@ -93,7 +93,7 @@ public sealed class ObjectStoreTests
     {
         StoredObject item = Write("a");
         long first = item.Revision;
-        for (int count = 0; count <= ObjectStore.RememberedChanges; count++)
+        for (int count = 0; count <= ObjectStore.MaxHistoryLength; count++)
         {
             item = store.Write(item.Key, item, item.Copy())!;
         }
@@ -124,14 +124,14 @@ public sealed class ObjectStoreTests
             {
                 StoredObject original = store.Get(item.Key)!;
                 JsonObject copy = original.Copy();
-                copy["count"] = (copy.Number("count") ?? 0) + 1;
+                copy["count"] = (copy.GetNumber("count") ?? 0) + 1;
                 if (store.Write(original.Key, original, copy) is not null)
                 {
                     return;
                 }
             }
         });
-        Assert.Equal(200, store.Get(item.Key)!.Json.Number("count"));
+        Assert.Equal(200, store.Get(item.Key)!.Json.GetNumber("count"));
     }
 
     private static (ChangeKind Kind, long Revision)[] Taken(StoreWatch watch)

@@ -65,12 +65,12 @@ internal sealed class ServiceAccountTokens(ObjectRegistry registry)
 
     private static bool HoldsToken(StoredObject secret, string token)
     {
-        if (secret.Json.Text("type") != "kubernetes.io/service-account-token")
+        if (secret.Json.GetString("type") != "kubernetes.io/service-account-token")
         {
             return false;
         }
 
-        string? storedToken = secret.Json.Text("data", "token");
+        string? storedToken = secret.Json.GetString("data", "token");
         string encodedToken = Convert.ToBase64String(Encoding.UTF8.GetBytes(token));
         return !string.IsNullOrEmpty(storedToken) && Tokens.AreEqual(encodedToken, storedToken);
     }
@@ -79,7 +79,7 @@ internal sealed class ServiceAccountTokens(ObjectRegistry registry)
         registry.Find(
             ResourceKinds.ServiceAccounts,
             secret.Namespace,
-            secret.Json.Text("metadata", "annotations", "kubernetes.io/service-account.name") ?? string.Empty
+            secret.Json.GetString("metadata", "annotations", "kubernetes.io/service-account.name") ?? string.Empty
         );
 }
 

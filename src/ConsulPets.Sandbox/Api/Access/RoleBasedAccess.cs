@@ -6,7 +6,7 @@ namespace ConsulPets.Sandbox.Api.Access;
 /// <summary>Authorizes requests by the roles that are bound to users and service accounts.</summary>
 internal sealed class RoleBasedAccess(ObjectRegistry registry)
 {
-    public void Require(User user, RequestInfo request)
+    public void Authorize(User user, RequestInfo request)
     {
         // Everybody can read the paths without objects, such as discovery.
         bool isPublicRead = !request.IsResource && request.Verb is "get" or "head";
@@ -69,20 +69,20 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
 
     private static bool AllowsName(JsonObject rule, string name)
     {
-        bool restrictsNames = rule.At("resourceNames") is JsonArray { Count: > 0 };
-        return !restrictsNames || rule.Texts("resourceNames").Contains(name);
+        bool restrictsNames = rule.GetNode("resourceNames") is JsonArray { Count: > 0 };
+        return !restrictsNames || rule.GetStrings("resourceNames").Contains(name);
     }
 
     private static bool HasValueOrWildcard(JsonObject rule, string listName, string value) =>
-        rule.Texts(listName).Any(item => item == "*" || item == value);
+        rule.GetStrings(listName).Any(item => item == "*" || item == value);
 
     private static bool MatchesUser(JsonObject subject, User user, string namespaceName) =>
-        subject.Text("kind") switch
+        subject.GetString("kind") switch
         {
-            "User" => subject.Text("name") == user.Name,
+            "User" => subject.GetString("name") == user.Name,
             "ServiceAccount" => User.ServiceAccount(
-                subject.Text("namespace") ?? namespaceName,
-                subject.Text("name") ?? string.Empty
+                subject.GetString("namespace") ?? namespaceName,
+                subject.GetString("name") ?? string.Empty
             ) == user,
             _ => false,
         };
@@ -97,15 +97,15 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
 
         return bindings
             .Where(binding =>
-                binding.Json.Items("subjects").Any(subject => MatchesUser(subject, user, binding.Namespace))
+                binding.Json.GetObjects("subjects").Any(subject => MatchesUser(subject, user, binding.Namespace))
             )
-            .SelectMany(binding => FindRole(binding)?.Json.Items("rules") ?? []);
+            .SelectMany(binding => FindRole(binding)?.Json.GetObjects("rules") ?? []);
     }
 
     private StoredObject? FindRole(StoredObject binding)
     {
-        string name = binding.Json.Text("roleRef", "name") ?? string.Empty;
-        return binding.Json.Text("roleRef", "kind") == "Role"
+        string name = binding.Json.GetString("roleRef", "name") ?? string.Empty;
+        return binding.Json.GetString("roleRef", "kind") == "Role"
             ? registry.Find(ResourceKinds.Roles, binding.Namespace, name)
             : registry.Find(ResourceKinds.ClusterRoles, string.Empty, name);
     }

@@ -27,7 +27,9 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
     ];
 
     private IEnumerable<ResourceKind> Kinds =>
-        ResourceKinds.All.Concat(registry.List(ResourceKinds.Definitions).Select(ResourceKinds.Defined));
+        ResourceKinds.All.Concat(
+            registry.List(ResourceKinds.CustomResourceDefinitions).Select(ResourceKinds.FromDefinition)
+        );
 
     public Task AnswerAsync(HttpContext context, RequestInfo request)
     {
@@ -39,16 +41,16 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
         string[] parts = request.Path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         return parts switch
         {
-            ["healthz" or "livez" or "readyz"] => Answers.SendTextAsync(context, "ok"),
+            ["healthz" or "livez" or "readyz"] => Responses.SendTextAsync(context, "ok"),
 
             // kubectl apply fails without this document, and accepts an empty one: without a schema, it checks nothing.
-            ["openapi", "v2"] => Answers.SendAsync(
+            ["openapi", "v2"] => Responses.SendAsync(
                 context,
                 200,
                 default,
                 "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
             ),
-            _ => Answers.SendAsync(context, 200, FindDocument(parts) ?? throw ApiException.UnknownResource()),
+            _ => Responses.SendAsync(context, 200, FindDocument(parts) ?? throw ApiException.UnknownResource()),
         };
     }
 

@@ -20,17 +20,17 @@ internal sealed record ApiCall(HttpContext Http, RequestInfo Request, ResourceKi
 
     public string ApiVersion => Kind.ApiVersion(Request.Version);
 
-    public WriteRequest Write =>
+    public WriteRequest WriteOptions =>
         new(FieldManager, Request.Version, Request.Subresource.Length == 0 ? null : Request.Subresource, IsDryRun);
 
-    private string FieldManager => Query.Text("fieldManager") ?? GetClientName();
+    private string FieldManager => Query.GetString("fieldManager") ?? GetClientName();
 
     /// <summary>Returns the object in the requested version and form.</summary>
-    public ReadOnlyMemory<byte> Show(StoredObject item)
+    public ReadOnlyMemory<byte> Serialize(StoredObject item)
     {
         if (WantsTable)
         {
-            return JsonSerializer.SerializeToUtf8Bytes(Table.Of(Kind, [item], item.Revision), JsonText.Options);
+            return JsonSerializer.SerializeToUtf8Bytes(Table.Create(Kind, [item], item.Revision), JsonText.Options);
         }
 
         if (Request.Version == Kind.Versions[0])
@@ -43,7 +43,7 @@ internal sealed record ApiCall(HttpContext Http, RequestInfo Request, ResourceKi
         return JsonSerializer.SerializeToUtf8Bytes(json, JsonText.Options);
     }
 
-    public Task AnswerAsync(StoredObject item, int code = 200) => Answers.SendAsync(Http, code, Show(item));
+    public Task AnswerAsync(StoredObject item, int code = 200) => Responses.SendAsync(Http, code, Serialize(item));
 
     private string GetClientName()
     {

@@ -13,14 +13,16 @@ internal sealed class Evictions(ObjectRegistry registry)
         JsonObject? eviction = await call.Http.Request.ReadObjectAsync();
         StoredObject pod = registry.Find(call.Kind, call.Request.Namespace, call.Request.Name)
             ?? throw ApiException.NotFound(call.Kind, call.Request.Name);
-        DeleteRequest request = ObjectWriter.Deletion(call, eviction.Part("deleteOptions"));
-        if (pod.Json.Text("status", "phase") == "Running" && !pod.IsBeingDeleted)
+        DeleteRequest request = ObjectWriter.ReadDeleteOptions(call, eviction.GetObject("deleteOptions"));
+        if (pod.Json.GetString("status", "phase") == "Running" && !pod.IsBeingDeleted)
         {
             StoredObject[] budgets =
             [
                 .. registry
                     .List(ResourceKinds.DisruptionBudgets, pod.Namespace)
-                    .Where(budget => ObjectSelector.OfManifest(budget.Json.Part("spec", "selector")).Matches(pod.Json)),
+                    .Where(budget =>
+                        ObjectSelector.FromManifest(budget.Json.GetObject("spec", "selector")).Matches(pod.Json)
+                    ),
             ];
             if (budgets.Length > 1)
             {
@@ -38,7 +40,7 @@ internal sealed class Evictions(ObjectRegistry registry)
         }
 
         registry.Delete(call.Kind, pod.Namespace, pod.Name, request with { Uid = request.Uid ?? pod.Uid });
-        await Answers.SendSuccessAsync(call.Http, 201);
+        await Responses.SendSuccessAsync(call.Http, 201);
     }
 
     // The registry repeats the change after a concurrent write, so two evictions never use the same disruption.
@@ -53,17 +55,17 @@ internal sealed class Evictions(ObjectRegistry registry)
 
     private JsonObject? ConsumeDisruption(JsonObject budget, JsonObject pod)
     {
-        long currentHealthy = budget.Number("status", "currentHealthy") ?? 0;
-        long desiredHealthy = budget.Number("status", "desiredHealthy") ?? 0;
-        long disruptionsAllowed = budget.Number("status", "disruptionsAllowed") ?? 0;
+        long currentHealthy = budget.GetNumber("status", "currentHealthy") ?? 0;
+        long desiredHealthy = budget.GetNumber("status", "desiredHealthy") ?? 0;
+        long disruptionsAllowed = budget.GetNumber("status", "disruptionsAllowed") ?? 0;
         if (!PodState.IsReady(pod) && currentHealthy >= desiredHealthy && desiredHealthy > 0)
         {
             return null;
         }
 
         // The status is stale until the controller has processed the latest version of the budget.
-        long observedGeneration = budget.Number("status", "observedGeneration") ?? 0;
-        long generation = budget.Number("metadata", "generation") ?? 0;
+        long observedGeneration = budget.GetNumber("status", "observedGeneration") ?? 0;
+        long generation = budget.GetNumber("metadata", "generation") ?? 0;
         bool isStale = observedGeneration < generation;
         if (isStale || disruptionsAllowed <= 0)
         {
@@ -81,9 +83,11 @@ internal sealed class Evictions(ObjectRegistry registry)
             );
         }
 
-        JsonObject status = budget.Make("status");
+        JsonObject status = budget.GetOrAddObject("status");
         status["disruptionsAllowed"] = disruptionsAllowed - 1;
-        status.Make("disruptedPods")[pod.Text("metadata", "name")!] = JsonText.Timestamp(registry.Clock.GetUtcNow());
+        status.GetOrAddObject("disruptedPods")[pod.GetString("metadata", "name")!] = JsonText.FormatTimestamp(
+            registry.Clock.GetUtcNow()
+        );
         return budget;
     }
 }

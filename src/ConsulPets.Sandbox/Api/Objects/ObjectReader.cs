@@ -31,7 +31,7 @@ internal sealed class ObjectReader(ObjectRegistry registry)
             call.Kind.Plural,
             call.Request.Namespace
         );
-        string? continueToken = call.Query.Text("continue");
+        string? continueToken = call.Query.GetString("continue");
         StoredObject[] items =
         [
             .. allItems
@@ -42,12 +42,12 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         ];
         if (call.WantsTable)
         {
-            await Answers.SendAsync(call.Http, 200, Table.Of(call.Kind, items, revision));
+            await Responses.SendAsync(call.Http, 200, Table.Create(call.Kind, items, revision));
             return;
         }
 
         var metadata = new JsonObject { ["resourceVersion"] = revision.ToString(CultureInfo.InvariantCulture) };
-        long limit = call.Query.Number("limit") ?? 0;
+        long limit = call.Query.GetNumber("limit") ?? 0;
         if (limit > 0 && items.Length > limit)
         {
             items = items[..(int)limit];
@@ -70,7 +70,7 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         for (int index = 0; index < items.Length; index++)
         {
             writer.Write(index == 0 ? [] : ","u8);
-            await writer.WriteAsync(call.Show(items[index]), call.Http.RequestAborted);
+            await writer.WriteAsync(call.Serialize(items[index]), call.Http.RequestAborted);
         }
 
         writer.Write("]}"u8);
@@ -86,10 +86,10 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         }
 
         var selection = new Selection(call);
-        long afterRevision = call.Query.Number("resourceVersion") ?? 0;
+        long afterRevision = call.Query.GetNumber("resourceVersion") ?? 0;
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(call.Http.RequestAborted);
         timeoutSource.CancelAfter(
-            call.Query.Number("timeoutSeconds") is { } seconds ? TimeSpan.FromSeconds(seconds) : DefaultWatchTimeout
+            call.Query.GetNumber("timeoutSeconds") is { } seconds ? TimeSpan.FromSeconds(seconds) : DefaultWatchTimeout
         );
         call.Http.Response.ContentType = "application/json";
         await call.Http.Response.StartAsync(timeoutSource.Token);
@@ -131,7 +131,7 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         using StoreWatch watch = registry.Store.Watch(key => IsWatched(call, key), afterRevision);
         foreach (StoredObject item in items.Where(item => selection.Matches(item.Json)))
         {
-            WriteEvent(call, "ADDED", call.Show(item).Span);
+            WriteEvent(call, "ADDED", call.Serialize(item).Span);
         }
 
         do
@@ -163,11 +163,11 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         bool isSelected = change.Kind != ChangeKind.Deleted && selection.Matches(change.After.Json);
         if (isSelected)
         {
-            WriteEvent(call, wasSelected ? "MODIFIED" : "ADDED", call.Show(change.After).Span);
+            WriteEvent(call, wasSelected ? "MODIFIED" : "ADDED", call.Serialize(change.After).Span);
         }
         else if (wasSelected)
         {
-            WriteEvent(call, "DELETED", call.Show(change.After).Span);
+            WriteEvent(call, "DELETED", call.Serialize(change.After).Span);
         }
     }
 

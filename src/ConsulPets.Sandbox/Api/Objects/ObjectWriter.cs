@@ -11,7 +11,7 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
     public async Task CreateAsync(ApiCall call)
     {
         JsonObject json = await ReadBodyAsync(call);
-        StoredObject item = registry.Create(call.Kind, call.Request.Namespace, json, call.Write);
+        StoredObject item = registry.Create(call.Kind, call.Request.Namespace, json, call.WriteOptions);
         await call.AnswerAsync(item, 201);
     }
 
@@ -49,7 +49,7 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
         JsonObject? desiredScale = call.Request.Verb == "get" ? null : await call.Http.Request.ReadObjectAsync();
         JsonObject? SetReplicas(JsonObject live)
         {
-            live.Make("spec")["replicas"] = desiredScale.Number("spec", "replicas");
+            live.GetOrAddObject("spec")["replicas"] = desiredScale.GetNumber("spec", "replicas");
             return live;
         }
 
@@ -58,9 +58,9 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
             call.Request.Namespace,
             call.Request.Name,
             live => desiredScale is null ? null : SetReplicas(live),
-            call.Write
+            call.WriteOptions
         );
-        await Answers.SendAsync(
+        await Responses.SendAsync(
             call.Http,
             200,
             new JsonObject
@@ -68,8 +68,8 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
                 ["kind"] = "Scale",
                 ["apiVersion"] = "autoscaling/v1",
                 ["metadata"] = new JsonObject { ["name"] = item.Name, ["namespace"] = item.Namespace },
-                ["spec"] = new JsonObject { ["replicas"] = item.Json.Number("spec", "replicas") },
-                ["status"] = new JsonObject { ["replicas"] = item.Json.Number("status", "replicas") ?? 0 },
+                ["spec"] = new JsonObject { ["replicas"] = item.Json.GetNumber("spec", "replicas") },
+                ["status"] = new JsonObject { ["replicas"] = item.Json.GetNumber("status", "replicas") ?? 0 },
             }
         );
     }
@@ -81,27 +81,27 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
             call.Kind,
             call.Request.Namespace,
             call.Request.Name,
-            Deletion(call, options)
+            ReadDeleteOptions(call, options)
         );
         await call.AnswerAsync(item);
     }
 
     /// <summary>Reads DeleteOptions, which clients send in the body or in the query.</summary>
-    public static DeleteRequest Deletion(ApiCall call, JsonObject? options) =>
+    public static DeleteRequest ReadDeleteOptions(ApiCall call, JsonObject? options) =>
         new(
-            options.Number("gracePeriodSeconds") ?? call.Query.Number("gracePeriodSeconds"),
-            options.Text("propagationPolicy") ?? call.Query.Text("propagationPolicy"),
-            options.Text("preconditions", "uid"),
-            options.Text("preconditions", "resourceVersion"),
-            call.IsDryRun || options.Texts("dryRun").Any()
+            options.GetNumber("gracePeriodSeconds") ?? call.Query.GetNumber("gracePeriodSeconds"),
+            options.GetString("propagationPolicy") ?? call.Query.GetString("propagationPolicy"),
+            options.GetString("preconditions", "uid"),
+            options.GetString("preconditions", "resourceVersion"),
+            call.IsDryRun || options.GetStrings("dryRun").Any()
         );
 
     private static async Task<JsonObject> ReadBodyAsync(ApiCall call)
     {
         JsonObject json = await call.Http.Request.ReadObjectAsync()
             ?? throw ApiException.BadRequest("the body must be an object");
-        RequireSame("kind", json.Text("kind"), call.Kind.Kind);
-        RequireSame("apiVersion", json.Text("apiVersion"), call.ApiVersion);
+        RequireSame("kind", json.GetString("kind"), call.Kind.Kind);
+        RequireSame("apiVersion", json.GetString("apiVersion"), call.ApiVersion);
         RequireSameNamespaceAndName(call, json);
         return json;
     }
@@ -110,12 +110,12 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
     {
         if (call.Kind.IsNamespaced)
         {
-            RequireSame("metadata.namespace", json.Text("metadata", "namespace"), call.Request.Namespace);
+            RequireSame("metadata.namespace", json.GetString("metadata", "namespace"), call.Request.Namespace);
         }
 
         if (call.Request.Name.Length > 0)
         {
-            RequireSame("metadata.name", json.Text("metadata", "name"), call.Request.Name);
+            RequireSame("metadata.name", json.GetString("metadata", "name"), call.Request.Name);
         }
     }
 
@@ -128,17 +128,17 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
     }
 
     private StoredObject Update(ApiCall call, Func<JsonObject, JsonObject> change) =>
-        registry.Update(call.Kind, call.Request.Namespace, call.Request.Name, change, call.Write);
+        registry.Update(call.Kind, call.Request.Namespace, call.Request.Name, change, call.WriteOptions);
 
     private (StoredObject Written, bool IsNew) Apply(ApiCall call, JsonObject desiredObject)
     {
-        string manager = call.Query.Text("fieldManager")
+        string manager = call.Query.GetString("fieldManager")
             ?? throw ApiException.BadRequest("fieldManager is required for apply patch");
         RequireSameNamespaceAndName(call, desiredObject);
-        WriteRequest request = call.Write with { OwnsFieldRecord = true };
+        WriteRequest request = call.WriteOptions with { SetsManagedFields = true };
         var write = new FieldWrite(manager, call.ApiVersion, request.Subresource, registry.Clock.GetUtcNow());
         JsonObject Merge(JsonObject? live) =>
-            ServerSideApply.Apply(live, (JsonObject)desiredObject.DeepClone(), write, call.Query.Flag("force"));
+            ServerSideApply.Apply(live, (JsonObject)desiredObject.DeepClone(), write, call.Query.IsFlagSet("force"));
 
         while (true)
         {
@@ -154,7 +154,7 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
             try
             {
                 JsonObject newObject = Merge(null);
-                newObject.Make("metadata")["name"] = call.Request.Name;
+                newObject.GetOrAddObject("metadata")["name"] = call.Request.Name;
                 return (registry.Create(call.Kind, call.Request.Namespace, newObject, request), true);
             }
             catch (ApiException exception) when (exception.Reason == "AlreadyExists")

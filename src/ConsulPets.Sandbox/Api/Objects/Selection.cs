@@ -16,7 +16,7 @@ internal sealed class Selection
         name = call.Request.Name;
         try
         {
-            labelSelector = ObjectSelector.Parse(call.Query.Text("labelSelector"));
+            labelSelector = ObjectSelector.Parse(call.Query.GetString("labelSelector"));
         }
         catch (FormatException exception)
         {
@@ -25,7 +25,7 @@ internal sealed class Selection
 
         fieldSelectors =
         [
-            .. (call.Query.Text("fieldSelector") ?? string.Empty)
+            .. (call.Query.GetString("fieldSelector") ?? string.Empty)
                 .Split(',', StringSplitOptions.RemoveEmptyEntries)
                 .Select(ParseFieldSelector),
         ];
@@ -33,7 +33,7 @@ internal sealed class Selection
 
     public bool Matches(JsonObject json)
     {
-        if (name.Length > 0 && json.Text("metadata", "name") != name)
+        if (name.Length > 0 && json.GetString("metadata", "name") != name)
         {
             return false;
         }
@@ -43,7 +43,7 @@ internal sealed class Selection
 
     private static bool MatchesField(JsonObject json, (string[] Path, bool IsEqual, string Value) field)
     {
-        string actualValue = FormatValue(json.At(field.Path));
+        string actualValue = FormatValue(json.GetNode(field.Path));
         return field.IsEqual ? actualValue == field.Value : actualValue != field.Value;
     }
 
@@ -60,5 +60,5 @@ internal sealed class Selection
         return (path, isEqual, sides[1].TrimStart('='));
     }
 
-    private static string FormatValue(JsonNode? value) => value.Text() ?? value?.ToJsonString() ?? string.Empty;
+    private static string FormatValue(JsonNode? value) => value.GetString() ?? value?.ToJsonString() ?? string.Empty;
 }

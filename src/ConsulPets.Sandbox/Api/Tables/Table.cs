@@ -7,9 +7,13 @@ namespace ConsulPets.Sandbox.Api.Tables;
 /// <summary>The table that "kubectl get" prints: the API server chooses the columns.</summary>
 internal static class Table
 {
-    public static JsonObject Of(ResourceKind kind, IEnumerable<StoredObject> items, long revision)
+    public static JsonObject Create(ResourceKind kind, IEnumerable<StoredObject> items, long revision)
     {
-        TableColumn[] columns = [new("Name", static json => json.Text("metadata", "name")), .. TableColumns.Of(kind)];
+        TableColumn[] columns =
+        [
+            new("Name", static json => json.GetString("metadata", "name")),
+            .. TableColumns.GetColumns(kind),
+        ];
         return new JsonObject
         {
             ["kind"] = "Table",
@@ -23,7 +27,7 @@ internal static class Table
     private static JsonObject CreateRow(StoredObject item, TableColumn[] columns) =>
         new()
         {
-            ["cells"] = new JsonArray([.. columns.Select(column => column.Cell(item.Json))]),
+            ["cells"] = new JsonArray([.. columns.Select(column => column.ReadCell(item.Json))]),
             ["object"] = new JsonObject
             {
                 ["kind"] = "PartialObjectMetadata",
@@ -45,4 +49,4 @@ internal static class Table
 }
 
 /// <summary>A column and how its cells are read from an object. A wide column is shown only with "-o wide".</summary>
-internal sealed record TableColumn(string Name, Func<JsonObject, JsonNode?> Cell, bool IsWide = false);
+internal sealed record TableColumn(string Name, Func<JsonObject, JsonNode?> ReadCell, bool IsWide = false);

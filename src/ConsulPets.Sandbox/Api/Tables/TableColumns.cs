@@ -12,7 +12,7 @@ internal static class TableColumns
         FormatAge(json, "metadata", "creationTimestamp")
     );
     private static readonly TableColumn Role = new("Role", static json =>
-        $"{json.Text("roleRef", "kind")}/{json.Text("roleRef", "name")}"
+        $"{json.GetString("roleRef", "kind")}/{json.GetString("roleRef", "name")}"
     );
 
     private static readonly Dictionary<ResourceKind, TableColumn[]> ColumnsByKind = new()
@@ -29,7 +29,7 @@ internal static class TableColumns
             new("Ready", FormatReadyContainers),
             new("Status", DescribePodStatus),
             new("Restarts", static pod =>
-                GetContainerStatuses(pod).Sum(static container => container.Number("restartCount") ?? 0)
+                GetContainerStatuses(pod).Sum(static container => container.GetNumber("restartCount") ?? 0)
             ),
             Age,
             TextColumn("IP", "status", "podIP") with
@@ -77,7 +77,7 @@ internal static class TableColumns
         [ResourceKinds.Events] =
         [
             new("Last Seen", static json =>
-                FormatAge(json, json.Text("lastTimestamp") is null ? "eventTime" : "lastTimestamp")
+                FormatAge(json, json.GetString("lastTimestamp") is null ? "eventTime" : "lastTimestamp")
             ),
             TextColumn("Type", "type"),
             TextColumn("Reason", "reason"),
@@ -98,8 +98,8 @@ internal static class TableColumns
         [ResourceKinds.ControllerRevisions] = [NumberColumn("Revision", "revision"), Age],
         [ResourceKinds.DisruptionBudgets] =
         [
-            new("Min Available", static json => json.At("spec", "minAvailable")?.ToString() ?? "N/A"),
-            new("Max Unavailable", static json => json.At("spec", "maxUnavailable")?.ToString() ?? "N/A"),
+            new("Min Available", static json => json.GetNode("spec", "minAvailable")?.ToString() ?? "N/A"),
+            new("Max Unavailable", static json => json.GetNode("spec", "maxUnavailable")?.ToString() ?? "N/A"),
             NumberColumn("Allowed Disruptions", "status", "disruptionsAllowed"),
             Age,
         ],
@@ -108,15 +108,16 @@ internal static class TableColumns
         [ResourceKinds.ClusterRoleBindings] = [Role, Age],
     };
 
-    public static TableColumn[] Of(ResourceKind kind) => ColumnsByKind.GetValueOrDefault(kind, [Age]);
+    public static TableColumn[] GetColumns(ResourceKind kind) => ColumnsByKind.GetValueOrDefault(kind, [Age]);
 
     private static TableColumn TextColumn(string name, params string[] path) =>
-        new(name, json => json.Text(path) is { Length: > 0 } text ? text : "<none>");
+        new(name, json => json.GetString(path) is { Length: > 0 } text ? text : "<none>");
 
     private static TableColumn NumberColumn(string name, params string[] path) =>
-        new(name, json => json.Number(path) ?? 0);
+        new(name, json => json.GetNumber(path) ?? 0);
 
-    private static TableColumn CountColumn(string name, string map) => new(name, json => json.Part(map)?.Count ?? 0);
+    private static TableColumn CountColumn(string name, string map) =>
+        new(name, json => json.GetObject(map)?.Count ?? 0);
 
     private static TableColumn ImagesColumn() =>
         new(
@@ -124,15 +125,15 @@ internal static class TableColumns
             static json =>
                 string.Join(
                     ',',
-                    json.Items("spec", "template", "spec", "containers")
-                        .Select(static container => container.Text("image"))
+                    json.GetObjects("spec", "template", "spec", "containers")
+                        .Select(static container => container.GetString("image"))
                 ),
             IsWide: true
         );
 
     private static string FormatAge(JsonObject json, params ReadOnlySpan<string> path)
     {
-        if (!DateTimeOffset.TryParse(json.Text(path), CultureInfo.InvariantCulture, out DateTimeOffset timestamp))
+        if (!DateTimeOffset.TryParse(json.GetString(path), CultureInfo.InvariantCulture, out DateTimeOffset timestamp))
         {
             return "<unknown>";
         }
@@ -148,40 +149,40 @@ internal static class TableColumns
     }
 
     private static IEnumerable<JsonObject> GetContainerStatuses(JsonObject pod) =>
-        pod.Items("status", "containerStatuses");
+        pod.GetObjects("status", "containerStatuses");
 
     private static JsonNode? FormatReadyContainers(JsonObject pod)
     {
         int readyCount = GetContainerStatuses(pod).Count(IsReady);
-        int totalCount = pod.Items("spec", "containers").Count();
+        int totalCount = pod.GetObjects("spec", "containers").Count();
         return $"{readyCount}/{totalCount}";
     }
 
     private static JsonNode? FormatReadyReplicas(JsonObject set)
     {
-        long readyReplicas = set.Number("status", "readyReplicas") ?? 0;
-        long desiredReplicas = set.Number("spec", "replicas") ?? 0;
+        long readyReplicas = set.GetNumber("status", "readyReplicas") ?? 0;
+        long desiredReplicas = set.GetNumber("spec", "replicas") ?? 0;
         return $"{readyReplicas}/{desiredReplicas}";
     }
 
     private static JsonNode? FormatInvolvedObject(JsonObject json)
     {
-        string? kind = json.Text("involvedObject", "kind")?.ToLowerInvariant();
-        string? name = json.Text("involvedObject", "name");
+        string? kind = json.GetString("involvedObject", "kind")?.ToLowerInvariant();
+        string? name = json.GetString("involvedObject", "name");
         return $"{kind}/{name}";
     }
 
-    private static bool IsReady(JsonObject container) => container.Truth("ready") == true;
+    private static bool IsReady(JsonObject container) => container.GetBoolean("ready") == true;
 
     // The reason why a container does not run is more useful than the phase of the Pod.
     private static JsonNode? DescribePodStatus(JsonObject pod)
     {
-        if (pod.Text("metadata", "deletionTimestamp") is not null)
+        if (pod.GetString("metadata", "deletionTimestamp") is not null)
         {
             return "Terminating";
         }
 
-        string? initContainerReason = pod.Items("status", "initContainerStatuses")
+        string? initContainerReason = pod.GetObjects("status", "initContainerStatuses")
             .Select(FindStateReason)
             .FirstOrDefault(static reason => reason is not (null or "Completed"));
         if (initContainerReason is not null)
@@ -192,32 +193,32 @@ internal static class TableColumns
         string? containerReason = GetContainerStatuses(pod)
             .Select(FindStateReason)
             .FirstOrDefault(static reason => reason is not null);
-        return containerReason ?? pod.Text("status", "reason") ?? pod.Text("status", "phase");
+        return containerReason ?? pod.GetString("status", "reason") ?? pod.GetString("status", "phase");
     }
 
     private static string? FindStateReason(JsonObject container) =>
-        container.Text("state", "waiting", "reason") ?? container.Text("state", "terminated", "reason");
+        container.GetString("state", "waiting", "reason") ?? container.GetString("state", "terminated", "reason");
 
     private static JsonNode? DescribeNodeStatus(JsonObject node)
     {
         string status = PodState.IsReady(node) ? "Ready" : "NotReady";
-        return node.Truth("spec", "unschedulable") == true ? $"{status},SchedulingDisabled" : status;
+        return node.GetBoolean("spec", "unschedulable") == true ? $"{status},SchedulingDisabled" : status;
     }
 
     private static JsonNode? FormatPorts(JsonObject service) =>
         string.Join(
             ',',
             service
-                .Items("spec", "ports")
-                .Select(static port => $"{port.Number("port")}/{port.Text("protocol") ?? "TCP"}")
+                .GetObjects("spec", "ports")
+                .Select(static port => $"{port.GetNumber("port")}/{port.GetString("protocol") ?? "TCP"}")
         );
 
     private static JsonNode? FormatAddresses(JsonObject endpoints) =>
         string.Join(
             ',',
             endpoints
-                .Items("subsets")
-                .SelectMany(static subset => subset.Items("addresses"))
-                .Select(static address => address.Text("ip"))
+                .GetObjects("subsets")
+                .SelectMany(static subset => subset.GetObjects("addresses"))
+                .Select(static address => address.GetString("ip"))
         );
 }

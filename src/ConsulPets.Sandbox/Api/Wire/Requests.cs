@@ -14,18 +14,18 @@ internal static class Requests
         MaxDepth = 256,
     };
 
-    public static string? Text(this IQueryCollection query, string name) =>
+    public static string? GetString(this IQueryCollection query, string name) =>
         query[name].ToString() is { Length: > 0 } text ? text : null;
 
     /// <summary>Returns whether a parameter is set, also without a value, and not false.</summary>
-    public static bool Flag(this IQueryCollection query, string name) =>
+    public static bool IsFlagSet(this IQueryCollection query, string name) =>
         query.ContainsKey(name)
         && !query[name].ToString().Equals("false", StringComparison.OrdinalIgnoreCase)
         && query[name] != "0";
 
-    public static long? Number(this IQueryCollection query, string name)
+    public static long? GetNumber(this IQueryCollection query, string name)
     {
-        string? text = query.Text(name);
+        string? text = query.GetString(name);
         if (text is null)
         {
             return null;

@@ -8,11 +8,11 @@ using Microsoft.AspNetCore.Http;
 namespace ConsulPets.Sandbox.Api.Wire;
 
 /// <summary>Writes HTTP responses.</summary>
-internal static class Answers
+internal static class Responses
 {
     public static Task SendAsync(HttpContext context, ApiException error)
     {
-        if (error.Details.Number("retryAfterSeconds") is { } seconds)
+        if (error.Details.GetNumber("retryAfterSeconds") is { } seconds)
         {
             context.Response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);
         }

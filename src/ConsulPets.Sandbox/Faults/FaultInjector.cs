@@ -7,16 +7,16 @@ using Microsoft.AspNetCore.Http;
 namespace ConsulPets.Sandbox.Faults;
 
 /// <summary>Applies faults to calls before they reach the API.</summary>
-internal sealed class FaultGate(FaultRules rules, ObjectStore store)
+internal sealed class FaultInjector(FaultRules rules, ObjectStore store)
 {
-    public Task PassAsync(HttpContext context, RequestInfo request, Func<Task> next)
+    public Task InvokeAsync(HttpContext context, RequestInfo request, Func<Task> next)
     {
-        foreach (FaultRule fault in rules.Take(request))
+        foreach (FaultRule fault in rules.Trigger(request))
         {
             switch (fault.Effect)
             {
                 case FaultEffect.Status:
-                    return Answers.SendAsync(context, CreateError(fault, request));
+                    return Responses.SendAsync(context, CreateError(fault, request));
                 case FaultEffect.Drop:
                     context.Abort();
                     return Task.CompletedTask;
@@ -117,7 +117,7 @@ internal sealed class FaultRules
     /// Counts a request in each matching rule, and returns the faults to inject. After a fault that ends the request,
     /// the remaining rules do not count it.
     /// </summary>
-    public IReadOnlyList<FaultRule> Take(RequestInfo request)
+    public IReadOnlyList<FaultRule> Trigger(RequestInfo request)
     {
         List<FaultRule> triggeredRules = [];
         lock (gate)
