@@ -52,11 +52,11 @@ public partial class HarmfulChangeTests
 
     [Theory]
     [InlineData("Answered", 0, "Step")]
-    [InlineData("Throttled", 2, "Hold")]
+    [InlineData("Throttled", 2, "Wait")]
     [InlineData("Throttled", 3, "Refused")]
-    [InlineData("Failed", 10, "Hold")]
+    [InlineData("Failed", 10, "Wait")]
     [InlineData("Failed", 30, "Refused")]
-    [InlineData("Silent", 300, "Hold")]
+    [InlineData("Silent", 300, "Wait")]
     public void Next_server_waits_until_the_previous_one_serves(string result, int seconds, string expected)
     {
         OperationDecision decision = OperationPlanner.Decide(
