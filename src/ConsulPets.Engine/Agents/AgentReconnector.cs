@@ -231,7 +231,9 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             null,
             cancellationToken
         );
-        foreach (ObservedPod pod in pods.Select(WorkloadReader.Pod).Where(static pod => pod.Running && !pod.Deleting))
+        foreach (
+            ObservedPod pod in pods.Select(WorkloadReader.ParsePod).Where(static pod => pod.Running && !pod.Deleting)
+        )
         {
             KnownAgent? runningAgent = Array.Find(goneAgents, agent =>
                 agent.Name == pod.Name && pod.HasAddress($"{agent.Address}")

@@ -89,7 +89,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
                 return null;
             }
 
-            return $"{pod.Name()} is {TemporaryPod.DescribeState(WorkloadReader.Pod(pod, lastContainer))}";
+            return $"{pod.Name()} is {TemporaryPod.DescribeState(WorkloadReader.ParsePod(pod, lastContainer))}";
         }
     }
 

@@ -88,7 +88,7 @@ internal static class ReadingPod
                 throw createStartError("it does not exist");
             }
 
-            ObservedPod observedPod = WorkloadReader.Pod(json.Value, container);
+            ObservedPod observedPod = WorkloadReader.ParsePod(json.Value, container);
             if (observedPod.Running)
             {
                 return null;

@@ -231,7 +231,7 @@ internal sealed class TemporaryPod(ClusterConnection cluster)
                 return null;
             }
 
-            ObservedPod pod = WorkloadReader.Pod(json!.Value, GetContainerName(manifest));
+            ObservedPod pod = WorkloadReader.ParsePod(json!.Value, GetContainerName(manifest));
             string state = DescribeState(pod);
             isRunning = pod.Running;
             if (

@@ -196,7 +196,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         );
         ObservedPod[] podsToStop =
         [
-            .. pods.Where(pod => IsRemovedByPlan(plan, pod) && !pod.IsDeleting()).Select(WorkloadReader.Pod),
+            .. pods.Where(pod => IsRemovedByPlan(plan, pod) && !pod.IsDeleting()).Select(WorkloadReader.ParsePod),
         ];
         IReadOnlyList<JsonElement> allClaims = await api.ListAsync(
             KubernetesResource.Claims,

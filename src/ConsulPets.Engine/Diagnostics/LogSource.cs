@@ -27,7 +27,7 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
 
     public static IEnumerable<LogSource> FromPod(JsonElement pod)
     {
-        ObservedPod observedPod = WorkloadReader.Pod(pod);
+        ObservedPod observedPod = WorkloadReader.ParsePod(pod);
         return from kind in (string[])["initContainer", "container"]
             from name in pod.Items("spec", $"{kind}s").Select(static container => container.Text("name"))
             let status = pod.Items("status", $"{kind}Statuses").FirstOrDefault(status => status.Text("name") == name)

@@ -45,7 +45,7 @@ internal sealed class AgentTrustReader(
                 continue;
             }
 
-            ObservedPod observedPod = WorkloadReader.Pod(pod);
+            ObservedPod observedPod = WorkloadReader.ParsePod(pod);
             if (!observedPod.Running || observedPod.Deleting)
             {
                 continue;

@@ -67,7 +67,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     }
 
     /// <returns>Null if the node does not exist.</returns>
-    public async Task<VirtualNode?> NodeAsync(string name, CancellationToken cancellationToken)
+    public async Task<VirtualNode?> FindNodeAsync(string name, CancellationToken cancellationToken)
     {
         reportsAclFiltering ??= await agent.CanDetectFilteringAsync(set.Consul!.Members, cancellationToken);
         return await reader.ReadAsync(

@@ -29,7 +29,7 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
                 IsSameInstance(instance, item)
             ),
             StalePetKind.Token => (await ReadAccessorIdsAsync(cancellationToken)).Contains(item.Name),
-            StalePetKind.Node => await catalog.NodeAsync(item.Name, cancellationToken) is not null,
+            StalePetKind.Node => await catalog.FindNodeAsync(item.Name, cancellationToken) is not null,
             _ => set.Consul!.Members.Any(member => member.Name == item.Name),
         };
         if (exists && item.Kind is StalePetKind.Service or StalePetKind.Token)
@@ -89,7 +89,7 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
     // A new instance does not change the index of its node. But none can come while the Kubernetes node is missing.
     private async Task<bool> RemoveNodeAsync(StalePet item, CancellationToken cancellationToken)
     {
-        if (await catalog.NodeAsync(item.Name, cancellationToken) is not { } node)
+        if (await catalog.FindNodeAsync(item.Name, cancellationToken) is not { } node)
         {
             return false;
         }
@@ -185,7 +185,7 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
     private async Task<IReadOnlyList<ServiceInstance>> ReadInstancesAsync(
         StalePet item,
         CancellationToken cancellationToken
-    ) => (await catalog.NodeAsync(item.Node ?? string.Empty, cancellationToken))?.Instances ?? [];
+    ) => (await catalog.FindNodeAsync(item.Node ?? string.Empty, cancellationToken))?.Instances ?? [];
 
     private static bool IsStillDead(ObservedMember member, PetSetObservation observation, Inventory inventory) =>
         member.Status == ConsulMemberStatus.Left

@@ -25,7 +25,7 @@ internal sealed class EndpointReader(KubernetesApi api)
             null,
             cancellationToken
         );
-        Dictionary<string, ObservedPod> podByName = pods.Select(WorkloadReader.Pod)
+        Dictionary<string, ObservedPod> podByName = pods.Select(WorkloadReader.ParsePod)
             .ToDictionary(static pod => pod.Name, StringComparer.Ordinal);
         IEnumerable<Address> addresses = await ReadAddressesAsync(workload.Namespace, service, cancellationToken);
         return

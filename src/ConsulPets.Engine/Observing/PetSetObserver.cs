@@ -309,7 +309,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                 pod.Find("spec") ?? default,
                 cancellationToken
             );
-            return WorkloadReader.Pod(pod) with { ConsulPort = ports.Port, TlsPort = ports.Tls };
+            return WorkloadReader.ParsePod(pod) with { ConsulPort = ports.Port, TlsPort = ports.Tls };
         }
     }
 

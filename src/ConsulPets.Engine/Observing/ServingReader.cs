@@ -26,11 +26,13 @@ internal sealed class ServingReader(ClusterConnection cluster)
             .ToDictionary(static pod => pod.Uid, pod => lastAttempts[PodIdentity.FromPod(pod)].Reads);
 
     /// <returns>True if that took so long that the observation is outdated.</returns>
-    public async Task<bool> AskAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<bool> ProbeAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         DateTimeOffset start = cluster.Clock.GetUtcNow();
         ObservedPod[] pods = [.. set.Pods.Where(pod => pod is { Running: true, Deleting: false } && IsDue(pod, start))];
-        Attempt[] attempts = await Task.WhenAll(pods.Select(pod => ProbeAsync(set, pod, start, cancellationToken)));
+        Attempt[] attempts = await Task.WhenAll(
+            pods.Select(pod => ProbeServerAsync(set, pod, start, cancellationToken))
+        );
         foreach ((ObservedPod pod, Attempt attempt) in pods.Zip(attempts))
         {
             lastAttempts[PodIdentity.FromPod(pod)] = attempt;
@@ -45,7 +47,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
         return lastAttempt is null || lastAttempt.Next <= now;
     }
 
-    private async Task<Attempt> ProbeAsync(
+    private async Task<Attempt> ProbeServerAsync(
         PetSetObservation set,
         ObservedPod pod,
         DateTimeOffset start,

@@ -102,10 +102,10 @@ internal static class WorkloadReader
             owner.TextOrNull("spec", "template", "metadata", "annotations", ProtectionStages.AnnotationName)
         );
 
-    public static ObservedPod Pod(JsonElement pod) => ParsePod(pod, ConsulContainer.Find(pod.GetProperty("spec")));
+    public static ObservedPod ParsePod(JsonElement pod) => ParsePod(pod, ConsulContainer.Find(pod.GetProperty("spec")));
 
     /// <param name="container">The name of the container whose state counts.</param>
-    public static ObservedPod Pod(JsonElement pod, string container) =>
+    public static ObservedPod ParsePod(JsonElement pod, string container) =>
         ParsePod(pod, pod.Items("spec", "containers").FirstOrDefault(candidate => candidate.Text("name") == container));
 
     private static ObservedPod ParsePod(JsonElement pod, JsonElement container)

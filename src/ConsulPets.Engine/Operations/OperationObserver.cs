@@ -85,7 +85,7 @@ internal sealed class OperationObserver(
         Task<bool> comparisonTask = shouldCompare
             ? comparer.CompareAsync(observation.Set, cancellationToken)
             : Task.FromResult(false);
-        Task<bool> readProbeTask = ServingReader?.AskAsync(observation.Set, cancellationToken)
+        Task<bool> readProbeTask = ServingReader?.ProbeAsync(observation.Set, cancellationToken)
             ?? Task.FromResult(false);
         bool[] tookLong = await Task.WhenAll(comparisonTask, readProbeTask);
 

@@ -54,7 +54,7 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
             [.. existingClaims.Select(KubernetesJson.Name)],
             cancellationToken
         );
-        string? runningImage = StoppedData.FindNewestImage(orphanedPods.Select(WorkloadReader.Pod));
+        string? runningImage = StoppedData.FindNewestImage(orphanedPods.Select(WorkloadReader.ParsePod));
         if (runningImage is not null)
         {
             return (runningImage, IsRunning: true);

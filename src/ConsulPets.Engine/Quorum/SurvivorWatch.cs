@@ -70,7 +70,7 @@ internal sealed class SurvivorWatch(ClusterConnection cluster, ObservedWorkload 
                 {
                     ObservedPod? currentPod = json is null
                         ? null
-                        : WorkloadReader.Pod(json.Value, previousPod.Container);
+                        : WorkloadReader.ParsePod(json.Value, previousPod.Container);
                     exitReason = SurvivorTermination.Describe(previousPod, currentPod, isRestarting);
                 }
             }

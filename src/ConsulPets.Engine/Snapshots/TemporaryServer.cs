@@ -124,7 +124,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
                     throw CreateStartError(exitReason);
                 }
 
-                ObservedPod observedPod = WorkloadReader.Pod(pod!.Value, TemporaryServerPod.Container);
+                ObservedPod observedPod = WorkloadReader.ParsePod(pod!.Value, TemporaryServerPod.Container);
                 return await FindWaitReasonAsync(agent, observedPod, cancellationToken);
             },
             CreateStartError,

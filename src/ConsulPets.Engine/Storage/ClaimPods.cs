@@ -44,7 +44,10 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
             null,
             cancellationToken
         );
-        ObservedPod[] mountingPods = [.. pods.Select(WorkloadReader.Pod).Where(pod => pod.Claims.Any(claims.Contains))];
+        ObservedPod[] mountingPods =
+        [
+            .. pods.Select(WorkloadReader.ParsePod).Where(pod => pod.Claims.Any(claims.Contains)),
+        ];
         var runs = new List<Task<(string, TemporaryPodResult)>>();
         foreach (JsonElement claim in liveClaims)
         {

@@ -243,5 +243,5 @@ internal static class LeftoverRules
         string name,
         string reason,
         NamedPod? pod = null
-    ) => StaleRules.ToStale(set, kind, name, reason) with { Pod = pod?.FullName, PodUid = pod?.Uid };
+    ) => StaleRules.CreateStalePet(set, kind, name, reason) with { Pod = pod?.FullName, PodUid = pod?.Uid };
 }

@@ -229,7 +229,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         OnPipelineThreadAsync(() => FilePaths.Match(SessionState, path, isLiteral));
 
     /// <summary>Writes a verbose message. Any thread can call this method.</summary>
-    protected internal void Detail(string text) => Post(() => WriteVerbose(PlainText.Sanitize(text)));
+    protected internal void LogVerbose(string text) => Post(() => WriteVerbose(PlainText.Sanitize(text)));
 
     /// <summary>Writes a warning. Any thread can call this method.</summary>
     protected internal void Warn(string text) => Post(() => WriteWarning(PlainText.Sanitize(text)));

@@ -163,7 +163,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         {
             // The host of a test can supply a clock.
             Clock = Host.PrivateData?.BaseObject as TimeProvider ?? TimeProvider.System,
-            OnDetail = Detail,
+            OnDetail = LogVerbose,
             OnWarning = Warn,
             OnNotice = Notify,
             OnRemark = AddRemark,
@@ -218,7 +218,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         cluster with
         {
             OnWaiting = reason => ShowProgress(activity, reason),
-            OnWritten = step => Detail($"{activity}: written: {step}"),
+            OnWritten = step => LogVerbose($"{activity}: written: {step}"),
         };
 
     /// <summary>
@@ -229,7 +229,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     {
         if (!remarks.Contains(text))
         {
-            Detail(text);
+            LogVerbose(text);
             remarks.Enqueue(text);
         }
     }

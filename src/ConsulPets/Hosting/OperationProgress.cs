@@ -17,7 +17,7 @@ internal sealed class OperationProgress(
     private int completedServers;
 
     public OperationRunner CreateRunner(ClusterConnection cluster) =>
-        new(cluster with { OnWaiting = Show, OnWritten = step => cmdlet.Detail($"{activity}: written: {step}") })
+        new(cluster with { OnWaiting = Show, OnWritten = step => cmdlet.LogVerbose($"{activity}: written: {step}") })
         {
             OnObserved = UpdateCount,
             OnStep = step => Show(step.Description),

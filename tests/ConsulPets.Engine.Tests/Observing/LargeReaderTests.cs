@@ -223,10 +223,10 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
             new(Lab.Cluster, set) { WaitsForMemory = true },
             stale: false
         );
-        await FailsAsync(ErrorId.ServerLacksMemory, () => catalog.NodeAsync("n1-virtual", Token));
+        await FailsAsync(ErrorId.ServerLacksMemory, () => catalog.FindNodeAsync("n1-virtual", Token));
         int before = reports;
 
-        await FailsAsync(ErrorId.ServerLacksMemory, () => catalog.NodeAsync("n2-virtual", Token));
+        await FailsAsync(ErrorId.ServerLacksMemory, () => catalog.FindNodeAsync("n2-virtual", Token));
 
         Assert.Equal(before, reports);
     }

@@ -49,7 +49,7 @@ public class WorkloadReaderTests
         pod["spec"]!["containers"]![0]!["args"] = new JsonArray([
             .. arguments.Split(',').Select(static argument => (JsonNode)argument),
         ]);
-        ObservedPod read = WorkloadReader.Pod(Json(pod));
+        ObservedPod read = WorkloadReader.ParsePod(Json(pod));
         Assert.Equal((folder, claim), (read.DataFolder, read.DataClaim));
     }
 
@@ -66,7 +66,7 @@ public class WorkloadReaderTests
             """
         )!;
         pod["spec"]!["containers"]![0]!["image"] = image;
-        ObservedPod read = WorkloadReader.Pod(Json(pod));
+        ObservedPod read = WorkloadReader.ParsePod(Json(pod));
         Assert.Equal((folder, claim), (read.DataFolder, read.DataClaim));
     }
 
@@ -81,7 +81,7 @@ public class WorkloadReaderTests
               {"terminated":{"exitCode":1,"startedAt":"2026-11-22T20:00:00Z","finishedAt":"2026-11-22T20:01:02Z"}}}]}}
             """.Replace("STATE", state, StringComparison.Ordinal)
         )!;
-        Assert.Equal(new ContainerExit(1, TimeSpan.FromSeconds(62)), WorkloadReader.Pod(Json(pod)).LastExit);
+        Assert.Equal(new ContainerExit(1, TimeSpan.FromSeconds(62)), WorkloadReader.ParsePod(Json(pod)).LastExit);
     }
 
     /// <summary>Such a server no longer has the problem that ended its previous run.</summary>
@@ -99,7 +99,7 @@ public class WorkloadReaderTests
         pod["status"]!["containerStatuses"]![0]!["state"]!["running"]!["startedAt"] = DateTimeOffset.UtcNow.AddSeconds(
             -seconds
         );
-        Assert.Equal(counts, WorkloadReader.Pod(Json(pod)).LastExit is not null);
+        Assert.Equal(counts, WorkloadReader.ParsePod(Json(pod)).LastExit is not null);
     }
 
     [Fact]
@@ -166,9 +166,9 @@ public class WorkloadReaderTests
         JsonNode pod = JsonNode.Parse(
             $$"""{"metadata":{"name":"p","uid":"u"},"spec":{"containers":[{"name":"c","image":"consul","args":["agent","-server"]}]},"status":{{status}}}"""
         )!;
-        ObservedPod read = WorkloadReader.Pod(Json(pod));
+        ObservedPod read = WorkloadReader.ParsePod(Json(pod));
         Assert.Equal((phase, detail, isRunning), (read.Phase, read.PhaseDetail, read.Running));
         pod["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z";
-        Assert.Equal("Terminating", WorkloadReader.Pod(Json(pod)).Phase);
+        Assert.Equal("Terminating", WorkloadReader.ParsePod(Json(pod)).Phase);
     }
 }

@@ -34,7 +34,9 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         ReadAhead.End();
         cluster.OnWaiting?.Invoke(isSlow ? "measuring the writes again" : "checking the peerings again");
         await Task.Delay(Interval, cluster.Clock, cancellationToken);
-        IReadOnlyList<ObservedLoad>? laterLoads = isSlow ? (await capacity.LoadsAsync(cancellationToken)).Value : null;
+        IReadOnlyList<ObservedLoad>? laterLoads = isSlow
+            ? (await capacity.ReadLoadsAsync(cancellationToken)).Value
+            : null;
         activity = activity with { LaterLoads = laterLoads ?? [] };
         if (HasLostPeer(activity))
         {

@@ -142,8 +142,11 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             .Where(static disk => disk.Size > 0);
 
     /// <summary>Returns the metrics of the servers that responded to the observation.</summary>
-    public Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(CancellationToken cancellationToken) =>
-        ReadLoadsAsync(set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name)), cancellationToken);
+    public Task<Fact<IReadOnlyList<ObservedLoad>>> ReadLoadsAsync(CancellationToken cancellationToken) =>
+        ReadServerLoadsAsync(
+            set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name)),
+            cancellationToken
+        );
 
     /// <summary>
     /// Returns the warning of the check 'CatchUp' if an operation restarts servers. It takes one round trip to the
@@ -158,7 +161,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             return [];
         }
 
-        Fact<IReadOnlyList<ObservedLoad>> loads = await ReadLoadsAsync([Leader], cancellationToken);
+        Fact<IReadOnlyList<ObservedLoad>> loads = await ReadServerLoadsAsync([Leader], cancellationToken);
         CheckVerdict? verdict = CapacityChecks.CheckCatchUp(set, loads);
         return verdict is { Result: CheckResult.Warning } ? [verdict.Detail] : [];
     }
@@ -185,7 +188,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             );
     }
 
-    private Task<Fact<IReadOnlyList<ObservedLoad>>> ReadLoadsAsync(
+    private Task<Fact<IReadOnlyList<ObservedLoad>>> ReadServerLoadsAsync(
         IEnumerable<ObservedPod> pods,
         CancellationToken cancellationToken
     ) =>

@@ -26,7 +26,7 @@ internal sealed partial class DiagnosisReader
             cancellationToken
         );
         Task<ObservedReplication?> replication = ReadReplicationAsync(cancellationToken);
-        Task<Fact<IReadOnlyList<ObservedLoad>>> loads = capacity.LoadsAsync(cancellationToken);
+        Task<Fact<IReadOnlyList<ObservedLoad>>> loads = capacity.ReadLoadsAsync(cancellationToken);
         Task<ObservedActivity> activity = new ActivityReader(cluster, set, capacity).ReadAsync(
             loads,
             cancellationToken

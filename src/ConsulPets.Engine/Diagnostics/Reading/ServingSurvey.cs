@@ -83,7 +83,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             {
                 FirstAttemptTimeout = TimeSpan.FromSeconds(2 * attempt * attempt),
             };
-            await reader.AskAsync(pendingSet, cancellationToken);
+            await reader.ProbeAsync(pendingSet, cancellationToken);
             foreach (ObservedPod pod in pendingSet.Pods)
             {
                 results[pod.Name] = reader.GetResults(pendingSet)[pod.Uid];

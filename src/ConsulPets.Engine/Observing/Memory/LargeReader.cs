@@ -212,7 +212,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             failedPod.Name,
             cancellationToken
         );
-        ObservedPod? pod = json?.Uid() == failedPod.Uid ? WorkloadReader.Pod(json.Value) : null;
+        ObservedPod? pod = json?.Uid() == failedPod.Uid ? WorkloadReader.ParsePod(json.Value) : null;
         if (pod is { Running: true } && pod.ContainerId == failedPod.ContainerId)
         {
             // The kubelet reports the end of a container late, so only an answer shows that the server has survived.

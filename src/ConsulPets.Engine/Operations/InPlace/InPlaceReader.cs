@@ -199,7 +199,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
 
     private PodChange Compare(ObservedWorkload workload, JsonElement podJson, Sources sources, Version? version = null)
     {
-        ObservedPod pod = WorkloadReader.Pod(podJson);
+        ObservedPod pod = WorkloadReader.ParsePod(podJson);
         PodChange change = template is null
             ? new PodChange(ServerUpdate.Create(UpdateMethod.Restart, "the command restarts it"))
             : CompareTemplates(workload, podJson, sources);
@@ -214,7 +214,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
 
     private PodChange CompareTemplates(ObservedWorkload workload, JsonElement podJson, Sources sources)
     {
-        string? revision = WorkloadReader.Pod(podJson).CompleteRevision;
+        string? revision = WorkloadReader.ParsePod(podJson).CompleteRevision;
         JsonElement revisionJson = sources.Revisions.FirstOrDefault(candidate =>
             TemplatePreparer.ParseRevision(candidate).PodRevision == revision
         );

@@ -169,7 +169,7 @@ internal sealed class MountedFiles(
         string currentOverlay = pod.Annotations().GetValueOrDefault(SettingsOverlay.AnnotationName, string.Empty);
         string? mountedMap = FindManagedMap(pod, workload);
         string? desiredMap = FindManagedMap(template, workload);
-        bool wasInterrupted = WorkloadReader.Pod(pod).LastInPlaceChange is { IsComplete: false };
+        bool wasInterrupted = WorkloadReader.ParsePod(pod).LastInPlaceChange is { IsComplete: false };
         bool isUpToDate = mountedMap == desiredMap && currentOverlay.Length == 0 && !wasInterrupted;
         if (isUpToDate || !SettingsOverlay.IsIn(pod.GetProperty("spec")))
         {
@@ -220,7 +220,7 @@ internal sealed class MountedFiles(
 
     private PodChange AddEdits(JsonElement pod, PodChange change, Version? version)
     {
-        DateTimeOffset podCreatedAt = WorkloadReader.Pod(pod).Created;
+        DateTimeOffset podCreatedAt = WorkloadReader.ParsePod(pod).Created;
         string[] otherMaps = [.. ListConfigMaps(template).Except(Mounts.Select(static mount => mount.Map))];
         string? changedMap = otherMaps.FirstOrDefault(name =>
             !maps.ContainsKey(name) || IsEditedAfter(name, podCreatedAt)
@@ -326,7 +326,7 @@ internal sealed class MountedFiles(
 
         // A server that started after a later upgrade has read those files, although its Pod keeps the previous
         // checksum.
-        ObservedPod server = WorkloadReader.Pod(pod);
+        ObservedPod server = WorkloadReader.ParsePod(pod);
         HelmRevision? loadedRevision = history.LastOrDefault(revision =>
             revision.Created is { } time && server.HasFilesOf(time)
         );
@@ -335,7 +335,7 @@ internal sealed class MountedFiles(
     }
 
     private bool HasUnloadedEdit(JsonElement pod, string map) =>
-        FindLastEditTime(map) is { } time && !WorkloadReader.Pod(pod).HasFilesOf(time);
+        FindLastEditTime(map) is { } time && !WorkloadReader.ParsePod(pod).HasFilesOf(time);
 
     private bool IsEditedAfter(string map, DateTimeOffset time) =>
         FindLastEditTime(map) is { } editedAt && editedAt > time;

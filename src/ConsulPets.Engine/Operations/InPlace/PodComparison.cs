@@ -19,7 +19,7 @@ internal sealed class PodComparison(
     JsonElement? dryRunPod
 )
 {
-    private readonly ObservedPod observedPod = WorkloadReader.Pod(pod);
+    private readonly ObservedPod observedPod = WorkloadReader.ParsePod(pod);
 
     /// <summary>
     /// The names of the ConfigMaps of both templates, if the Pod can get the settings of the next one.
@@ -29,7 +29,7 @@ internal sealed class PodComparison(
     /// <summary>Returns why Consul cannot restart inside a Pod. Null if it can.</summary>
     public static string? FindRestartObstacle(JsonElement json)
     {
-        ObservedPod pod = WorkloadReader.Pod(json);
+        ObservedPod pod = WorkloadReader.ParsePod(json);
         JsonElement spec = json.GetProperty("spec");
         if (spec.Is("hostPID") || spec.Is("shareProcessNamespace"))
         {

@@ -68,7 +68,7 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutContext 
                 cancellationToken
             );
             if (
-                labels.CheckService(workload, service.Name(), lostLabels, [.. pods.Select(WorkloadReader.Pod)]) is
+                labels.CheckService(workload, service.Name(), lostLabels, [.. pods.Select(WorkloadReader.ParsePod)]) is
                 { } refusal
             )
             {

@@ -172,7 +172,7 @@ internal static class StaleRules
                 || observation.Pods.Any(pod => pod.Name == peer.Name)
                 || !IsUnusedName(peer.Name, observation.Workload);
             string name = isNameAmbiguous ? peer.Id : peer.Name;
-            StalePet entry = ToStale(observation, StalePetKind.RaftPeer, name, "in Raft, but not in gossip");
+            StalePet entry = CreateStalePet(observation, StalePetKind.RaftPeer, name, "in Raft, but not in gossip");
             yield return entry with
             {
                 NodeId = peer.Id,
@@ -242,7 +242,7 @@ internal static class StaleRules
             string reason = FormattableString.Invariant(
                 $"the set has no ordinal {ordinal}, and no Pod mounts the volume"
             );
-            yield return ToStale(observation, StalePetKind.Volume, claim.Name, reason);
+            yield return CreateStalePet(observation, StalePetKind.Volume, claim.Name, reason);
         }
     }
 
@@ -284,14 +284,14 @@ internal static class StaleRules
         ObservedMember member,
         string reason
     ) =>
-        ToStale(observation, kind, member.Name, reason) with
+        CreateStalePet(observation, kind, member.Name, reason) with
         {
             NodeId = member.NodeId,
             Address = FormattableString.Invariant($"{member.Address}:{member.Port}"),
             MemberStatus = member.Status.ToString(),
         };
 
-    public static StalePet ToStale(PetSetObservation observation, string kind, string name, string reason) =>
+    public static StalePet CreateStalePet(PetSetObservation observation, string kind, string name, string reason) =>
         new()
         {
             Name = name,

@@ -19,7 +19,7 @@ public sealed class ImportConsulPetSetCommand : OnePetSetCmdlet
         ImportChanges plan = await importer.PlanAsync(set, StopToken);
         if (plan.IsDone && plan.ManagingTool is null)
         {
-            Detail($"{target} is already imported.");
+            LogVerbose($"{target} is already imported.");
         }
         else
         {

@@ -277,7 +277,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         CreationPlan plan = await planAsync(creator, choices);
         if (plan is { RunningSet: { } existingSet, Steps.Count: 0 })
         {
-            Detail($"{target} exists, and has the specified values.");
+            LogVerbose($"{target} exists, and has the specified values.");
             await WaitAndWriteSetAsync(cluster, existingSet);
             return;
         }

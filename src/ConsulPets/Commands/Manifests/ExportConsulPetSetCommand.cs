@@ -53,7 +53,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
             }
             else
             {
-                Detail(note);
+                LogVerbose(note);
             }
         }
 
@@ -137,7 +137,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
                 content.IsSecret,
                 StopToken
             );
-            Detail($"written: {file}");
+            LogVerbose($"written: {file}");
         }
     }
 }

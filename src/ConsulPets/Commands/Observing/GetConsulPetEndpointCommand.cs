@@ -13,7 +13,7 @@ public sealed class GetConsulPetEndpointCommand : PetSetListCmdlet
         IReadOnlyList<ConsulPetEndpoint> endpoints = await new EndpointReader(cluster.Api).ReadAsync(set, StopToken);
         if (endpoints.Count == 0)
         {
-            Detail($"{set.Namespace}/{set.Name} has no headless Service, or the Service has no addresses.");
+            LogVerbose($"{set.Namespace}/{set.Name} has no headless Service, or the Service has no addresses.");
         }
 
         await WriteAllAsync(endpoints);

@@ -186,7 +186,7 @@ public sealed partial class UpdateConsulPetSetCommand
         }
 
         await this.RecordAsync(cluster, namespaceName, name, () => copy.CreateStatefulSetAsync(StopToken));
-        Detail($"{target}: written: {StorageStep.CreateStatefulSet} {name}");
+        LogVerbose($"{target}: written: {StorageStep.CreateStatefulSet} {name}");
         return true;
     }
 }

@@ -57,7 +57,7 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
 
         foreach (string reason in test.Reasons)
         {
-            Detail(reason);
+            LogVerbose(reason);
         }
 
         await WriteAsync(Detailed ? test : test.Answer == QuorumAnswer.Yes);
@@ -87,7 +87,9 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            Detail($"No server runs on '{node}', and your account cannot list nodes. Check that the name is correct.");
+            LogVerbose(
+                $"No server runs on '{node}', and your account cannot list nodes. Check that the name is correct."
+            );
         }
     }
 

@@ -33,7 +33,7 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
 
         if (transfer.Plan.Steps.Count == 0)
         {
-            Detail($"'{To ?? transfer.To!.Name}' is already the leader.");
+            LogVerbose($"'{To ?? transfer.To!.Name}' is already the leader.");
         }
         else
         {

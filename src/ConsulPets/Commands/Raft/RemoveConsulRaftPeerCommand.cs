@@ -85,7 +85,7 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
         plan.Refusal?.Throw(id);
         if (plan.Steps.Count == 0 && ParameterSetName == ByObject)
         {
-            Detail($"Raft peer {id} is already removed.");
+            LogVerbose($"Raft peer {id} is already removed.");
             return;
         }
 

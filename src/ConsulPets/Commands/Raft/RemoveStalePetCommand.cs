@@ -165,7 +165,7 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
     {
         if (!isRemoved)
         {
-            Detail($"'{item.Name}' is already removed.");
+            LogVerbose($"'{item.Name}' is already removed.");
             alreadyRemovedCount++;
             return;
         }

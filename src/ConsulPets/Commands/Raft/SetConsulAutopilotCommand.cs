@@ -69,7 +69,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
         }
         if (plan.Steps.Count == 0)
         {
-            Detail($"Autopilot of '{configurator.Target}' already has these settings.");
+            LogVerbose($"Autopilot of '{configurator.Target}' already has these settings.");
         }
         else
         {

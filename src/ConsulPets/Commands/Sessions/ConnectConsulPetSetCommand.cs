@@ -43,7 +43,7 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             // alone.
             var testConnection = new ClusterConnection(cluster.Api)
             {
-                OnDetail = Detail,
+                OnDetail = LogVerbose,
                 Route = new SessionRoute(cluster.Api, RunspaceId, session, null, null, SkipCertificateCheck),
             };
             PetSetObservation observation = await testConnection.Observer.ObserveAsync(set, default, StopToken);

@@ -84,7 +84,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         bool canSendEarly = await CanSendEarlyAsync();
         using ApiShortcut? currentShortcut =
             isSimpleRequest && canSendEarly
-                ? new ApiShortcut(cache, request, SendAsync, StopToken) { OnEarlyRequest = Detail }
+                ? new ApiShortcut(cache, request, SendAsync, StopToken) { OnEarlyRequest = LogVerbose }
                 : null;
         shortcut = currentShortcut;
         ConsulApiResponse? response = shortcut is null ? null : await shortcut.TrySendEarlyAsync();

@@ -34,7 +34,7 @@ public sealed partial class RestoreConsulSnapshotCommand
     {
         if (skippedChanges.Count > 0)
         {
-            skippedChanges.ForEach(item => Detail($"Skipped: {ChangeSelection.FormatName(item.Change)}"));
+            skippedChanges.ForEach(item => LogVerbose($"Skipped: {ChangeSelection.FormatName(item.Change)}"));
             await NotifyAsync(ChangeSelection.DescribeSkipped(skippedChanges));
         }
 

@@ -117,7 +117,7 @@ internal static class ManifestParameter
         }
         else
         {
-            cmdlet.Detail(text);
+            cmdlet.LogVerbose(text);
         }
     }
 
