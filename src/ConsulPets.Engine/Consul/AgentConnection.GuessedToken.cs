@@ -8,7 +8,7 @@ internal sealed partial class AgentConnection
 {
     /// <summary>Repeats a request without the token. Returns null if that does not help.</summary>
     private async Task<ConsulResponse?> RetryWithoutTokenAsync(
-        PetSetCredentials guessedCredentials,
+        ITokenSource guessedCredentials,
         HttpMethod method,
         string path,
         string? body,

@@ -15,7 +15,7 @@ internal sealed partial class AgentConnection(
     ConsulRoute? route,
     Func<CancellationToken, Task<HttpClient>> getClient,
     string? token,
-    PetSetCredentials? credentials = null
+    ITokenSource? credentials = null
 )
 {
     private const string TokenHeader = "X-Consul-Token";
@@ -46,7 +46,7 @@ internal sealed partial class AgentConnection(
         string namespaceName,
         ObservedPod pod,
         string? token,
-        PetSetCredentials? credentials = null
+        ITokenSource? credentials = null
     )
     {
         var route = PodRoute.GetOrCreate(api.Connection, namespaceName, pod);

@@ -74,7 +74,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             );
         }
 
-        ObservedWorkload? owner = otherSets.FirstOrDefault(set => PodNaming.CanBelongTo(name, set));
+        ObservedWorkload? owner = otherSets.FirstOrDefault(set => set.CanHaveServer(name));
         ConsulPetsException notFound = owner is not null
             ? new ConsulPetsException(
                 ErrorId.PetSetNotFound,

@@ -24,7 +24,7 @@ internal sealed class StorageUpdater(
     private const string NotExpandableMessage = "must support resize";
 
     private readonly KubernetesApi api = cluster.Api;
-    private readonly StatefulSetCopy copy = new(cluster, workload.Namespace, workload.Name);
+    private readonly StatefulSetCopyWriter copyWriter = new(cluster, workload.Namespace, workload.Name);
     private readonly Dictionary<string, bool> canExpandByClaim = new(StringComparer.Ordinal);
 
     /// <returns>The desired settings, the current state, and the tool that also manages the set.</returns>
@@ -63,7 +63,7 @@ internal sealed class StorageUpdater(
         switch (decision.Step)
         {
             case StorageStep.SaveStatefulSet:
-                await copy.SaveAsync(set, cancellationToken);
+                await copyWriter.SaveAsync(set, cancellationToken);
                 break;
             case StorageStep.DeleteStatefulSet:
                 // A policy can refuse a new object that it tolerates once it exists.
@@ -73,7 +73,7 @@ internal sealed class StorageUpdater(
                 }
                 catch (ConsulPetsException exception) when (!exception.IsTemporary)
                 {
-                    await copy.DeleteAsync(cancellationToken);
+                    await copyWriter.DeleteAsync(cancellationToken);
                     throw;
                 }
 
@@ -88,12 +88,12 @@ internal sealed class StorageUpdater(
                 );
                 break;
             case StorageStep.CreateStatefulSet:
-                await copy.CreateStatefulSetAsync(cancellationToken);
+                await copyWriter.CreateStatefulSetAsync(cancellationToken);
                 break;
             case StorageStep.DeleteCopy when !await TryRestoreFieldOwnersAsync(cancellationToken):
                 return StepResult.Wait("checking the set again because it changed");
             case StorageStep.DeleteCopy:
-                await copy.DeleteAsync(cancellationToken);
+                await copyWriter.DeleteAsync(cancellationToken);
                 break;
             case StorageStep.ExpandVolume:
                 await api.TryMergeAsync(
@@ -116,7 +116,7 @@ internal sealed class StorageUpdater(
         JsonObject Set
     )> ObserveAsync(CancellationToken cancellationToken)
     {
-        JsonObject? savedSet = await copy.FindAsync(cancellationToken);
+        JsonObject? savedSet = await copyWriter.Copy.FindAsync(cancellationToken);
         JsonElement? liveSet = await api.FindAsync(
             KubernetesResource.StatefulSets,
             Workload.Namespace,
@@ -195,7 +195,7 @@ internal sealed class StorageUpdater(
     // The creator of an object owns all its fields, so that Helm and other tools could no longer change them.
     private async Task<bool> TryRestoreFieldOwnersAsync(CancellationToken cancellationToken)
     {
-        JsonObject? savedSet = await copy.FindAsync(cancellationToken);
+        JsonObject? savedSet = await copyWriter.Copy.FindAsync(cancellationToken);
         if (savedSet?["metadata"]!["managedFields"] is not JsonArray { Count: > 0 } owners)
         {
             return true;

@@ -10,9 +10,7 @@ namespace ConsulPets;
 /// <param name="Rest">What follows the command.</param>
 internal sealed record Advice(string Text, ShellCommand? Command = null, Advice? Rest = null)
 {
-    /// <summary>The suggestions that the commands come from.</summary>
-    public IEnumerable<Suggestion> Suggestions =>
-        (Rest?.Suggestions ?? []).Prepend(Command?.Source).OfType<Suggestion>();
+    public IEnumerable<ShellCommand> Commands => (Rest?.Commands ?? []).Prepend(Command).OfType<ShellCommand>();
 
     /// <summary>The sentences that lead to no command.</summary>
     public string WithoutCommands

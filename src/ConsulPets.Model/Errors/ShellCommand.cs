@@ -23,7 +23,10 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
         words.Where(static word => word is { Syntax: ['-', ..], Value: null }).Select(static word => word.Syntax[1..]);
 
     /// <summary>The suggestion that has returned the command. Null if it was written as text.</summary>
-    public Suggestion? Source { get; set; }
+    public object? Source { get; set; }
+
+    /// <summary>The text that is piped into the command.</summary>
+    public string? Input { get; set; }
 
     /// <summary>Where the command works. Null if the cmdlet adds its own location.</summary>
     public CommandScope? Scope { get; set; }
@@ -95,9 +98,7 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
         IEnumerable<Word> optionWords = options.SelectMany(static option =>
             new Word[] { new(option.Name), new(string.Empty, option.Value) }
         );
-        string? input = Source is Suggestion.Configure { Input: { } text }
-            ? $"{ShellText.FormatArgument(text)} | "
-            : null;
+        string? input = Input is { } text ? $"{ShellText.FormatArgument(text)} | " : null;
         return input + string.Join(' ', words.Take(end).Concat(optionWords).Concat(words.Skip(end)));
     }
 

@@ -34,12 +34,6 @@ internal static class PodNaming
             && name.AsSpan(set.Length + 1).IndexOfAnyExcept(SafeAlphabet) < 0;
     }
 
-    /// <summary>Returns whether a set can have a server with this name now.</summary>
-    public static bool CanBelongTo(string name, ObservedWorkload set) =>
-        set.Kind == PetSetKind.DaemonSet
-            ? IsFromDaemonSet(name, set.Name)
-            : ParseOrdinal(name, set.Name) is { } ordinal && set.IncludesOrdinal(ordinal);
-
     /// <summary>
     /// Returns <c>consul</c> for <c>consul-0</c> and <c>consul-1</c>. Null if the names do not belong to one
     /// StatefulSet.

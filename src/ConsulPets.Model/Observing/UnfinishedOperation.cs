@@ -43,7 +43,7 @@ internal static class UnfinishedOperation
             return false;
         }
 
-        return !servers.Any(server => PodNaming.CanBelongTo(server, workload));
+        return !servers.Any(server => workload.CanHaveServer(server));
     }
 
     /// <summary>

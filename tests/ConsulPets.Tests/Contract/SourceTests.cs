@@ -5,10 +5,10 @@ namespace ConsulPets.Tests.Contract;
 /// <summary>Rules that the formatter does not check.</summary>
 public sealed partial class SourceTests
 {
-    private const int Columns = 160;
+    private const int Columns = 120;
 
     [Fact]
-    public void Source_lines_fit_160_columns() => Assert.Empty(Lines("src", static line => line.Length > Columns));
+    public void Source_lines_fit_120_columns() => Assert.Empty(Lines("src", static line => line.Length > Columns));
 
     // An exception in such code ends the process, which is the user's shell. A task keeps its exception for the code
     // that awaits it.

@@ -18,8 +18,8 @@ internal static partial class ServerLicense
         CancellationToken cancellationToken
     )
     {
-        var secret = new ServerSecret(api, namespaceName, name);
-        JsonElement? json = await secret.FindAsync(cancellationToken);
+        string path = $"{namespaceName}/{name}";
+        JsonElement? json = await api.FindAsync(KubernetesResource.Secrets, namespaceName, name, cancellationToken);
         string entry = json?.Map("data").Keys.ToArray() is [var onlyEntry] ? onlyEntry : "key";
         if (SecretData.FindEntry(json ?? default, entry) is not null)
         {
@@ -30,13 +30,13 @@ internal static partial class ServerLicense
         string suggestedName = json is null ? name : "NAME";
         throw new ConsulPetsException(
             ErrorId.SecretIncomplete,
-            $"The Secret '{secret.Path}' {problem}.",
+            $"The Secret '{path}' {problem}.",
             Advice.Run(
                 "Specify a Secret with the license in the entry 'key'. To create one",
                 $"kubectl create secret generic {suggestedName} --namespace "
                     + $"{namespaceName} --from-file=key=consul.hclic"
             ),
-            secret.Path
+            path
         );
     }
 

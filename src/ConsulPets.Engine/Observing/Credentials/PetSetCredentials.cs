@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>
 /// The credentials that a set stores for its clients: the ACL token and the CA certificate. They are read once.
 /// </summary>
-internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload workload)
+internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload workload) : ITokenSource
 {
     private string? token;
     private string? certificate;
@@ -102,11 +102,12 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
 
         try
         {
-            JsonElement? secret = await new ServerSecret(
-                api,
+            JsonElement? secret = await api.FindAsync(
+                KubernetesResource.Secrets,
                 workload.Namespace,
-                SecretNames.ServerSecrets(workload.Name)
-            ).FindAsync(cancellationToken);
+                SecretNames.ServerSecrets(workload.Name),
+                cancellationToken
+            );
             return (string?)
                 SecretData.ParseConfiguration(secret ?? default)["acl"]?["tokens"]?[SecretNames.RecoveryToken];
         }

@@ -34,8 +34,5 @@ internal static class OtherServers
 
     private static bool IsFailedServerOfSet(ObservedMember member, ObservedWorkload workload) =>
         member.Status == ConsulMemberStatus.Failed
-        && (
-            PodNaming.ParseOrdinal(member.Name, workload.Name) is not null
-            || PodNaming.CanBelongTo(member.Name, workload)
-        );
+        && (PodNaming.ParseOrdinal(member.Name, workload.Name) is not null || workload.CanHaveServer(member.Name));
 }

@@ -148,7 +148,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
                 null,
                 StopToken
             );
-            if (sets.FirstOrDefault(set => PodNaming.CanBelongTo(reference.Name, set)) is { } owner)
+            if (sets.FirstOrDefault(set => set.CanHaveServer(reference.Name)) is { } owner)
             {
                 return (owner, reference.Name);
             }

@@ -163,13 +163,13 @@ public sealed partial class UpdateConsulPetSetCommand
     /// <returns>False if the user declined.</returns>
     private async Task<bool> CreateMissingStatefulSetAsync(ClusterConnection cluster, string namespaceName, string name)
     {
-        var copy = new StatefulSetCopy(cluster, namespaceName, name);
+        var copyWriter = new StatefulSetCopyWriter(cluster, namespaceName, name);
         IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
             namespaceName,
             name,
             StopToken
         );
-        if (workloads.Count > 0 || await copy.FindAsync(StopToken) is null)
+        if (workloads.Count > 0 || await copyWriter.Copy.FindAsync(StopToken) is null)
         {
             return true;
         }
@@ -185,7 +185,7 @@ public sealed partial class UpdateConsulPetSetCommand
             return false;
         }
 
-        await this.RecordAsync(cluster, namespaceName, name, () => copy.CreateStatefulSetAsync(StopToken));
+        await this.RecordAsync(cluster, namespaceName, name, () => copyWriter.CreateStatefulSetAsync(StopToken));
         LogVerbose($"{target}: written: {StorageStep.CreateStatefulSet} {name}");
         return true;
     }

@@ -87,7 +87,7 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
                 null,
                 StopToken
             );
-            if (sets.FirstOrDefault(set => PodNaming.CanBelongTo(name, set)) is not { } owner)
+            if (sets.FirstOrDefault(set => set.CanHaveServer(name)) is not { } owner)
             {
                 throw;
             }

@@ -1,4 +1,4 @@
-namespace ConsulPets.Changing;
+namespace ConsulPets.Observing;
 
 /// <summary>
 /// A command that a check or an error suggests. People copy the first one, and scripts run them all, so each must be
@@ -55,6 +55,7 @@ internal abstract record Suggestion
     {
         ShellCommand copy = $"{BuildCommand(set)}";
         copy.Source = this;
+        copy.Input = (this as Configure)?.Input;
         return copy;
     }
 

@@ -1,4 +1,4 @@
-namespace ConsulPets.Changing;
+namespace ConsulPets.Observing;
 
 /// <summary>The refusals that several planners share. An unknown state is a reason to refuse.</summary>
 internal static class ConsulPreconditions

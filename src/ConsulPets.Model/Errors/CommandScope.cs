@@ -1,4 +1,4 @@
-namespace ConsulPets.Changing;
+namespace ConsulPets;
 
 /// <summary>The cluster and the namespace that a suggested command must reach when a user pastes it.</summary>
 /// <param name="Namespace">Null if it is the default namespace of the context.</param>

@@ -1,4 +1,4 @@
-namespace ConsulPets.Engine.Changing;
+namespace ConsulPets.Engine.Observing;
 
 /// <summary>Waits until a check returns no reason to wait. Checks again after each event, and after a pause.</summary>
 internal sealed class ClusterWaiter(TimeProvider clock, TimeSpan timeout)

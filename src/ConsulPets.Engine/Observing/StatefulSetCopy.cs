@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace ConsulPets.Engine.Changing;
+namespace ConsulPets.Engine.Observing;
 
 /// <summary>
 /// A copy of a StatefulSet that is replaced. If the command is interrupted before it creates the new StatefulSet, the
@@ -9,11 +9,11 @@ namespace ConsulPets.Engine.Changing;
 /// </summary>
 internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespaceName, string setName)
 {
-    private const string Entry = "statefulset.json";
+    public const string Entry = "statefulset.json";
 
     private readonly KubernetesApi api = cluster.Api;
 
-    private string Name => GetName(setName);
+    public string Name => GetName(setName);
 
     public static string GetName(string setName) => $"{setName}-statefulset";
 
@@ -22,35 +22,6 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
         JsonElement? secret = await api.FindAsync(KubernetesResource.Secrets, namespaceName, Name, cancellationToken);
         string? text = secret is null ? null : SecretData.FindEntry(secret.Value, Entry);
         return text is null ? null : JsonNode.Parse(text)!.AsObject();
-    }
-
-    public Task SaveAsync(JsonObject statefulSet, CancellationToken cancellationToken) =>
-        api.ApplyAsync(
-            KubernetesResource.Secrets,
-            new JsonObject
-            {
-                ["apiVersion"] = KubernetesResource.Secrets.ApiVersion,
-                ["kind"] = KubernetesResource.Secrets.Kind,
-                ["metadata"] = new JsonObject
-                {
-                    ["name"] = Name,
-                    ["namespace"] = namespaceName,
-                    ["labels"] = new JsonObject { [PetSetLabels.ManagedBy] = PetSetLabels.Manager },
-                },
-                ["data"] = SecretData.Encode([KeyValuePair.Create(Entry, (string?)statefulSet.ToJsonString())]),
-            },
-            force: true,
-            dryRun: false,
-            cancellationToken
-        );
-
-    /// <summary>Creates the StatefulSet, unless it exists.</summary>
-    public async Task CreateStatefulSetAsync(CancellationToken cancellationToken)
-    {
-        JsonObject manifest = await FindAsync(cancellationToken)
-            ?? throw PetSetObserver.CreateNotFoundError(namespaceName, setName);
-        var writer = new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, setName);
-        await writer.CreateWithoutRolloutAsync(manifest, cancellationToken);
     }
 
     /// <summary>Returns the error for a set that does not exist. An interrupted command can have deleted it.</summary>
@@ -85,7 +56,4 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
             return defaultError;
         }
     }
-
-    public Task DeleteAsync(CancellationToken cancellationToken) =>
-        api.DeleteAsync(KubernetesResource.Secrets, namespaceName, Name, null, cancellationToken);
 }

@@ -1,4 +1,4 @@
-namespace ConsulPets.Engine.Consul;
+namespace ConsulPets.Engine.Observing;
 
 /// <summary>Connects a command to Consul agents.</summary>
 internal interface IAgentRoute

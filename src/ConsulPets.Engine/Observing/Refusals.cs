@@ -1,4 +1,4 @@
-namespace ConsulPets.Engine.Changing;
+namespace ConsulPets.Engine.Observing;
 
 internal static class Refusals
 {
