@@ -14,20 +14,20 @@ public static class ScenarioSteps
     /// the WAN pool, a server leaves in half the time. Then it returns before Autopilot promotes new servers again,
     /// which happens every 10 seconds.
     /// </summary>
-    public const string QuickServers = $"-ServerConfig @{{ ports = @{{ serf_wan = -1 }}; {Timers} }}";
+    public const string ShortTimers = $"-ServerConfig @{{ ports = @{{ serf_wan = -1 }}; {Timers} }}";
 
     /// <summary>The same for servers that do not leave when they are killed, as if their node was lost.</summary>
-    public const string QuickServersWithoutLeaving =
+    public const string ShortTimersWithoutLeaving =
         $"-ServerConfig @{{ leave_on_terminate = $false; ports = @{{ serf_wan = -1 }}; {Timers} }}";
 
     /// <summary>The same for servers with the WAN pool, for scenarios that are about members and keys.</summary>
-    public const string QuickServersWithWan = $"-ServerConfig @{{ {Timers} }}";
+    public const string ShortTimersWithWan = $"-ServerConfig @{{ {Timers} }}";
 
     /// <summary>
     /// Replaces the start guard with a script that only starts Consul. The module sees a guard that has not worked.
     /// For a set that has no guard, use <see cref="BootstrapWithoutGuard"/>.
     /// </summary>
-    public const string FailedGuard =
+    public const string BrokenStartGuardParameter =
         """-Annotation @{ 'consulpets.io/start-guard' = "#!/bin/sh`nexec /bin/consul `"`$@`"" }""";
 
     // The election timers keep their defaults. With shorter ones, a busy machine causes elections.

@@ -104,7 +104,7 @@ internal static class GossipMessage
 
     private static byte[] Decompress(byte[] message)
     {
-        PackedReader reader = CreateBodyReader(message);
+        MessagePackReader reader = CreateBodyReader(message);
         byte[] data = [];
         reader.ReadFields(field => field == "Buf" ? data = reader.ReadBytes(MaxMessageBytes) : null);
         return Lzw.Decompress(data, MaxMessageBytes);
@@ -112,7 +112,7 @@ internal static class GossipMessage
 
     private static List<ObservedMember> ReadMembers(byte[] message)
     {
-        PackedReader reader = CreateBodyReader(message);
+        MessagePackReader reader = CreateBodyReader(message);
         long count = 0;
         reader.ReadFields(field => field == "Nodes" ? count = reader.ReadNumber() : null);
         var members = new List<ObservedMember>();
@@ -124,7 +124,7 @@ internal static class GossipMessage
         return members;
     }
 
-    private static ObservedMember ReadMember(PackedReader reader)
+    private static ObservedMember ReadMember(MessagePackReader reader)
     {
         string name = string.Empty;
         byte[] address = [];
@@ -148,7 +148,7 @@ internal static class GossipMessage
         }
 
         var tags = new Dictionary<string, string>();
-        PackedReader tagReader = CreateBodyReader(metadata);
+        MessagePackReader tagReader = CreateBodyReader(metadata);
         tagReader.ReadFields(tag => tags[tag] = tagReader.ReadText());
         var host = new IPAddress(address);
         host = host.IsIPv4MappedToIPv6 ? host.MapToIPv4() : host;
@@ -156,9 +156,9 @@ internal static class GossipMessage
         return new ObservedMember(name, host.ToString(), (int)port, status, tags, Protocol: 0);
     }
 
-    private static PackedReader CreateBodyReader(byte[] message)
+    private static MessagePackReader CreateBodyReader(byte[] message)
     {
-        var reader = new PackedReader(new MemoryStream(message), MaxFieldBytes, CancellationToken.None);
+        var reader = new MessagePackReader(new MemoryStream(message), MaxFieldBytes, CancellationToken.None);
         reader.ReadByte();
         return reader;
     }

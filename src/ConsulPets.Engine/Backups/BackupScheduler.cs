@@ -317,7 +317,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
     {
         var reader = new GitOpsReader(api);
         GitOpsController? controller = (await reader.FindAsync(resource.Kind, cronJob, cancellationToken)).Value;
-        return controller is { Mode: SyncMode.ByItself } ? controller : null;
+        return controller is { Mode: SyncMode.Automatic } ? controller : null;
     }
 
     private static bool HasSameImage(JsonElement cronJob, JsonElement template) =>

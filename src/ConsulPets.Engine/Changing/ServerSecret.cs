@@ -39,8 +39,8 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
         ManagingTool? tool = ManagingTool.Identify(json);
         if (tool is null)
         {
-            Fact<GitOpsController> controller = await new GitOpsReader(api).FindAsync(kind, json, cancellationToken);
-            if (controller.Value is { Mode: SyncMode.ByItself })
+            Reading<GitOpsController> controller = await new GitOpsReader(api).FindAsync(kind, json, cancellationToken);
+            if (controller.Value is { Mode: SyncMode.Automatic })
             {
                 tool = ManagingTool.Identify(controller.Value);
             }

@@ -14,7 +14,7 @@ internal sealed partial class ConsulClient
     /// <summary>Returns the metrics of the last ten seconds; null if the agent has none yet.</summary>
     public async Task<ObservedLoad?> ReadLoadAsync(ObservedPod pod, bool isLeader, CancellationToken cancellationToken)
     {
-        string[] paths = isLeader || pod.HasGuard ? ["v1/agent/metrics", "v1/agent/self"] : ["v1/agent/metrics"];
+        string[] paths = isLeader || pod.HasStartGuard ? ["v1/agent/metrics", "v1/agent/self"] : ["v1/agent/metrics"];
         JsonElement[] responses = await Task.WhenAll(
             paths.Select(path => GetAsync(path, "agent:read", cancellationToken))
         );

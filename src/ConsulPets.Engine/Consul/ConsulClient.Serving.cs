@@ -24,7 +24,7 @@ internal sealed partial class ConsulClient
         ];
 
         // The server can block the endpoint that has not responded, so another answer is not enough.
-        bool haveAllResponded = !results.Any(static reads => reads?.Result == ReadResult.Silent);
+        bool haveAllResponded = !results.Any(static reads => reads?.Result == ReadResult.NoResponse);
         ObservedReads bestResult = results
             .OfType<ObservedReads>()
             .Where(reads => haveAllResponded || reads.Result != ReadResult.Answered)
@@ -59,7 +59,7 @@ internal sealed partial class ConsulClient
                 ErrorId.ConsulPermissionDenied or ErrorId.TokenNotYetValid => ReadResult.Answered,
                 ErrorId.ConsulBusy => ReadResult.Throttled,
                 ErrorId.ConsulRequestFailed => ReadResult.Failed,
-                _ => ReadResult.Silent,
+                _ => ReadResult.NoResponse,
             };
             string message = response is null
                 ? exception.Message

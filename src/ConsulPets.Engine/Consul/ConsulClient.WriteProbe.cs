@@ -115,7 +115,7 @@ internal sealed partial class ConsulClient
 
         if (response.Error is { } error)
         {
-            return new(endpoint, error.IsTemporary ? WriteResult.Silent : WriteResult.Unknown, response.Text);
+            return new(endpoint, error.IsTemporary ? WriteResult.NoResponse : WriteResult.Unknown, response.Text);
         }
 
         if (AgentConnection.IsEndpointBlocked(response.Text))
@@ -146,7 +146,7 @@ internal sealed partial class ConsulClient
                 WriteResult.Refused,
                 $"'limits.kv_max_value_size' is too low, and Consul returns {message}"
             ),
-            _ when ReportsNoLeader(response.Text) => new(endpoint, WriteResult.Silent, message),
+            _ when ReportsNoLeader(response.Text) => new(endpoint, WriteResult.NoResponse, message),
             429 or >= 500 => new(endpoint, WriteResult.Failed, message),
             _ => new(endpoint, WriteResult.Unknown, message),
         };

@@ -46,7 +46,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
         );
 
         // The Pods mount these objects. The token must be stored before a server uses it.
-        var secrets = new PetSetSecrets(api) { OnWritten = cluster.OnWritten, Shared = options.SharedSecrets };
+        var secrets = new PetSetSecrets(api) { OnWritten = cluster.OnWritten, SharedSecrets = options.SharedSecrets };
         string? caCertificate = await secrets.EnsureAsync(
             specification,
             options.CA,

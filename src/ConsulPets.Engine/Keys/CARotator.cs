@@ -176,7 +176,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         var observation = new CAObservation(set, rotation, servers, nodes)
         {
             IsExpired = previousCA.NotAfter < Cluster.Clock.GetUtcNow(),
-            IsSupplied = ca is not null,
+            IsUserSupplied = ca is not null,
         };
         if (rotation is not { IsPromoted: true })
         {

@@ -9,7 +9,7 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
     /// <returns>
     /// Null if the servers read no key from a Secret, if they do not require it yet, or if none of them responds.
     /// </returns>
-    public async Task<Fact<GossipKeyUse>?> ReadAsync(
+    public async Task<Reading<GossipKeyUse>?> ReadAsync(
         PetSetObservation set,
         CancellationToken cancellationToken,
         string? server = null
@@ -34,12 +34,12 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
                 ? cluster.Agent(set)
                 : cluster.Agent(set.Workload, set.Pods.First(pod => pod.Name == server));
             IReadOnlyList<GossipPool> pools = await ReadPoolsAsync(agent, cancellationToken);
-            return new Fact<GossipKeyUse>(new GossipKeyUse(storedKey, pools) { IsKeyringOutdated = isOutdated });
+            return new Reading<GossipKeyUse>(new GossipKeyUse(storedKey, pools) { IsKeyringOutdated = isOutdated });
         }
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
         {
             cluster.OnDetail?.Invoke($"{set.Workload.FullName}: cannot compare the gossip keys: {failure.Message}");
-            return new Fact<GossipKeyUse>(null, PetSetObserver.ToFailure(failure));
+            return new Reading<GossipKeyUse>(null, PetSetObserver.ToFailure(failure));
         }
     }
 

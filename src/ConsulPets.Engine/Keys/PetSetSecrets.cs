@@ -18,7 +18,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     /// <summary>Receives the name of each created Secret, for example <c>Secret consul-token</c>.</summary>
     public Action<string>? OnWritten { get; init; }
 
-    public SharedSecrets Shared { get; init; } = new();
+    public SharedSecrets SharedSecrets { get; init; } = new();
 
     /// <summary>
     /// Returns the names of the existing Secrets. They belong to a running set, to an interrupted run, or to the
@@ -157,7 +157,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             JsonElement secret = await EnsureAsync(
                 specification,
                 name,
-                () => SecretEntries.CreateServerEntries(specification, Shared.GossipKey, token, issuer, now),
+                () => SecretEntries.CreateServerEntries(specification, SharedSecrets.GossipKey, token, issuer, now),
                 cancellationToken
             );
             SecretEntries.CheckServers(specification, secret);
@@ -221,7 +221,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         JsonElement secret = await EnsureAsync(
             specification,
             SecretNames.Token(specification.Name),
-            () => SecretEntries.CreateTokenEntries(Shared.Token),
+            () => SecretEntries.CreateTokenEntries(SharedSecrets.Token),
             cancellationToken
         );
         return SecretEntries.Require(specification, secret, SecretNames.TokenEntry);
@@ -278,7 +278,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             };
         }
 
-        if (Shared.CA is { } sharedCA)
+        if (SharedSecrets.CA is { } sharedCA)
         {
             return new Dictionary<string, string?>
             {

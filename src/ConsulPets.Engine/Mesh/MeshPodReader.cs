@@ -99,7 +99,7 @@ internal sealed class MeshPodReader
             Started = status.Time("state", "running", "startedAt"),
             Restarts = status.Count("restartCount"),
             IsReady = status.Is("ready"),
-            IsEnding = item.IsDeleting() || hasPodEnded || hasJobEnded,
+            IsTerminating = item.IsDeleting() || hasPodEnded || hasJobEnded,
             CAKeys = GetPublicKeys(caPem),
             CASecret = caVolume.TextOrNull("secret", "secretName"),
         };

@@ -169,7 +169,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     )
         where T : class
     {
-        Fact<T> fact = await ClusterConnection.ReadAsync(read, ReadTimeout, cancellationToken);
+        Reading<T> fact = await ClusterConnection.ReadAsync(read, ReadTimeout, cancellationToken);
         if (fact.Value is null)
         {
             bool lacksMemory = fact.Failure is { ErrorId: ErrorId.ServerLacksMemory };

@@ -101,7 +101,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// With a timeout, the value is optional: no error of the request ends the command, and it cannot delay the command
     /// for long.
     /// </param>
-    public static async Task<Fact<T>> ReadAsync<T>(
+    public static async Task<Reading<T>> ReadAsync<T>(
         Func<CancellationToken, Task<T?>> read,
         TimeSpan? timeout,
         CancellationToken cancellationToken
@@ -113,7 +113,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         try
         {
             T? value = await read(timeout is null ? cancellationToken : deadline.Token);
-            return new Fact<T>(value, null);
+            return new Reading<T>(value, null);
         }
         catch (ConsulPetsException failure) when (timeout is not null || !failure.EndsCommand)
         {
@@ -143,7 +143,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     )
         where T : class?
     {
-        Fact<object> fact = await ReadAsync<object>(
+        Reading<object> fact = await ReadAsync<object>(
             async timeoutToken => await read(timeoutToken),
             TimeSpan.FromSeconds(5),
             cancellationToken

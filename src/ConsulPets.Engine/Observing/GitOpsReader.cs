@@ -47,7 +47,10 @@ internal sealed class GitOpsReader(KubernetesApi api)
     }
 
     /// <summary>Returns the controller of a set.</summary>
-    public async Task<Fact<GitOpsController>> FindAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<Reading<GitOpsController>> FindAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         JsonElement? item = await api.FindAsync(
             KubernetesResource.FromKind(workload.Kind),
@@ -57,14 +60,14 @@ internal sealed class GitOpsReader(KubernetesApi api)
         );
         if (item is null)
         {
-            return new Fact<GitOpsController>(null, null);
+            return new Reading<GitOpsController>(null, null);
         }
 
         return await FindAsync($"{workload.Kind}", item.Value, cancellationToken);
     }
 
     /// <returns>The controller, if there is one. With a failure, it is only what the object itself shows.</returns>
-    public async Task<Fact<GitOpsController>> FindAsync(
+    public async Task<Reading<GitOpsController>> FindAsync(
         string kind,
         JsonElement item,
         CancellationToken cancellationToken
@@ -73,7 +76,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
         GitOpsController? controllerHint = FindInMetadata(item) is { } hint
             ? hint with
             {
-                IsHidden = HasGitOpsAnnotation(item),
+                IsKnownOnlyFromAnnotation = HasGitOpsAnnotation(item),
             }
             : null;
         try
@@ -82,7 +85,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
                 is { Kind: GitOpsController.Kustomization or GitOpsController.HelmRelease }
                 ? await ReadFluxControllerAsync(controllerHint, kind, item, cancellationToken)
                 : await FindArgoControllerAsync(controllerHint, kind, item, cancellationToken);
-            return new Fact<GitOpsController>(controller ?? controllerHint, null);
+            return new Reading<GitOpsController>(controller ?? controllerHint, null);
         }
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
         {
@@ -234,7 +237,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
         }
 
         bool healsItself = automated is not null && automated.Value.Is("selfHeal");
-        return healsItself ? SyncMode.ByItself : SyncMode.AtNextSync;
+        return healsItself ? SyncMode.Automatic : SyncMode.AtNextSync;
     }
 
     private async Task<GitOpsController> ReadFluxControllerAsync(
@@ -294,12 +297,12 @@ internal sealed class GitOpsReader(KubernetesApi api)
 
         if (group != HelmGroup)
         {
-            return SyncMode.ByItself;
+            return SyncMode.Automatic;
         }
 
         bool detectsDrift =
             spec.Text("driftDetection", "mode") == "enabled" && !HasOption("driftDetection", "disabled");
-        return detectsDrift ? SyncMode.ByItself : SyncMode.AtNextSync;
+        return detectsDrift ? SyncMode.Automatic : SyncMode.AtNextSync;
 
         bool HasOption(string key, string value) =>
             item.Labels()
@@ -318,7 +321,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
     ) =>
         new(kind, definition.Namespace(), definition.Name())
         {
-            Mode = mode == SyncMode.ByItself && exemptions.IsEverythingExempt ? SyncMode.Unknown : mode,
+            Mode = mode == SyncMode.Automatic && exemptions.IsEverythingExempt ? SyncMode.Unknown : mode,
             Exempt = exemptions.ExemptParts,
             HasParent =
                 definition.Owners().Any()

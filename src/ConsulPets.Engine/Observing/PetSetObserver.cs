@@ -228,7 +228,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     /// since its start.
     /// </summary>
     public static IEnumerable<ObservedPod> OrderForQueries(IReadOnlyList<ObservedPod> pods) =>
-        pods.Where(static pod => pod.Running).OrderBy(GetQueryRank).ThenBy(static pod => pod.Started);
+        pods.Where(static pod => pod.Running).OrderBy(GetQueryRank).ThenBy(static pod => pod.StartedAt);
 
     private static int GetQueryRank(ObservedPod pod) =>
         pod switch

@@ -68,7 +68,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            reads = new(ReadResult.Silent, "no response");
+            reads = new(ReadResult.NoResponse, "no response");
         }
 
         if (ProbesConnections && reads.Result == ReadResult.Answered)
@@ -89,7 +89,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
         DateTimeOffset nextAttemptAt = reads.Result switch
         {
             ReadResult.Answered => DateTimeOffset.MaxValue,
-            ReadResult.Silent when now - start > SlowResponseTime => now
+            ReadResult.NoResponse when now - start > SlowResponseTime => now
                 + (lastAttempt is null ? PauseAfterSilence : 3 * PauseAfterSilence),
             _ => now,
         };

@@ -54,7 +54,8 @@ internal static class WorkloadReader
             Resources = container.Find("resources")?.GetRawText() ?? "{}",
             SettingsConfigMap = VisibleSettings.FindConfigMapName(podSpec, workload.Name()),
             IsReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
-            HasGuard = workload.Find("spec", "template", "metadata", "annotations", ServerStart.Annotation) is not null,
+            HasStartGuard =
+                workload.Find("spec", "template", "metadata", "annotations", ServerStart.Annotation) is not null,
             EmptiedBy = DataWipeDetector.FindWipingContainer(podSpec),
             ChoosesNodeId = DataWipeDetector.ChoosesNodeId(podSpec),
             WaitsOnlyForVote = workload.Count("spec", "minReadySeconds") == MinReadySeconds,
@@ -155,7 +156,7 @@ internal static class WorkloadReader
             Image = container.Text("image"),
             Container = containerName,
             MemoryLimit = ConsulContainer.FindMemoryLimit(pod, container, status),
-            HasGuard = pod.Find("metadata", "annotations", ServerStart.Annotation) is not null,
+            HasStartGuard = pod.Find("metadata", "annotations", ServerStart.Annotation) is not null,
             DataFolder = dataFolder ?? PetSetVolumes.DataFolder,
             DataClaim = dataClaim,
             KeepsData = container.ValueKind != JsonValueKind.Object || KeepsData(pod, container),

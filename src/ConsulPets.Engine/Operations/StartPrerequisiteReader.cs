@@ -23,7 +23,7 @@ internal sealed class StartPrerequisiteReader(
 
     private string? checkedFingerprint;
     private PlanRefusal? refusal;
-    private Fact<GossipKeyUse>? gossipKeys;
+    private Reading<GossipKeyUse>? gossipKeys;
 
     /// <param name="workloadJson">The StatefulSet or DaemonSet.</param>
     public async Task<OperationObservation> AddAsync(

@@ -244,7 +244,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             hasPeersFile = await HasPeersFileAsync(set, serverUnderRepair!, cancellationToken);
         }
 
-        Fact<GossipKeyUse>? gossipKeys = null;
+        Reading<GossipKeyUse>? gossipKeys = null;
         if (set.Consul is { HasLeader: false } && new Survivors(set).NewestServer is { } newestSurvivor)
         {
             gossipKeys = await new GossipKeyReader(cluster).ReadAsync(set, cancellationToken, newestSurvivor.Pod);

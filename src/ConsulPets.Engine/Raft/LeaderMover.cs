@@ -148,7 +148,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
     private async Task<DataComparison> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         var comparer = new DataComparer(cluster);
-        Fact<DataComparison> comparison = await ClusterConnection.ReadAsync<DataComparison>(
+        Reading<DataComparison> comparison = await ClusterConnection.ReadAsync<DataComparison>(
             async timeoutToken =>
             {
                 await comparer.CompareAsync(set, timeoutToken);

@@ -140,7 +140,7 @@ internal sealed class LoginReader(ServiceReads reads)
         ServicePod[] problemPods =
         [
             .. view
-                .Pods.Where(static pod => pod is { Problem: not null, IsEnding: false })
+                .Pods.Where(static pod => pod is { Problem: not null, IsTerminating: false })
                 .Union(view.UnregisteredPods)
                 .Take(MaxPods),
         ];

@@ -49,7 +49,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             return [ServiceChecks.CreateResult(ServiceCheckName.Pod, verdict, set)];
         }
 
-        Fact<ServiceView> result = await ClusterConnection.ReadAsync<ServiceView>(
+        Reading<ServiceView> result = await ClusterConnection.ReadAsync<ServiceView>(
             async _ => await ReadAsync(reads, view, source),
             null,
             cancellationToken

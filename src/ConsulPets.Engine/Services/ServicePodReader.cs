@@ -43,7 +43,7 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             Ports = [.. containers.Where(IsApplication).SelectMany(GetPorts)],
             Created = pod.Created(),
             IsReady = FindCondition(pod, "Ready").Text("status") == "True",
-            IsEnding = hasEnded || pod.IsDeleting(),
+            IsTerminating = hasEnded || pod.IsDeleting(),
             HasEnded = hasEnded,
             HasLoginCommand = containers.Any(HasLoginCommand),
             Problem = problem,

@@ -27,7 +27,7 @@ internal sealed class ServiceReads(
     public async Task<T?> TryReadAsync<T>(ServiceCheckName? link, Func<CancellationToken, Task<T>> read)
         where T : class
     {
-        Fact<T> fact = await ClusterConnection.ReadAsync<T>(
+        Reading<T> fact = await ClusterConnection.ReadAsync<T>(
             async timeoutToken => await read(timeoutToken),
             ReadTimeout,
             cancellationToken

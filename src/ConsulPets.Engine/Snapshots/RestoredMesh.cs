@@ -19,7 +19,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
 
-    private string[]? unlistedNotes;
+    private string[]? unreadablePodNotes;
 
     /// <summary>Returns the notes for the plan.</summary>
     public Task<IReadOnlyList<string>> PlanAsync(RestoreRequest request, CancellationToken cancellationToken) =>
@@ -103,8 +103,8 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         {
             predictedMesh = MeshRestoreRules.Predict(currentMesh, snapshotTime);
         }
-        unlistedNotes = [.. MeshRestoreRules.DescribeUnlistedPods(currentMesh, predictedMesh)];
-        return [.. notes, .. MeshRestoreRules.DescribePlan(predictedMesh), .. unlistedNotes];
+        unreadablePodNotes = [.. MeshRestoreRules.DescribeUnreadablePods(currentMesh, predictedMesh)];
+        return [.. notes, .. MeshRestoreRules.DescribePlan(predictedMesh), .. unreadablePodNotes];
     }
 
     private async Task<IReadOnlyList<string>> ReadResultAsync(
@@ -123,7 +123,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         return
         [
             .. MeshRestoreRules.DescribeResult(MeshFaults.Evaluate(view), set.Workload),
-            .. unlistedNotes ?? MeshRestoreRules.DescribeUnlistedPods(view, view),
+            .. unreadablePodNotes ?? MeshRestoreRules.DescribeUnreadablePods(view, view),
         ];
     }
 
@@ -148,7 +148,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
             return (await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Add)).Problem is null;
         }
 
-        private void Add(byte type, PackedReader reader)
+        private void Add(byte type, MessagePackReader reader)
         {
             switch (type)
             {
@@ -190,7 +190,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
             }
         }
 
-        private static JsonElement ReadFields(PackedReader reader, params string[] names)
+        private static JsonElement ReadFields(MessagePackReader reader, params string[] names)
         {
             var fields = new JsonObject();
             reader.ReadFields(name =>

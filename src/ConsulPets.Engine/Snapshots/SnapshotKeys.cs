@@ -126,7 +126,7 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
 
     // The record is a DirEntry (hashicorp/consul, agent/structs/structs.go). One more byte shows that a field exceeds
     // its limit.
-    private static KeyEntry Parse(PackedReader reader)
+    private static KeyEntry Parse(MessagePackReader reader)
     {
         var key = new KeyEntry(string.Empty, []);
         reader.ReadFields(field =>
@@ -139,7 +139,7 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     }
 
     // Returns the key with the value of the field, or null if the field is not needed.
-    private static KeyEntry? TryReadField(PackedReader reader, string field, KeyEntry key)
+    private static KeyEntry? TryReadField(MessagePackReader reader, string field, KeyEntry key)
     {
         switch (field)
         {

@@ -12,7 +12,7 @@ namespace ConsulPets.Engine.Snapshots;
 /// Reads a snapshot and verifies it completely, with constant memory. A follower can send a truncated one with status
 /// 200, and only its content shows that (hashicorp/consul, agent/consul/snapshot_endpoint.go).
 /// </summary>
-internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byte, PackedReader>? onRecord)
+internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Action<byte, MessagePackReader>? onRecord)
 {
     private const string MetadataFile = "meta.json";
     private const string StateFile = "state.bin";
@@ -51,8 +51,8 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
     public static async Task<SnapshotContent> ReadAsync(
         Stream snapshot,
         CancellationToken cancellationToken,
-        Func<PackedReader, Task>? onKey = null,
-        Action<byte, PackedReader>? onRecord = null
+        Func<MessagePackReader, Task>? onKey = null,
+        Action<byte, MessagePackReader>? onRecord = null
     )
     {
         var reader = new SnapshotReader(onKey, onRecord);
@@ -207,7 +207,7 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
     // After a header, each record is a byte for its type and a MessagePack value.
     private async Task ReadStateAsync(Stream state, CancellationToken cancellationToken)
     {
-        var reader = new PackedReader(state, UserFile.BufferBytes, cancellationToken);
+        var reader = new MessagePackReader(state, UserFile.BufferBytes, cancellationToken);
         reader.Skip();
         while (reader.HasMore)
         {
@@ -245,18 +245,18 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         }
     }
 
-    private void AddEntryKind(PackedReader reader, CancellationToken cancellationToken)
+    private void AddEntryKind(MessagePackReader reader, CancellationToken cancellationToken)
     {
         // The value is encoded twice, and starts with the kind.
         byte[] entryStart = reader.ReadBytes(BlockBytes);
         if (entryStart.Length > 0 && entryKinds.Count < MaxNames)
         {
-            var entryReader = new PackedReader(new MemoryStream(entryStart), BlockBytes, cancellationToken);
+            var entryReader = new MessagePackReader(new MemoryStream(entryStart), BlockBytes, cancellationToken);
             entryKinds.Add(entryReader.ReadText());
         }
     }
 
-    private void AddRegistration(PackedReader reader)
+    private void AddRegistration(MessagePackReader reader)
     {
         Dictionary<string, string> fields = [];
         ReadField(string.Empty);

@@ -35,7 +35,7 @@ internal static class GitOpsRules
             return null;
         }
 
-        if (controller.IsHidden)
+        if (controller.IsKnownOnlyFromAnnotation)
         {
             return new PlanRefusal(
                 ErrorId.PetSetIsManaged,
@@ -49,7 +49,7 @@ internal static class GitOpsRules
             );
         }
 
-        return controller.Mode == SyncMode.ByItself
+        return controller.Mode == SyncMode.Automatic
             ? new PlanRefusal(
                 ErrorId.PetSetIsManaged,
                 $"{controller.Title} applies '{name}' from Git, and would revert {Describe(revertedWrites)}. "
@@ -64,7 +64,7 @@ internal static class GitOpsRules
     /// </summary>
     public static string? FindUncheckedNotice(
         string name,
-        Fact<GitOpsController> controllerLookup,
+        Reading<GitOpsController> controllerLookup,
         IReadOnlyList<string> writes
     ) =>
         controllerLookup is { Value: null, Failure: { } failure } && writes is not [Strategy]
@@ -100,7 +100,7 @@ internal static class GitOpsRules
                 $"{controller.Title} is paused, and reverts {changes} when it resumes. {commitAdvice} {resumeAdvice}",
             SyncMode.AtNextSync =>
                 $"{controller.Title} reverts {changes} at its next sync. Do not sync or commit now. {commitAdvice}",
-            SyncMode.ByItself when writes.Except(controller.Exempt).Any() =>
+            SyncMode.Automatic when writes.Except(controller.Exempt).Any() =>
                 $"{controller.Title} reverts {changes} by itself. {commitAdvice} {resumeAdvice} To pause it now, run: "
                     + $"{FormatPauseCommand(scope, controller)}",
             _ => $"{controller.Title} can revert {changes}, even while this command runs. "

@@ -80,7 +80,7 @@ internal sealed record CAObservation(
     public bool IsExpired { get; init; }
 
     /// <summary>Whether the new CA is the user's own, so that its key is not in the cluster.</summary>
-    public bool IsSupplied { get; init; }
+    public bool IsUserSupplied { get; init; }
 
     /// <summary>The client agents whose Pods were read.</summary>
     public IReadOnlyList<AgentTrust> Agents { get; init; } = [];

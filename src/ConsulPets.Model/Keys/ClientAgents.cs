@@ -110,7 +110,7 @@ internal static class ClientAgents
         }
 
         string entry = isPromoted ? "ca" : "next";
-        string source = observation.IsSupplied
+        string source = observation.IsUserSupplied
             ? "your new CA"
             : $"the entries '{entry}.crt' and '{entry}.key' of the Secret '{credentials.CAKey?.Name}'";
         return $"Issue the certificates with 'consul tls cert create -client' from {source}, and reload the agents.";

@@ -237,5 +237,5 @@ internal sealed record MeshFaults(MeshView View)
     }
 
     private static bool LacksCA(MeshPod pod, MeshTrust? trust) =>
-        trust is not null && !pod.IsEnding && pod.LacksCA(trust);
+        trust is not null && !pod.IsTerminating && pod.LacksCA(trust);
 }

@@ -67,7 +67,7 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     public bool IsReady { get; init; }
 
     /// <summary>Whether the Pod is terminating or has ended.</summary>
-    public bool IsEnding { get; init; }
+    public bool IsTerminating { get; init; }
 
     /// <summary>
     /// The public keys of the CAs that the injector has copied into the Pod. Null if the Pod has no copy.
@@ -82,7 +82,7 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
 
     /// <summary>Returns whether the process has had the time to log in.</summary>
     public bool HasFinishedStartup(DateTimeOffset now) =>
-        !IsEnding && Started is { } startTime && (IsReady || now - startTime > MaxStartupTime);
+        !IsTerminating && Started is { } startTime && (IsReady || now - startTime > MaxStartupTime);
 
     public bool Matches(NamedPod? pod)
     {

@@ -48,7 +48,7 @@ internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
     public IReadOnlyList<(string Part, ObservedFailure? Failure)> UnreadParts { get; init; } = [];
 
     public IEnumerable<MeshPod> Injectors =>
-        Pods.Where(static pod => pod is { Role: MeshRole.Injector, IsEnding: false });
+        Pods.Where(static pod => pod is { Role: MeshRole.Injector, IsTerminating: false });
 
     public bool LogsInHere(MeshPod pod) =>
         pod.AuthMethod is not null && (pod.LoginDatacenter is null || pod.LoginDatacenter == Datacenter);

@@ -3,7 +3,7 @@ namespace ConsulPets.Observing;
 /// <summary>When a controller reverts a change that is not in Git. The first is the most restrictive.</summary>
 internal enum SyncMode
 {
-    ByItself,
+    Automatic,
     Unknown,
     AtNextSync,
     Paused,
@@ -42,7 +42,7 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
     /// Whether the object has the <see cref="AnnotationName"/>, and nothing is known about a pause, because the
     /// controller's own object was not found.
     /// </summary>
-    public bool IsHidden { get; init; }
+    public bool IsKnownOnlyFromAnnotation { get; init; }
 
     public string Tool =>
         Kind switch

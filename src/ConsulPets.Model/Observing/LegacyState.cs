@@ -94,14 +94,14 @@ internal static class LegacyState
     }
 
     /// <summary>Returns a turn that an earlier version has recorded only in the Pod.</summary>
-    public static ServerTurn? FindTurn(OperationState state, ObservedPod pod, string server)
+    public static ServerProgress? FindTurn(OperationState state, ObservedPod pod, string server)
     {
         if (pod.LastInPlaceChange is not { } change || change.Run != state.Run)
         {
             return null;
         }
 
-        return new ServerTurn(server, pod.Uid, change.Method, TurnPhase.Applying)
+        return new ServerProgress(server, pod.Uid, change.Method, TurnPhase.Applying)
         {
             PreviousRevision = change.PreviousRevision,
             WasHealthy = change.WasHealthy,
@@ -112,11 +112,11 @@ internal static class LegacyState
     /// Returns the recorded turns. An earlier version shows the current turn only by the Pod that is outside the
     /// Service.
     /// </summary>
-    public static IEnumerable<ServerTurn> GetTurns(OperationState state, IEnumerable<ObservedPod> pods) =>
+    public static IEnumerable<ServerProgress> GetTurns(OperationState state, IEnumerable<ObservedPod> pods) =>
         state.Turns.Count > 0
             ? state.Turns
             : pods.Where(static pod => pod.IsOutsideService)
-                .Select(static pod => new ServerTurn(pod.Name, pod.Uid, UpdateMethod.Restart, TurnPhase.Leaving));
+                .Select(static pod => new ServerProgress(pod.Name, pod.Uid, UpdateMethod.Restart, TurnPhase.Leaving));
 
     /// <summary>
     /// Returns whether a Pod shows what earlier versions do not record: it was healthy until a replaced operation gave

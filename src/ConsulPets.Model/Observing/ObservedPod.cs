@@ -107,7 +107,7 @@ internal sealed record ObservedPod
     /// <summary>
     /// Whether it has the start guard. Only <see cref="ServerStart"/> shows whether the guard has run.
     /// </summary>
-    public bool HasGuard { get; init; }
+    public bool HasStartGuard { get; init; }
 
     /// <summary>Where the Consul container mounts the volume with the data.</summary>
     public string DataFolder { get; init; } = "/consul/data";
@@ -188,7 +188,7 @@ internal sealed record ObservedPod
     public required DateTimeOffset Created { get; init; }
 
     /// <summary>When the Pod was created, or when Consul last restarted in place.</summary>
-    public DateTimeOffset Started => LastInPlaceRestart?.Time ?? Created;
+    public DateTimeOffset StartedAt => LastInPlaceRestart?.Time ?? Created;
 
     public int? FindOrdinal(ObservedWorkload workload) =>
         workload.Kind == PetSetKind.StatefulSet ? PodNaming.ParseOrdinal(Name, workload.Name) : null;

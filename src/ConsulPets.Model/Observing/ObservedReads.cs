@@ -13,7 +13,7 @@ internal enum ReadResult
     Failed,
 
     /// <summary>It has not responded, or has no leader.</summary>
-    Silent,
+    NoResponse,
 }
 
 /// <param name="Message">The error, without a period.</param>

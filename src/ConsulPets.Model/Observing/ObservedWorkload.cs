@@ -74,7 +74,7 @@ internal sealed record ObservedWorkload
     public bool IsReadyWhenVoting { get; init; }
 
     /// <summary>Whether the newest template has the start guard.</summary>
-    public bool HasGuard { get; init; }
+    public bool HasStartGuard { get; init; }
 
     /// <summary>
     /// The container of the template whose command deletes the data at each start. Null if there is none.

@@ -121,11 +121,11 @@ internal sealed record OperationState
     public OriginalSettings OriginalSettings { get; init; } = new();
 
     /// <summary>The turns that have begun. The last one is the current turn.</summary>
-    public IReadOnlyList<ServerTurn> Turns { get; init; } = [];
+    public IReadOnlyList<ServerProgress> Turns { get; init; } = [];
 
     /// <summary>Null if no turn has begun.</summary>
     [JsonIgnore]
-    public ServerTurn? CurrentTurn => Turns.Count == 0 ? null : Turns[^1];
+    public ServerProgress? CurrentTurn => Turns.Count == 0 ? null : Turns[^1];
 
     /// <summary>The servers that the replaced operations have harmed.</summary>
     [JsonPropertyName("harmed")]

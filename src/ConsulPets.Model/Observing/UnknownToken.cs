@@ -36,7 +36,7 @@ internal static class UnknownToken
         }
 
         string? leaderAddress = servers.Select(static server => server.Leader).OfType<string>().FirstOrDefault();
-        bool shouldKnowToken = pods.All(pod => now - (pod.RunningSince ?? pod.Started) > MaxReplicationDelay);
+        bool shouldKnowToken = pods.All(pod => now - (pod.RunningSince ?? pod.StartedAt) > MaxReplicationDelay);
         if (leaderAddress is null || !shouldKnowToken)
         {
             return view;

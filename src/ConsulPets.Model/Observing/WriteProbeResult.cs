@@ -18,7 +18,7 @@ internal enum WriteResult
     Failed,
 
     /// <summary>The server has not responded, or has no leader.</summary>
-    Silent,
+    NoResponse,
 }
 
 /// <param name="Endpoint">The path in Consul's API, such as <c>/v1/kv</c>.</param>
@@ -26,7 +26,7 @@ internal enum WriteResult
 internal sealed record ProbedWrite(string Endpoint, WriteResult Result, string Message = "")
 {
     /// <summary>Whether another attempt can have another result, although the server stays the same.</summary>
-    public bool CanRecover => Result is WriteResult.Failed or WriteResult.Silent;
+    public bool CanRecover => Result is WriteResult.Failed or WriteResult.NoResponse;
 }
 
 /// <summary>The responses of one server to writes that change nothing.</summary>

@@ -69,13 +69,13 @@ internal static class DroppedWrites
         rejoins[pod.Uid] = pod.Restarts;
 
         // A server that still lacks the change keeps its phase.
-        ServerTurn turn = view.GetTurn(pod);
-        if (turn.HasChange)
+        ServerProgress turn = view.GetProgress(pod);
+        if (turn.IsChangeApplied)
         {
             turn = turn with { Phase = TurnPhase.Rejoining };
         }
 
-        IEnumerable<ServerTurn> otherTurns = view.State.Turns.Where(other => other.Server != turn.Server);
+        IEnumerable<ServerProgress> otherTurns = view.State.Turns.Where(other => other.Server != turn.Server);
         var step = new OperationStep(OperationStepKind.Rejoin, pod.Name, "reload the Raft log of")
         {
             Uid = pod.Uid,
@@ -88,7 +88,7 @@ internal static class DroppedWrites
 
     private static bool NeedsSnapshot(OperationView view, DataComparison data, ObservedPod pod)
     {
-        if (view.IsGuarded(pod) && view.NewPodsHaveGuard)
+        if (view.WasStartGuarded(pod) && view.NewPodsHaveStartGuard)
         {
             return false;
         }

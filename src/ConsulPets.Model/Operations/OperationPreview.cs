@@ -222,7 +222,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         else if (
             step.Kind == OperationStepKind.RestartInPlace
             && set.Current.Data is { HasMeshData: true }
-            && !set.View.IsGuarded(stoppedPod!)
+            && !set.View.WasStartGuarded(stoppedPod!)
         )
         {
             methodNotes.Add(

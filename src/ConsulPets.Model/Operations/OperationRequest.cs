@@ -25,7 +25,7 @@ internal sealed record OperationRequest
     public string? Image { get; init; }
 
     /// <summary>Whether the new template has the start guard. Null if the template stays.</summary>
-    public bool? HasGuard { get; init; }
+    public bool? HasStartGuard { get; init; }
 
     /// <summary>The <see cref="ObservedWorkload.EmptiedBy"/> of the new template.</summary>
     public string? WipingContainer { get; init; }

@@ -10,7 +10,7 @@ internal sealed class OperationView
     public static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(3);
 
     private readonly OperationGate? disabledGate;
-    private readonly Dictionary<string, ServerTurn> turns = [];
+    private readonly Dictionary<string, ServerProgress> turns = [];
     private OperationState? confirmedState;
 
     /// <param name="disabledGate">A gate that the model check disables to prove that it is needed.</param>
@@ -153,10 +153,11 @@ internal sealed class OperationView
     public bool IsHealthy(ObservedPod pod) =>
         pod is { Running: true, Ready: true } && Consul is { Leader: not null } && IsHealthyInRole(pod);
 
-    public bool NewPodsHaveGuard => Operation.HasGuard ?? Workload.HasGuard;
+    public bool NewPodsHaveStartGuard => Operation.HasStartGuard ?? Workload.HasStartGuard;
 
     /// <summary>Returns whether the start guard has protected the last start of a server.</summary>
-    public bool IsGuarded(ObservedPod pod) => Observation.Data is { } data && data.GuardedServers.Contains(pod.Name);
+    public bool WasStartGuarded(ObservedPod pod) =>
+        Observation.Data is { } data && data.GuardedServers.Contains(pod.Name);
 
     /// <summary>Returns whether a server is known to lack data that another server has.</summary>
     public bool LacksData(ObservedPod pod) => Observation.Data is { } data && data.IncompleteServers.Contains(pod.Name);
@@ -188,9 +189,9 @@ internal sealed class OperationView
     /// </summary>
     public string GetServerName(ObservedPod pod) => IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
 
-    public ServerTurn GetTurn(ObservedPod pod)
+    public ServerProgress GetProgress(ObservedPod pod)
     {
-        if (!turns.TryGetValue(pod.Uid, out ServerTurn? turn))
+        if (!turns.TryGetValue(pod.Uid, out ServerProgress? turn))
         {
             turn = TurnProgress.Confirm(this, Observation.State!, pod);
             turns[pod.Uid] = turn;
@@ -200,7 +201,7 @@ internal sealed class OperationView
     }
 
     /// <summary>Returns whether the operation still has to change a server.</summary>
-    public bool IsPending(ObservedPod pod) => GetTurn(pod).Phase < TurnPhase.Verifying;
+    public bool IsPending(ObservedPod pod) => GetProgress(pod).Phase < TurnPhase.Verifying;
 
     /// <summary>Returns when this run last wrote a step for a Pod. Null if it has not.</summary>
     public DateTimeOffset? FindStepTime(OperationStepKind kind, ObservedPod pod)
@@ -241,7 +242,7 @@ internal sealed class OperationView
 
         return Pods.Where(pod => cause.Servers.Contains(pod.Name) && !IsPending(pod))
             .Where(pod => Operation.NamedServers is null || Operation.NamedServers.Contains(pod.Name))
-            .Any(pod => !state.StopsNoServer || GetTurn(pod).WasHealthy);
+            .Any(pod => !state.StopsNoServer || GetProgress(pod).WasHealthy);
     }
 
     /// <summary>Returns the volume of a Pod if a reset still has to delete it.</summary>
@@ -347,12 +348,12 @@ internal sealed class OperationView
 
     private OperationState ConfirmTurns(OperationState state)
     {
-        List<ServerTurn> confirmedTurns = [];
-        foreach (ServerTurn turn in LegacyState.GetTurns(state, Pods))
+        List<ServerProgress> confirmedTurns = [];
+        foreach (ServerProgress turn in LegacyState.GetTurns(state, Pods))
         {
             ObservedPod? currentPod = Pods.FirstOrDefault(pod => pod.Uid == turn.Pod)
                 ?? Pods.FirstOrDefault(pod => GetServerName(pod) == turn.Server);
-            confirmedTurns.Add(currentPod is null ? turn : GetTurn(currentPod));
+            confirmedTurns.Add(currentPod is null ? turn : GetProgress(currentPod));
         }
 
         return state with

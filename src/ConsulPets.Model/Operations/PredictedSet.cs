@@ -305,7 +305,7 @@ internal sealed class PredictedSet
         ObservedWorkload workload = Current.Set.Workload;
         bool isLeader = View.IsLeader(pod);
         ClearDataGaps(pod);
-        if (Current.Data is { } data && View.NewPodsHaveGuard && !pod.HasGuard)
+        if (Current.Data is { } data && View.NewPodsHaveStartGuard && !pod.HasStartGuard)
         {
             Current = Current with { Data = data with { GuardedServers = [.. data.GuardedServers, pod.Name] } };
         }

@@ -10,7 +10,7 @@ internal static class StartGuardRules
     public static bool CanAddWithoutExtraRestart(OperationView view)
     {
         OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
-        return view.Workload is { HasGuard: false, Tool: null, Controller: null }
+        return view.Workload is { HasStartGuard: false, Tool: null, Controller: null }
             && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
             && !OperationContinuation.Continues(fullRollout, view.Observation)
             && view.Pods.All(static pod => pod.Ready)
@@ -24,7 +24,7 @@ internal static class StartGuardRules
     public static bool ShouldOmitForScripts(ObservedWorkload workload, bool hasScripts, bool addsScripts) =>
         workload switch
         {
-            { HasGuard: false } => hasScripts || addsScripts,
+            { HasStartGuard: false } => hasScripts || addsScripts,
             { Replicas: 1, ClaimTemplates.Count: 0 } => false, // A new Pod would have no data.
             _ => addsScripts && !hasScripts,
         };
@@ -36,7 +36,10 @@ internal static class StartGuardRules
     {
         string[] failedServers =
         [
-            .. set.Pods.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(unguardedServers),
+            .. set
+                .Pods.Where(static pod => pod.HasStartGuard)
+                .Select(static pod => pod.Name)
+                .Intersect(unguardedServers),
         ];
         return failedServers.Length == 0
             ? null
@@ -59,7 +62,7 @@ internal static class StartGuardRules
             yield return guardNote;
         }
 
-        bool keepsGuard = view.Workload.HasGuard && view.NewPodsHaveGuard;
+        bool keepsGuard = view.Workload.HasStartGuard && view.NewPodsHaveStartGuard;
         if (
             !keepsGuard
             && change.NextTemplate.Values.Any(static setting =>
@@ -74,7 +77,7 @@ internal static class StartGuardRules
         if (
             changesLimit
             && RunningUpdate.IsEnough(view)
-            && view.Pods.Any(static pod => pod is { HasGuard: true, MemoryLimit: null or { Soft: null } })
+            && view.Pods.Any(static pod => pod is { HasStartGuard: true, MemoryLimit: null or { Soft: null } })
         )
         {
             yield return "The new memory limit applies at once. Go's soft limit follows at the next start, "
@@ -84,7 +87,7 @@ internal static class StartGuardRules
 
     private static string? DescribeGuard(OperationView view)
     {
-        if (view.Operation.HasGuard == true && !view.Workload.HasGuard)
+        if (view.Operation.HasStartGuard == true && !view.Workload.HasStartGuard)
         {
             return "The new Pods get the start guard, so that Consul drops no writes while it starts. "
                 + $"See {ServerStart.Guide}.";
@@ -95,7 +98,7 @@ internal static class StartGuardRules
             return null;
         }
 
-        if (view.NewPodsHaveGuard)
+        if (view.NewPodsHaveStartGuard)
         {
             return DescribeFailure(view.Set, data.ComparedServers.Except(data.GuardedServers))
                 ?? "The start guard keeps Consul from dropping writes while it starts.";

@@ -21,7 +21,7 @@ internal static class TemporarySettings
         }
 
         // While a turn waits for the set, the clients can need its server.
-        ServerTurn? restart = FindRestartInPlace(decision, view);
+        ServerProgress? restart = FindRestartInPlace(decision, view);
         bool clientsNeedServer = IsWaitingForSet(decision) && IsAnotherServerDown(view);
         string? excludedPodUid = clientsNeedServer ? null : restart?.Pod;
         return ServiceMembership.RestoreBefore(decision, view, excludedPodUid)
@@ -204,9 +204,9 @@ internal static class TemporarySettings
         return canClearRecord ? RecordRestoredCleanup(view) : null;
     }
 
-    private static ServerTurn? FindRestartInPlace(OperationDecision decision, OperationView view)
+    private static ServerProgress? FindRestartInPlace(OperationDecision decision, OperationView view)
     {
-        ServerTurn? turn = ContinuesAfter(decision, view) ? FindNextState(decision, view)!.CurrentTurn : null;
+        ServerProgress? turn = ContinuesAfter(decision, view) ? FindNextState(decision, view)!.CurrentTurn : null;
         return turn is { IsRestartingInPlace: true } ? turn : null;
     }
 

@@ -18,7 +18,7 @@ internal static class ServiceLoginCheck
 
         CheckVerdict?[] faults =
         [
-            .. view.Pods.Where(static pod => !pod.IsEnding).Select(pod => CheckPod(view, pod)),
+            .. view.Pods.Where(static pod => !pod.IsTerminating).Select(pod => CheckPod(view, pod)),
             CheckDenials(view),
         ];
         if (ServiceChecks.FindMostSevere(faults) is { } fault)
@@ -36,7 +36,10 @@ internal static class ServiceLoginCheck
     public static MeshView CreateMeshView(ServiceView view) =>
         new(view.Set.ObservedAt, view.Set.Consul!.Datacenter)
         {
-            Pods = [.. view.Pods.Where(static pod => !pod.IsEnding).Select(static pod => pod.Mesh).OfType<MeshPod>()],
+            Pods =
+            [
+                .. view.Pods.Where(static pod => !pod.IsTerminating).Select(static pod => pod.Mesh).OfType<MeshPod>(),
+            ],
         };
 
     public static IEnumerable<LoginToken> GetTokens(ServiceView view, ServicePod pod) =>

@@ -29,7 +29,7 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
     public bool IsReady { get; init; }
 
     /// <summary>Whether it is terminating or has ended.</summary>
-    public bool IsEnding { get; init; }
+    public bool IsTerminating { get; init; }
 
     public bool HasEnded { get; init; }
 

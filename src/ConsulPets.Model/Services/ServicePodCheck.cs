@@ -10,12 +10,12 @@ internal static class ServicePodCheck
 
     public static CheckVerdict Run(ServiceView view)
     {
-        if (view.RequestedPod is { IsEnding: true } endingPod)
+        if (view.RequestedPod is { IsTerminating: true } endingPod)
         {
             return CreateFailure(endingPod, "is terminating or has ended. Ask about the Pod that replaces it.");
         }
 
-        ServicePod[] pods = [.. view.Pods.Where(static pod => !pod.IsEnding)];
+        ServicePod[] pods = [.. view.Pods.Where(static pod => !pod.IsTerminating)];
         if (pods.Length == 0)
         {
             return CheckVerdict.Skipped("No Pod was found. To name one, use -Pod.");

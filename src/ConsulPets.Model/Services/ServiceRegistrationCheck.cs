@@ -134,7 +134,7 @@ internal static class ServiceRegistrationCheck
             return null;
         }
 
-        ServicePod? pod = view.Pods.FirstOrDefault(candidate => !candidate.IsEnding && candidate.Owns(instance));
+        ServicePod? pod = view.Pods.FirstOrDefault(candidate => !candidate.IsTerminating && candidate.Owns(instance));
         bool mayHaveProxy = view.Proxies is null || view.Proxies.Any(proxy => proxy.SidecarOf == instance.Id);
         bool isLocal =
             instance.Address is "localhost" or "0.0.0.0"

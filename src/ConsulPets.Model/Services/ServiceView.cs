@@ -73,7 +73,7 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
 
     /// <summary>The Pods that should have an instance and have none.</summary>
     public IEnumerable<ServicePod> UnregisteredPods =>
-        Pods.Where(pod => IsComplete && !IsVirtual && !pod.IsEnding && !Instances.Any(pod.Owns));
+        Pods.Where(pod => IsComplete && !IsVirtual && !pod.IsTerminating && !Instances.Any(pod.Owns));
 
     /// <summary>Returns the instances that the user has asked about.</summary>
     public IEnumerable<CatalogInstance> FilterByRequestedPod(IEnumerable<CatalogInstance> instances) =>

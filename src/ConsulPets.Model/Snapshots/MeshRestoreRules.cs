@@ -35,7 +35,7 @@ internal static class MeshRestoreRules
     /// Returns the sentence about Pods that the account cannot list. Consul's data still shows which of them lose
     /// something.
     /// </summary>
-    public static IEnumerable<string> DescribeUnlistedPods(MeshView currentMesh, MeshView restoredMesh)
+    public static IEnumerable<string> DescribeUnreadablePods(MeshView currentMesh, MeshView restoredMesh)
     {
         HashSet<string> restoredIds = [.. (restoredMesh.Tokens ?? []).Select(static token => token.AccessorId)];
         IEnumerable<LoginToken> lostTokens = (currentMesh.Tokens ?? []).ExceptBy(restoredIds, static token =>

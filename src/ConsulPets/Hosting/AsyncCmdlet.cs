@@ -141,7 +141,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>
     /// Writes a line for the user, as Write-Host does: it appears by default and is not part of the output.
     /// </summary>
-    protected Task NotifyAsync(string text) => TellRunnerAsync(PlainText.Sanitize(text));
+    protected Task NotifyAsync(string text) => WriteRunnerCommandAsync(PlainText.Sanitize(text));
 
     /// <summary>
     /// Writes a line about the results. If another program can capture them, the line is only verbose, unless the call
@@ -157,7 +157,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
             : NotifyAsync(text);
 
     /// <summary>Writes a line as it is, so that the runner of a pipeline acts on a logging command in it.</summary>
-    protected Task TellRunnerAsync(string line) => OnPipelineThreadAsync(() => WriteHostLine(line));
+    protected Task WriteRunnerCommandAsync(string line) => OnPipelineThreadAsync(() => WriteHostLine(line));
 
     /// <summary>Asks for confirmation. With -WhatIf, shows the description instead.</summary>
     protected Task<bool> ConfirmAsync(string description, string question) =>

@@ -253,7 +253,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
         notes.AddRange(rollout.Findings.Notes);
         bool isUpdate = rollout.Operation.Kind == OperationKind.Update;
-        if (rollout.Change.Version is { IsPending: true } version && (isUpdate || version.IsUpgrade))
+        if (rollout.Change.Version is { HasNoUpgradedServer: true } version && (isUpdate || version.IsUpgrade))
         {
             string testCommand = rollout.Workload.Scope.FormatCommand(
                 $"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}"

@@ -282,9 +282,9 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         bool force
     )
     {
-        Fact<GitOpsController> controller =
+        Reading<GitOpsController> controller =
             writes.Count == 0
-                ? new Fact<GitOpsController>(null, null)
+                ? new Reading<GitOpsController>(null, null)
                 : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
         if (GitOpsRules.FindUncheckedNotice(set.Name, controller, writes) is { } remark)
         {
@@ -312,7 +312,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             return [];
         }
 
-        Fact<GitOpsController> lookup = await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken);
+        Reading<GitOpsController> lookup = await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken);
         if (lookup is not { Value: { } controller })
         {
             return [];

@@ -75,7 +75,7 @@ public sealed class ClientAgentScenario
         using var ns = new TestNamespace(cluster, "agents");
         using Shell shell = Open(ns);
         using var vault = new Vault();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         StartAgents(ns, shell, Examples("yaml")[1]);
         vault.Start(WithAddress(ns, Examples("hcl")[0]));
@@ -93,7 +93,7 @@ public sealed class ClientAgentScenario
     {
         using var ns = new TestNamespace(cluster, "keyring");
         using Shell shell = Open(ns);
-        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         shell.Ok(Steps[0]);
 
         // A set of version 0.5 lacks the entry.
@@ -121,7 +121,7 @@ public sealed class ClientAgentScenario
     {
         using var ns = new TestNamespace(cluster, "issued");
         using Shell shell = Open(ns);
-        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         var data = new UserData(ns);
         shell.Ok(Steps[0][Steps[0].IndexOf('\n', StringComparison.Ordinal)..]);
         IssueCertificate(ns, "ca");

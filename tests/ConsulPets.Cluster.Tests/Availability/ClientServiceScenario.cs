@@ -36,7 +36,7 @@ public sealed class ClientServiceScenario
     {
         using var ns = new TestNamespace(cluster, "outside");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         string service = Service(ns);
         string update = $"Update-ConsulPetSet consul -Image {ns.Cluster.OtherConsulImage} -Canary";
 
@@ -168,7 +168,7 @@ public sealed class ClientServiceScenario
     {
         using var ns = new TestNamespace(cluster, "affected");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         string file = Path.Combine(ns.Folder, "before.snap");
         shell.Ok($"Save-ConsulSnapshot consul {file} @kube");
         ns.Api.PutConsul("consul-2", "agent/service/register", """{ "Name": "web" }""");
@@ -210,7 +210,7 @@ public sealed class ClientServiceScenario
     {
         using var ns = new TestNamespace(cluster, "noreload");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Acl {QuickServers}");
+        shell.Bootstrap("consul", $"-Acl {ShortTimers}");
         string token = ns.CreateAclToken(
             "weak",
             DocumentedPolicy(1)

@@ -35,7 +35,7 @@ public sealed class ViolationScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "violation");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         string follower = shell.LastFollower();
         using var careful = new Applications(ns);
         using (var tied = new Applications(ns, sessionServer: follower))

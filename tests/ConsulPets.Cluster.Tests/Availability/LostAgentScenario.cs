@@ -8,7 +8,7 @@ public sealed class LostAgentScenario
 {
     private const string Suspend = "Suspend-ConsulPetSet consul @kube";
     private const string Resume = "Resume-ConsulPetSet consul @kube";
-    private const string OneServer = $"-Replicas 1 {QuickServers}";
+    private const string OneServer = $"-Replicas 1 {ShortTimers}";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Agent_of_a_secured_set_works_after_rotations_and_a_suspension(ClusterKind cluster)
@@ -16,7 +16,7 @@ public sealed class LostAgentScenario
         using var ns = new TestNamespace(cluster, "resumed");
         using var elsewhere = new TestNamespace(cluster, "elsewhere");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         var data = new UserData(ns);
         var witness = new Witness(ns, new() { Home = elsewhere, GossipPort = 9301 });
         string[] rotations =
@@ -116,7 +116,7 @@ public sealed class LostAgentScenario
     {
         using var ns = new TestNamespace(cluster, "stays");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServersWithoutLeaving}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimersWithoutLeaving}");
         var witness = new Witness(ns);
 
         RunAndCheck(shell, "Restart-ConsulPetSet consul @kube -Force", witness);
@@ -128,7 +128,7 @@ public sealed class LostAgentScenario
         using var ns = new TestNamespace(cluster, "repaired");
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
-        string survivor = shell.Bootstrap("consul", QuickServersWithoutLeaving).Text("Leader");
+        string survivor = shell.Bootstrap("consul", ShortTimersWithoutLeaving).Text("Leader");
         var data = new UserData(ns);
         var witness = new Witness(ns);
         string[] servers = [.. shell.Servers().Keys];
@@ -149,7 +149,7 @@ public sealed class LostAgentScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "daemons");
         using Shell shell = ns.OperatorShell();
         SetMode.AllowUnsecuredSets(shell);
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         ns.Api.Create(ns.Fixture("client-agents.yaml"));
         int nodes = ns.Api.Names("nodes").Length;
         Wait.Until(() => Members(ns, "consul-0").Length == 3 + nodes, "the agents do not join");

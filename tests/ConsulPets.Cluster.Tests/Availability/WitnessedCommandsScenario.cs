@@ -32,7 +32,7 @@ public sealed class WitnessedCommandsScenario
     public void Clients_work_after_each_change_that_needs_three_servers(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "witness");
-        using var set = new WitnessedSet(ns, 3, QuickServers);
+        using var set = new WitnessedSet(ns, 3, ShortTimers);
 
         set.RunWithoutStop("Move-ConsulLeader consul");
         set.RunOneAtATime("Reset-ConsulPet consul-1");
@@ -43,7 +43,7 @@ public sealed class WitnessedCommandsScenario
     public void Clients_work_after_a_repair(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "witness");
-        using var set = new WitnessedSet(ns, 3, QuickServersWithoutLeaving);
+        using var set = new WitnessedSet(ns, 3, ShortTimersWithoutLeaving);
         using var folder = new SavedData();
         ns.LoseVolumes("consul-1", "consul-2");
         set.Shell.WaitUntilRepairIsSuggested();
@@ -55,7 +55,7 @@ public sealed class WitnessedCommandsScenario
     public void Clients_work_after_the_removal_of_a_dead_server(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "witness");
-        using var set = new WitnessedSet(ns, 5, QuickServersWithoutLeaving);
+        using var set = new WitnessedSet(ns, 5, ShortTimersWithoutLeaving);
         set.RunWithoutStop("Set-ConsulAutopilot consul -CleanupDeadServers:$false");
         string id = set.Shell.Servers()["consul-4"].Text("NodeId");
         ns.Api.Patch("statefulsets", "consul", """{ "spec": { "replicas": 3 } }""");
@@ -72,7 +72,7 @@ public sealed class WitnessedCommandsScenario
     private static void RollOut(ClusterKind cluster, int servers)
     {
         using var ns = new TestNamespace(cluster, "witness");
-        using var set = new WitnessedSet(ns, servers, QuickServers);
+        using var set = new WitnessedSet(ns, servers, ShortTimers);
 
         set.RunOneAtATime("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'debug' }");
         set.RunOneAtATime("Undo-ConsulPetSet consul");
@@ -83,10 +83,10 @@ public sealed class WitnessedCommandsScenario
     private static void ChangeSize(ClusterKind cluster, int servers)
     {
         using var ns = new TestNamespace(cluster, "witness");
-        using var set = new WitnessedSet(ns, servers, QuickServers);
+        using var set = new WitnessedSet(ns, servers, ShortTimers);
 
         set.Run("Suspend-ConsulPetSet consul @kube; Resume-ConsulPetSet consul");
-        string create = $"New-ConsulPetSet consul -Image $image -Replicas {servers} -StorageSize 1Gi {QuickServers}";
+        string create = $"New-ConsulPetSet consul -Image $image -Replicas {servers} -StorageSize 1Gi {ShortTimers}";
         set.Run($"Remove-ConsulPetSet consul @kube -Wait; {create} -AdoptVolumes -Wait");
         set.Run($"Resize-ConsulPetSet consul -Replicas {(servers == 1 ? 3 : 1)}");
     }
@@ -94,7 +94,7 @@ public sealed class WitnessedCommandsScenario
     private static void ChangeDataAndKeys(ClusterKind cluster, int servers)
     {
         using var ns = new TestNamespace(cluster, "witness");
-        using var set = new WitnessedSet(ns, servers, $"-Secure {QuickServersWithWan}");
+        using var set = new WitnessedSet(ns, servers, $"-Secure {ShortTimersWithWan}");
         string file = Path.Combine(ns.Folder, "data.snap");
 
         set.RunWithoutStop("Import-ConsulPetSet consul");

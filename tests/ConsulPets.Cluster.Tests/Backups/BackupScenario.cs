@@ -18,7 +18,7 @@ public sealed class BackupScenario
     {
         using var ns = new TestNamespace(cluster, "backup");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure -Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure -Replicas 1 {ShortTimers}");
         Assert.Equal(
             "True",
             shell.One("Enable-ConsulBackup consul @kube -Keep 1 -StorageSize 1Gi -RunNow").Text("IsTested")

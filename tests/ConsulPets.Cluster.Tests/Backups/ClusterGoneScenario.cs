@@ -98,7 +98,7 @@ public sealed partial class ClusterGoneScenario
         {
             api = ns.Api;
             using Shell shell = ns.OperatorShell();
-            shell.Bootstrap("consul", $"-Secure -Replicas 1 -Datacenter east {QuickServers}");
+            shell.Bootstrap("consul", $"-Secure -Replicas 1 -Datacenter east {ShortTimers}");
             var everything = new UserData(ns);
             api.PutKey("consul-0", "app/a", "one");
             api.PutKey("consul-0", "other/b", "two");

@@ -6,7 +6,7 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class DestinationScenario
 {
     private const string Run = "Enable-ConsulBackup consul @kube -RunNow";
-    private const string Servers = $"-Replicas 1 {QuickServers}";
+    private const string Servers = $"-Replicas 1 {ShortTimers}";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Only_old_backups_of_the_same_volume_and_data_are_deleted(ClusterKind cluster)

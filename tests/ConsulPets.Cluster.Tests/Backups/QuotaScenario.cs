@@ -4,7 +4,7 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class QuotaScenario
 {
-    private const string Servers = $"-Replicas 1 {QuickServers} {StrictNamespace.ServerResources}";
+    private const string Servers = $"-Replicas 1 {ShortTimers} {StrictNamespace.ServerResources}";
     private const string Run = "Enable-ConsulBackup consul @kube -StorageSize 1Gi -RunNow -TimeoutSeconds 120";
     private const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups";
 

@@ -38,7 +38,7 @@ public sealed class SidecarScenario
         using var ns = new TestNamespace(cluster, "sidecar");
         using var sidecars = new SidecarInjector(ns, honorsAnnotations: false);
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
 
         Assert.Equal("True", shell.One($"{Run} -StorageSize 1Gi").Text("IsTested"));
 

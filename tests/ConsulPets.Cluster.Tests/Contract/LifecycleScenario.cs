@@ -9,7 +9,7 @@ public sealed class LifecycleScenario
     {
         using var ns = new TestNamespace(cluster, "life");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         shell.Set("folder", ns.Folder);
         shell.Set("saved", shell.One("Save-ConsulSnapshot consul $folder @kube"));

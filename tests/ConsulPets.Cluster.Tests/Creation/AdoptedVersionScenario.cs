@@ -7,7 +7,7 @@ public sealed class AdoptedVersionScenario
     {
         using var ns = new TestNamespace(cluster, "adopted");
         using Shell shell = ns.Shell();
-        shell.Ok($"New-ConsulPetSet consul @kube -Replicas 1 -Image $image -StorageSize 1Gi -Wait {QuickServers}");
+        shell.Ok($"New-ConsulPetSet consul @kube -Replicas 1 -Image $image -StorageSize 1Gi -Wait {ShortTimers}");
         ns.Consul("consul-0", "kv", "put", "story", "kept");
         ns.Consul("consul-0", "services", "register", "-name=web", "-meta=version=9.9.9");
 
@@ -26,7 +26,7 @@ public sealed class AdoptedVersionScenario
             string image = shell
                 .One(
                     $"New-ConsulPetSet consul @kube -Replicas 1 -StorageSize 1Gi -AdoptVolumes {given} "
-                        + $"-Wait {QuickServers}"
+                        + $"-Wait {ShortTimers}"
                 )
                 .Text("Image");
             Assert.EndsWith(ns.Cluster.ConsulImage, image, StringComparison.Ordinal);

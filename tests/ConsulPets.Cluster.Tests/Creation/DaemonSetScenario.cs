@@ -12,7 +12,7 @@ public sealed class DaemonSetScenario
     {
         using var ns = new TestNamespace(cluster, "cattle");
         using Shell shell = ns.Shell();
-        Assert.Equal("DaemonSet", shell.Bootstrap("cattle", $"-Kind DaemonSet {QuickServersWithWan}").Text("Kind"));
+        Assert.Equal("DaemonSet", shell.Bootstrap("cattle", $"-Kind DaemonSet {ShortTimersWithWan}").Text("Kind"));
         RemoveMember(ns, shell);
 
         // Autopilot would remove dead peers itself.

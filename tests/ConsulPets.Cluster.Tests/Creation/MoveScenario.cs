@@ -10,7 +10,7 @@ public sealed class MoveScenario
         using var source = new TestNamespace(ClusterKind.Sandbox, "source");
         using var target = new TestNamespace(cluster, "target");
         using Shell shell = source.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure -Replicas {(Tier.IsAll ? 3 : 1)} {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure -Replicas {(Tier.IsAll ? 3 : 1)} {ShortTimers}");
         var data = new UserData(source);
         string token = Guid.NewGuid().ToString();
         source.Consul("consul-0", "acl", "token", "create", $"-secret={token}", "-policy-name=global-management");

@@ -9,7 +9,7 @@ public sealed class RemovalScenario
     {
         using var ns = new TestNamespace(cluster, "removal");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         ns.Consul("consul-0", "kv", "put", "story", "kept");
 
         Dictionary<string, string> uids = ns.Api.PodUids();
@@ -17,7 +17,7 @@ public sealed class RemovalScenario
         Assert.Empty(ns.Api.Names("statefulsets"));
         Assert.Equal(uids, ns.Api.PodUids());
         Assert.Equal("kept", ns.Consul("consul-1", "kv", "get", "story"));
-        shell.Bootstrap("consul", $"-AdoptVolumes {QuickServers}");
+        shell.Bootstrap("consul", $"-AdoptVolumes {ShortTimers}");
         Assert.Equal(uids, ns.Api.PodUids());
 
         shell.Ok("Remove-ConsulPetSet consul @kube -WhatIf -PurgeVolumes");
@@ -48,9 +48,7 @@ public sealed class RemovalScenario
         );
         Assert.Equal(
             ns.Cluster.ConsulImage,
-            shell
-                .One($"New-ConsulPetSet consul @kube -StorageSize 1Gi -AdoptVolumes -Wait {QuickServers}")
-                .Text("Image")
+            shell.One($"New-ConsulPetSet consul @kube -StorageSize 1Gi -AdoptVolumes -Wait {ShortTimers}").Text("Image")
         );
         Assert.Equal("kept", ns.Consul("consul-2", "kv", "get", "story"));
 

@@ -9,7 +9,7 @@ public sealed class StatefulSetScenario
     {
         using var ns = new TestNamespace(cluster, "pets");
         using Shell shell = ns.Shell();
-        PSObject set = shell.Bootstrap("consul", QuickServers);
+        PSObject set = shell.Bootstrap("consul", ShortTimers);
         Assert.Equal(
             ("Healthy", "3", "3", "1", ns.Cluster.ConsulVersion),
             (
@@ -30,12 +30,10 @@ public sealed class StatefulSetScenario
         // The same command again changes nothing.
         Dictionary<string, string> uids = ns.Api.PodUids();
         string generation = Generation(ns);
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         Assert.Equal(
             "PetSetExists",
-            shell
-                .Run($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 5 {QuickServers}")
-                .ErrorId
+            shell.Run($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 5 {ShortTimers}").ErrorId
         );
         Assert.Equal(generation, Generation(ns));
         Assert.Equal(uids, ns.Api.PodUids());

@@ -8,7 +8,7 @@ public sealed class DeepGateScenario
     [Trait(Tier.Trait, Tier.CI)]
     public void New_secure_set_passes_and_the_gate_fails_if_a_check_cannot_run(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Get(cluster), "deep", $"-Secure -Replicas 1 {QuickServers}");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "deep", $"-Secure -Replicas 1 {ShortTimers}");
         using Shell reader = set.Ns.ReaderShell();
 
         set.AssertApplications("Passed: .*consul-client:8501.*NXDOMAIN.*anonymous token");
@@ -28,7 +28,7 @@ public sealed class ApplicationsScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Each_fault_between_an_application_and_the_servers_is_named(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Get(cluster), "apps", $"-Tls -Replicas 1 {QuickServers}");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "apps", $"-Tls -Replicas 1 {ShortTimers}");
         ClusterApi api = set.Ns.Api;
 
         api.Patch("services", "consul-client", """{"spec":{"selector":{"old":"label"}}}""");

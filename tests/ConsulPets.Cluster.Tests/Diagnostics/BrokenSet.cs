@@ -7,7 +7,7 @@ namespace ConsulPets.Cluster.Tests.Diagnostics;
 /// <summary>A set with one key, which a scenario breaks, diagnoses, and fixes.</summary>
 internal sealed class BrokenSet : IDisposable
 {
-    public BrokenSet(TestCluster cluster, string purpose, string? parameters = QuickServers, string name = "consul")
+    public BrokenSet(TestCluster cluster, string purpose, string? parameters = ShortTimers, string name = "consul")
     {
         (Ns, Name) = (new TestNamespace(cluster, purpose), name);
         Shell = Ns.OperatorShell();

@@ -37,7 +37,7 @@ public sealed class BrokenSetScenario
     [Scenario(ClusterKind.Sandbox)]
     public void Copied_node_ID_names_both_servers_and_a_reset_cures_it(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Get(cluster), "twin", $"{QuickServers} -Secure");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "twin", $"{ShortTimers} -Secure");
         (string original, string copy) = (set.Shell.Leader(), set.Shell.LastFollower());
         set.Ns.Api.Run(
             copy,
@@ -113,7 +113,7 @@ public sealed class MergedClustersScenario
             "Wait-ConsulPetSet consul @kube; Find-StalePet consul @kube -IntervalSeconds 2 | Remove-StalePet; "
                 + $"Restore-ConsulSnapshot '{files[0]}' consul @kube"
         );
-        secondSet.Shell.Bootstrap("staging", $"{QuickServers} -GossipEncryption");
+        secondSet.Shell.Bootstrap("staging", $"{ShortTimers} -GossipEncryption");
         secondSet.Shell.Ok($"Restore-ConsulSnapshot '{files[1]}' staging @kube");
         Array.ForEach(files, File.Delete);
         firstSet.AssertHealthy();

@@ -98,7 +98,7 @@ public sealed class HiddenPodsScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Service_that_hides_unready_Pods_is_named_and_a_repair_connects_the_servers(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Get(cluster), "hidden", QuickServersWithoutLeaving);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "hidden", ShortTimersWithoutLeaving);
         set.AssertColdStart(null);
         set.Ns.Api.Patch("services", "consul", """{"spec":{"publishNotReadyAddresses":false}}""");
         set.AssertColdStart("publishNotReadyAddresses");
@@ -193,7 +193,7 @@ public sealed class BrokenFilesScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Key_of_another_certificate_and_an_unknown_setting_stop_new_Pods(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Get(cluster), "files", $"{QuickServersWithoutLeaving} -Secure");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "files", $"{ShortTimersWithoutLeaving} -Secure");
         set.AssertColdStart(null);
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string settings = set

@@ -128,7 +128,7 @@ public sealed class RenewedCertificateScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Renewed_certificate_is_loaded_by_the_fix_and_before_a_restart(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Get(cluster), "renewed", $"{QuickServers} -Secure");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "renewed", $"{ShortTimers} -Secure");
         LetExpire(set);
         Assert.Equal("CertificateExpired", set.Shell.Run("Restart-ConsulPetSet consul @kube").ErrorId);
         Store(set, TimeSpan.FromDays(90));

@@ -11,7 +11,7 @@ public sealed class DiagnosticScenario
         using var ns = new TestNamespace(cluster, "diagnostic");
         using Shell shell = ns.OperatorShell();
         using Shell reader = ns.ReaderShell();
-        shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimersWithoutLeaving}");
         Wait.Until(() => Save(ns, shell, "healthy").Length == 0, () => Read(ns, "healthy/summary.txt"));
         Assert.Contains(
             shell.Servers()["consul-1"].Text("NodeId"),

@@ -20,8 +20,8 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
         using Shell shell = ns.Shell();
         shell.Bootstrap(
             "consul",
-            QuickServersWithoutLeaving.Replace("leave_on_terminate", $"pid_file = '{Folder}/pid'; leave_on_terminate")
-                + $" {FailedGuard}"
+            ShortTimersWithoutLeaving.Replace("leave_on_terminate", $"pid_file = '{Folder}/pid'; leave_on_terminate")
+                + $" {BrokenStartGuardParameter}"
         );
         var data = new UserData(ns);
         foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(128))
@@ -124,7 +124,7 @@ public sealed class SameDataScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "same");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         var data = new UserData(ns);
 
         // One server loads a snapshot, and the others have applied the log.

@@ -13,7 +13,7 @@ public sealed class LogScenario
         using var ns = new TestNamespace(cluster, "logs");
         using Shell shell = ns.Shell();
         using Shell follower = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Replicas 5 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 5 {ShortTimers}");
         AssertSelectsLines(shell);
 
         var logLines = new ConcurrentQueue<string>();

@@ -48,7 +48,7 @@ public sealed class ServingScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Unknown_agent_token_is_found_although_the_catalog_is_complete(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Get(cluster), "agent-token", $"-Secure {QuickServers}");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "agent-token", $"-Secure {ShortTimers}");
         set.Shell.WaitForCheck("AgentTokens", "Passed");
         Array.ForEach(set.Servers, server =>
             set.Ns.Api.PutConsul(server, "agent/token/agent", $$"""{"Token":"{{OtherToken}}"}""")

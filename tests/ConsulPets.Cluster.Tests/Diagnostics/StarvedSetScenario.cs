@@ -68,7 +68,7 @@ public sealed class OutOfMemoryScenario
     public void Killed_servers_get_a_higher_limit_without_a_leader(ClusterKind cluster)
     {
         const string Small = "-Resources @{ requests = @{ memory = '100Mi' }; limits = @{ memory = '100Mi' } }";
-        using var set = new BrokenSet(TestCluster.Get(cluster), "memory", $"{Small} {FailedGuard}");
+        using var set = new BrokenSet(TestCluster.Get(cluster), "memory", $"{Small} {BrokenStartGuardParameter}");
         string value = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(200_000));
         int written = 0;
 

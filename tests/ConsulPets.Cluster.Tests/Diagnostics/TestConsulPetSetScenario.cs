@@ -25,7 +25,7 @@ public sealed class TestConsulPetSetScenario
         using var ns = new TestNamespace(cluster, "checks");
         using Shell shell = ns.Shell();
         SetMode.Apply(shell, hasPlainGossip: true);
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         Wait.Until(shell.PassesQuietly, () => shell.Show("Test-ConsulPetSet consul @kube"));
 
         ns.Api.Delete("poddisruptionbudgets", "consul");
@@ -54,7 +54,7 @@ public sealed class TestConsulPetSetScenario
     {
         using var ns = new TestNamespace(cluster, "stuck");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServersWithoutLeaving);
+        shell.Bootstrap("consul", ShortTimersWithoutLeaving);
         RestrictNodes(ns, shell);
         StopUpdate(ns, shell);
         LoseQuorum(ns, shell);

@@ -89,7 +89,7 @@ public sealed class OldDataScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Servers_that_were_stopped_for_ten_days_get_a_command_without_a_leader(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Get(cluster), "ten-days", QuickServersWithoutLeaving);
+        using var set = new BrokenSet(TestCluster.Get(cluster), "ten-days", ShortTimersWithoutLeaving);
         long then = DateTimeOffset.UtcNow.AddDays(-10).ToUnixTimeSeconds();
         Array.ForEach(set.Servers, server =>
             set.Ns.Api.Run(

@@ -69,7 +69,7 @@ public sealed class FluxScenario
         var kubectl = new Kubectl(ns);
         CustomResources.Define(kubectl, Group, "v1", "Kustomization");
         CustomResources.Define(kubectl, "helm.toolkit.fluxcd.io", "v2", "HelmRelease");
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         using var runbook = new GitOpsRunbook(ns, shell, ns.Name);
         runbook.Follow(GitOpsStep.SetUp);
         Reconcile(ns, runbook);

@@ -23,7 +23,7 @@ public sealed partial class HandoverScenario
         using var ns = new TestNamespace(cluster, "healed");
         using Shell shell = ns.OperatorShell();
         CustomResources.Define(new Kubectl(ns), FluxScenario.Group, "v1", "Kustomization");
-        shell.Bootstrap("consul", $"{Fields} {QuickServers}");
+        shell.Bootstrap("consul", $"{Fields} {ShortTimers}");
         using var runbook = new GitOpsRunbook(ns, shell, ns.Name);
         runbook.Follow(GitOpsStep.SetUp);
         FluxScenario.Reconcile(ns, runbook);
@@ -54,7 +54,7 @@ public sealed partial class HandoverScenario
         using Shell shell = ns.OperatorShell();
         using var argo = new ArgoCD(ns);
         argo.Start();
-        shell.Bootstrap("consul", $"{Fields} {QuickServers}");
+        shell.Bootstrap("consul", $"{Fields} {ShortTimers}");
         using var runbook = new GitOpsRunbook(ns, shell, argo.Namespace);
         runbook.Follow(GitOpsStep.SetUp);
         argo.CreateApplication(runbook, onServer);

@@ -53,7 +53,7 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "rotation");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {QuickServersWithWan}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimersWithWan}");
         string token = ns.Api.ConsulToken("consul")!;
         string oldKey = ns.GossipKey("consul");
         Dictionary<string, string> uids = ns.Api.PodUids();

@@ -19,7 +19,7 @@ public sealed class SecureScenario
     {
         using var ns = new TestNamespace(cluster, "secure");
         using Shell shell = ns.OperatorShell();
-        Assert.Equal("Healthy", shell.Bootstrap("consul", $"-Secure {QuickServersWithWan}").Text("Status"));
+        Assert.Equal("Healthy", shell.Bootstrap("consul", $"-Secure {ShortTimersWithWan}").Text("Status"));
         string address = shell.Servers()["consul-1"].Text("PodIP");
         AssertRejectsStrangers(ns, shell, address);
         AssertRejectsGossipWithoutKey(ns, shell, address);
@@ -51,7 +51,7 @@ public sealed class SecureScenario
         WriteCa(ns, "wrong", isIntermediate: false);
         shell.Bootstrap(
             "consul",
-            $"-Secure -Replicas 1 -CACertificate '{ns.Folder}/ca.pem' -CAKey '{ns.Folder}/ca.key' {QuickServersWithWan}"
+            $"-Secure -Replicas 1 -CACertificate '{ns.Folder}/ca.pem' -CAKey '{ns.Folder}/ca.key' {ShortTimersWithWan}"
         );
 
         // A reader cannot read the Secret with the token.
@@ -241,7 +241,7 @@ public sealed class SecureScenario
             $$"""
             $VerbosePreference = $DebugPreference = 'Continue'
             Get-ConsulPetSet consul @kube; Get-ConsulPet -PetSet consul @kube; Get-ConsulMember -PetSet consul @kube; Test-ConsulPetSet consul @kube; Get-ConsulServerCertificate consul @kube
-            New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Secure -WhatIf {{QuickServersWithWan}}
+            New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Secure -WhatIf {{ShortTimersWithWan}}
             Update-ConsulGossipKey consul @kube
             Update-ConsulServerCertificate consul @kube -PassThru
             """
@@ -258,7 +258,7 @@ public sealed class SecureScenario
         Assert.Equal(token, ns.Api.Secret("consul-token", "token"));
         Assert.Equal(
             "Healthy",
-            shell.Bootstrap("consul", $"-Secure -AdoptVolumes {QuickServersWithWan}").Text("Status")
+            shell.Bootstrap("consul", $"-Secure -AdoptVolumes {ShortTimersWithWan}").Text("Status")
         );
         Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer -PetSet consul @kube").Output.Count);
         data.AssertOnEveryServer();

@@ -10,7 +10,7 @@ public sealed class CredentialPluginScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "plugin");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 5 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 5 {ShortTimers}");
         Dictionary<string, PSObject> before = shell.Servers();
         Write("ca.pem", ns.Cluster.CaCertificate);
         string plugin = Write(

@@ -11,7 +11,7 @@ public sealed class NginxScenario
         using var ns = new TestNamespace(cluster, "nginx");
         using var nginx = new Nginx(ns.Cluster);
         using Shell shell = nginx.OperatorShell(ns);
-        shell.Bootstrap("consul", $"-Replicas 1 -Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 -Secure {ShortTimers}");
         shell.Set("value", RandomNumberGenerator.GetBytes(500_000));
         shell.Ok("1..5 | ForEach-Object { Invoke-ConsulApi kv/large/$_ consul @kube -Method Put -Body $value }");
         string file = Path.Combine(ns.Folder, "large.snap");
@@ -30,7 +30,7 @@ public sealed class NginxScenario
         using var ns = new TestNamespace(cluster, "nginx");
         using var nginx = new Nginx(ns.Cluster);
         using Shell shell = nginx.OperatorShell(ns);
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         ns.Api.PutKey("consul-0", "still");
         shell.One("Invoke-ConsulApi 'kv/still?index=1000000&wait=62s' consul @kube -TimeoutSeconds 200");
     }

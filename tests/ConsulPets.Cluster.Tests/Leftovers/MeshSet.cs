@@ -22,7 +22,7 @@ public sealed partial class MeshSet : IDisposable
         SetMode.AllowUnsecuredSets(Shell);
         Shell.Ok(
             "New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1 -Acl -Wait "
-                + $"-TimeoutSeconds 300 {QuickServers}"
+                + $"-TimeoutSeconds 300 {ShortTimers}"
         );
         Node = Api.Get("pods", Server).At("spec.nodeName").ToString();
 

@@ -19,7 +19,7 @@ public sealed class ExportScenario
         SetMode.AllowUnsecuredSets(shell);
         shell.Bootstrap(
             "consul",
-            $"{QuickServers} -Label @{{ team = 'a' }} -Resources @{{ requests = @{{ cpu = '50m' }} }}"
+            $"{ShortTimers} -Label @{{ team = 'a' }} -Resources @{{ requests = @{{ cpu = '50m' }} }}"
         );
         shell.None("Compare-ConsulPetSet consul @kube");
 

@@ -18,7 +18,7 @@ public sealed class MonitoringScenario
         using var ns = new TestNamespace(cluster, "alerts");
         using Shell shell = Open(ns);
         using var prometheus = new Prometheus();
-        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         shell.Ok(Step(0).Replace("'1m'", "'15s'", StringComparison.Ordinal));
         string token = CreateToken(ns, shell, "consul");
         Assert.Equal(403, ns.Api.ConsulStatus("consul-0", "kv/a", token));
@@ -62,7 +62,7 @@ public sealed class MonitoringScenario
         using var ns = new TestNamespace(cluster, "scrape");
         using Shell shell = Open(ns);
         using var prometheus = new Prometheus();
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         shell.Ok(Step(0));
         prometheus.Start(ns, null);
         prometheus.WaitForServers("consul-0");

@@ -16,7 +16,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "mesh");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{MemoryLimitParameter("560Mi")} {FailedGuard}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("560Mi")} {BrokenStartGuardParameter}");
         using ProductionData production = Production(ns);
         await production.AddMeshAsync(10_000);
 
@@ -45,7 +45,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "store");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{MemoryLimitParameter("512Mi")} {FailedGuard}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("512Mi")} {BrokenStartGuardParameter}");
         using ProductionData production = Production(ns);
         foreach (int key in Enumerable.Range(0, 1000))
         {
@@ -64,7 +64,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "names");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{MemoryLimitParameter("200Mi")} {QuickServers}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("200Mi")} {ShortTimers}");
         using ProductionData production = Production(ns);
         string[] folders =
         [
@@ -108,7 +108,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "health");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{QuickServersWithoutLeaving} {FailedGuard}");
+        shell.Bootstrap("consul", $"{ShortTimersWithoutLeaving} {BrokenStartGuardParameter}");
         var data = new UserData(ns);
         using ProductionData production = Production(ns);
         await production.AddMeshAsync(1000);
@@ -130,7 +130,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "skewed");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{MemoryLimitParameter("512Mi")} {FailedGuard}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("512Mi")} {BrokenStartGuardParameter}");
         using ProductionData production = Production(ns);
         await production.AddKeysAsync(Enumerable.Range(0, 5000).Select(static key => $"app/{key}"), 10);
         await production.AddKeysAsync(Enumerable.Range(0, 180).Select(static key => $"app/ü/.{key}"), 380_000);
@@ -146,7 +146,10 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "full");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{MemoryLimitParameter("256Mi")} {QuickServersWithoutLeaving} {FailedGuard}");
+        shell.Bootstrap(
+            "consul",
+            $"{MemoryLimitParameter("256Mi")} {ShortTimersWithoutLeaving} {BrokenStartGuardParameter}"
+        );
         using ProductionData production = Production(ns);
         await production.AddMeshAsync(4000);
 

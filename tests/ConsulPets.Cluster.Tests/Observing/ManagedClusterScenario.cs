@@ -9,7 +9,7 @@ public sealed class ManagedClusterScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "blocked");
         using Shell shell = ns.OperatorShell();
         ns.Api.AddFault($$"""{"resource":"pods","subresource":"proxy","namespace":"{{ns.Name}}","effect":"hang"}""");
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Wait {QuickServers}");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Wait {ShortTimers}");
         shell.Ok("Invoke-ConsulApi kv/a consul @kube -Method Put -Body 1");
         shell.Ok("Restart-ConsulPet consul-1 -PetSet consul @kube -Wait");
         Assert.Equal(
@@ -42,7 +42,7 @@ public sealed class ManagedClusterScenario
         using (Shell creator = roles.Shell("operator"))
         {
             creator.Ok(
-                $"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {QuickServers}"
+                $"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {ShortTimers}"
             );
         }
 
@@ -74,7 +74,7 @@ public sealed class ManagedClusterScenario
         );
         string Template(string container) =>
             $$$"""{"template":{"spec":{"containers":[{"name":"{{{container}}}","env":[{{{variables}}}]}]} } }""";
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {QuickServers}");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {ShortTimers}");
         ns.Api.Patch("statefulsets", "consul", $$"""{"spec":{{Template("consul")}}}""");
         ns.Api.KillPods(ns.Api.Names("pods"));
         shell.Ok(

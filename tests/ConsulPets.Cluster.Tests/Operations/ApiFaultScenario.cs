@@ -42,7 +42,7 @@ public sealed class ApiFaultScenario
     {
         using var ns = new TestNamespace(TestCluster.NewSandbox(), "faults");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         Dictionary<string, PSObject> before = shell.Servers();
         using var writer = new SteadyWriter(ns, [.. before.Keys]);
 

@@ -8,7 +8,7 @@ public sealed class CanaryScenario
         const string Update = "Update-ConsulPetSet consul @kube -Image $other -SkipSnapshot";
         using var ns = new TestNamespace(cluster, "canary");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
 
         RunTwice($"{Update} -Canary", updated: 1);

@@ -23,7 +23,7 @@ public sealed class CheapestWayScenario
     {
         using var ns = new TestNamespace(cluster, "cheap");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         string[] containers = Containers(ns);
         var data = new UserData(ns);
 
@@ -84,7 +84,7 @@ public sealed class CheapestWayScenario
     {
         using var ns = new TestNamespace(cluster, "unrecorded");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         string[] containers = Containers(ns);
         using (var relay = new ApiRelay(ns, "cut"))
         using (Shell cut = ns.NewShell(relay.KubeConfig))
@@ -153,7 +153,7 @@ public sealed class CheapestWayScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "alone");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         ns.Api.DisconnectPods("consul-0", "consul-1", "consul-2");
         Wait.Until(() => shell.One("Get-ConsulPetSet consul @kube").Text("Leader").Length == 0, "a leader remains");
 
@@ -167,7 +167,7 @@ public sealed class CheapestWayScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "earlier");
         using Shell shell = ns.OperatorShell();
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Replicas 1 {QuickServers} -Wait");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Replicas 1 {ShortTimers} -Wait");
         var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
         string arguments = JsonSerializer.Serialize(

@@ -14,7 +14,7 @@ public sealed class EndedWritesScenario
     {
         using var ns = new TestNamespace(cluster, "write-rate");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
 
         AssertStops("write_rate", shell.Run($"{Update} {WriteRate("0")}"));
@@ -37,7 +37,7 @@ public sealed class EndedWritesScenario
     {
         using var ns = new TestNamespace(cluster, "low-rate");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
 
         shell.Ok($"{Update} {WriteRate("1")}");
@@ -50,7 +50,7 @@ public sealed class EndedWritesScenario
     {
         using var ns = new TestNamespace(cluster, "tiny");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
 
         AssertStops("status 413", shell.Run($"{Update} {TinyValues} -ReplacePods"));

@@ -20,7 +20,7 @@ public sealed class HarmfulChangeScenario
     {
         using var ns = new TestNamespace(cluster, "memory");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"{QuickServers} {Limited}");
+        shell.Bootstrap("consul", $"{ShortTimers} {Limited}");
         string before = Untouched(ns);
         string[] versions = Generations(ns);
 
@@ -44,7 +44,7 @@ public sealed class HarmfulChangeScenario
     {
         using var ns = new TestNamespace(cluster, "limit");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
 
@@ -85,7 +85,7 @@ public sealed class HarmfulChangeScenario
     {
         using var ns = new TestNamespace(cluster, "refusing");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
 
         // Consul 1.8 ignores a rate of 0. The only request of this burst is used up before the Pod is ready.
@@ -111,7 +111,7 @@ public sealed class HarmfulChangeScenario
     {
         using var ns = new TestNamespace(cluster, "blocked");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
 
         foreach (string endpoints in (string[])["'/v1/kv'", AllReads])
@@ -157,7 +157,7 @@ public sealed class HarmfulChangeScenario
     {
         using var ns = new TestNamespace(cluster, "throttled");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         AssertTakenBack(Reload(0));
         AssertTakenBack($"{Reload(0)} -Canary");
 
@@ -186,7 +186,7 @@ public sealed class HarmfulChangeScenario
     {
         using var ns = new TestNamespace(cluster, "connections");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         bool reloads = ns.Cluster.HasConsul(1, 15);
 

@@ -22,7 +22,7 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "killed");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
         var killedAfter = new HashSet<string>();
         void RunAndKill(string command, int servers, int replacements)

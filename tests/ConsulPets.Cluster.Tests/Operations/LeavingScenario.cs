@@ -10,7 +10,7 @@ public sealed class LeavingScenario
         using var ns = new TestNamespace(cluster, "leaving");
         using Shell shell = ns.Shell();
         SetMode.Apply(shell, hasPlainGossip: true);
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         Dictionary<string, PSObject> servers = shell.Servers();
         Dictionary<string, string> uids = ns.Api.PodUids();

@@ -11,7 +11,7 @@ public sealed class ModernUpgradeScenario
         shell.Set("image", from);
         shell.Set("new", to);
         shell.Set("file", Path.Combine(ns.Folder, "before.snap"));
-        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         var before = shell.Servers();
         string old = Assert.Single(Versions());
         using var writer = SteadyWriter.WithIntentions(ns, [.. before.Keys]);

@@ -12,7 +12,7 @@ public sealed class PodWebhookScenario
     {
         using var ns = new TestNamespace(cluster, "mirror");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         using var mirror = new RegistryMirror(ns, "pods");
         using var watch = new PodWatch(ns, 3);
@@ -82,7 +82,7 @@ public sealed class PodWebhookScenario
     {
         using var ns = new TestNamespace(cluster, "surprise");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         string[] containers = ns.ServerContainers();
         using var mirror = new RegistryMirror(ns, "pods") { AppliesTo = static request => !(bool)request["dryRun"]! };
 
@@ -102,7 +102,7 @@ public sealed class PodWebhookScenario
         const string Restart = "Restart-ConsulPetSet consul @kube -InPlace";
         using var ns = new TestNamespace(cluster, "appears");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         string[] containers = ns.ServerContainers();
         bool hasAppeared = false;
         using var mirror = new RegistryMirror(ns, "pods") { AppliesTo = request => hasAppeared |= WasOutside(request) };

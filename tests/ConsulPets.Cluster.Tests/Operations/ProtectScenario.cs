@@ -21,7 +21,7 @@ public sealed class ProtectScenario(ITestOutputHelper output)
         using var ns = new TestNamespace(ClusterKind.Sandbox, "protect");
         using Shell shell = ns.OperatorShell();
         SetMode.AllowUnsecuredSets(shell);
-        shell.Bootstrap("consul", $"-Replicas {Servers.Length} {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas {Servers.Length} {ShortTimers}");
 
         // The session is older than the token and the CA.
         shell.Ok("Connect-ConsulPetSet consul @kube -Via PortForward");

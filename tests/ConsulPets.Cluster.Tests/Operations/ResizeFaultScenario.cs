@@ -10,7 +10,7 @@ public sealed class ResizeFaultScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "killed");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         using var writer = new SteadyWriter(ns, "consul-0");
 
         // Only this Pod has no time to leave. The next one gets its grace period from the template.
@@ -32,7 +32,7 @@ public sealed class ResizeFaultScenario
         string[] remaining = ["consul-0", "consul-1", "consul-2"];
         using var ns = new TestNamespace(ClusterKind.Sandbox, "unhealthy");
         using Shell shell = ns.Shell();
-        string leader = shell.Bootstrap("consul", $"-Replicas 5 {QuickServers}").Text("Leader");
+        string leader = shell.Bootstrap("consul", $"-Replicas 5 {ShortTimers}").Text("Leader");
         var data = new UserData(ns);
         Dictionary<string, string> before = ns.Api.PodUids();
         string unhealthy = remaining.Last(server => server != leader);

@@ -10,7 +10,7 @@ public sealed class ResizeScenario(ITestOutputHelper output) : MeasuredScenario(
     {
         using var ns = new TestNamespace(cluster, "size");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         string firstId = shell.Servers()["consul-0"].Text("NodeId");
         Measure(ns, "resize 1, 3", 1, () => Resize(shell, ns, 3, volumes: 3));
         foreach (int leader in Leaders(ns, shell, 3))
@@ -21,8 +21,7 @@ public sealed class ResizeScenario(ITestOutputHelper output) : MeasuredScenario(
                 Resize(shell, ns, 5, volumes: 5);
 
                 // The command that created the set accepts its new size, and no other.
-                string create =
-                    $"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi {QuickServers} -Replicas";
+                string create = $"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi {ShortTimers} -Replicas";
                 shell.Ok($"{create} 5");
                 Assert.Equal("PetSetExists", shell.Run($"{create} 3").ErrorId);
                 Resize(shell, ns, 3, volumes: 3, "-VolumePolicy Delete");

@@ -11,7 +11,7 @@ public sealed class RestartFaultScenario
     {
         using var ns = new TestNamespace(TestCluster.NewSandbox(), "node");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         Dictionary<string, string> before = ns.Api.PodUids();
         string[] Restarted() =>
             ns.Api.PodUids() is var now

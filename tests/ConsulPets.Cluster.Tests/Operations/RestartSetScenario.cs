@@ -11,7 +11,7 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
         using var ns = new TestNamespace(cluster, "roll");
         using Shell shell = ns.Shell();
         using Shell other = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         Dictionary<string, PSObject> before = shell.Servers();
         Assert.Equal("True", shell.One($"Test-ConsulQuorum consul {shell.Leader()} @kube").ToString());
         Assert.Equal("False", shell.One("Test-ConsulQuorum consul consul-0, consul-1 @kube").ToString());
@@ -55,7 +55,7 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "half");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.Create(
             """

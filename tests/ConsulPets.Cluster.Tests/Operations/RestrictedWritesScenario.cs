@@ -14,7 +14,7 @@ public sealed class RestrictedWritesScenario
     {
         using var ns = new TestNamespace(cluster, "loopback");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
 
         string plan = shell.Show($"{Update} {Loopback} -WhatIf");
@@ -60,7 +60,7 @@ public sealed class RestrictedWritesScenario
     {
         using var ns = new TestNamespace(cluster, "locked-out");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
 
         AssertNamesTheSetting("ServerNotServing", shell.Run($"{Update} {Elsewhere}"));
@@ -88,7 +88,7 @@ public sealed class RestrictedWritesScenario
         );
         using Shell limited = ns.NewShell(ns.KubeConfigOf("limited", new ClusterRoleFile(role)));
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
 
         ShellResult result = limited.Run($"{Update} {Loopback}");

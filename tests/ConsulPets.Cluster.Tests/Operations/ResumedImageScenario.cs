@@ -7,7 +7,7 @@ public sealed class ResumedImageScenario
     {
         using var ns = new TestNamespace(cluster, "resume");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         var data = new UserData(ns);
         shell.Ok("Suspend-ConsulPetSet consul @kube");
         SetImage("hashicorp/consul:99.0.0");

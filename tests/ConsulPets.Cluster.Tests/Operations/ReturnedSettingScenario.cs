@@ -10,7 +10,7 @@ public sealed class ReturnedSettingScenario
         const string Update = "Update-ConsulPetSet consul @kube -Image $other";
         using var ns = new TestNamespace(cluster, "returned");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         using (PowerShell update = shell.Create($"{Update} -Verbose"))
         {

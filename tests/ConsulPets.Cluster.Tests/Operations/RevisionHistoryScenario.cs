@@ -7,7 +7,7 @@ public sealed class RevisionHistoryScenario
     {
         using var ns = new TestNamespace(cluster, "revisions");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         var data = new UserData(ns);
         shell.Ok($"Update-ConsulPetSet consul @kube -Image {ns.Cluster.OtherConsulImage}");
         Assert.Equal(

@@ -19,7 +19,7 @@ public sealed class RollingScenario(ITestOutputHelper output) : MeasuredScenario
     {
         using var ns = new TestNamespace(cluster, "lead");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas {size} {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas {size} {ShortTimers}");
         foreach ((int round, int leader) in Leaders(ns, shell, size).Index())
         {
             using var pods = new PodWatch(ns, size);

@@ -35,7 +35,7 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "slow");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {FailedGuard}");
+        shell.Bootstrap("consul", $"-Secure {BrokenStartGuardParameter}");
         using var slow = new SlowStart(ns);
         for (int update = 0; update < Updates; update++)
         {
@@ -84,7 +84,7 @@ public sealed class SlowColdStartScenario
     {
         using var ns = new TestNamespace(cluster, "lostone");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 -Acl {Slow} {FailedGuard}");
+        shell.Bootstrap("consul", $"-Replicas 1 -Acl {Slow} {BrokenStartGuardParameter}");
         shell.Set(
             "token",
             new System.Net.NetworkCredential(
@@ -105,7 +105,7 @@ public sealed class SlowColdStartScenario
     {
         using var ns = new TestNamespace(cluster, "slowall");
         using Shell shell = ns.Shell();
-        ns.BootstrapWithoutGuard(shell, QuickServersWithoutLeaving);
+        ns.BootstrapWithoutGuard(shell, ShortTimersWithoutLeaving);
         using var slow = new SlowStart(ns);
         shell.Ok($"Update-ConsulPetSet consul @kube {Slow} -StartGuard:$false");
         var data = new UserData(ns);

@@ -177,7 +177,7 @@ public sealed class SoftLimitScenario
     {
         using var ns = new TestNamespace(cluster, "soft");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"{MemoryLimitParameter("2Gi")} {QuickServers}");
+        shell.Bootstrap("consul", $"{MemoryLimitParameter("2Gi")} {ShortTimers}");
         Wait.Until(() => shell.One(MemoryCheck).Text("Result") == "Passed", "the servers have no metrics");
         Assert.Equal(0, Resize("1Gi").CountWrites("RestartInPlace"));
         Assert.Equal(3, Resize("75Mi").CountWrites("RestartInPlace"));

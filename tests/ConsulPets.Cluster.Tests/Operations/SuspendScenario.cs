@@ -14,7 +14,7 @@ public sealed class SuspendScenario(ITestOutputHelper output) : MeasuredScenario
 
     [Scenario(ClusterKind.Real)]
     public void Suspended_set_resumes_with_the_same_members(ClusterKind cluster) =>
-        SuspendAndResume(cluster, "suspend and resume", QuickServers);
+        SuspendAndResume(cluster, "suspend and resume", ShortTimers);
 
     /// <summary>
     /// These servers stop together and return with other IP addresses, while their disks still have the old addresses
@@ -22,7 +22,7 @@ public sealed class SuspendScenario(ITestOutputHelper output) : MeasuredScenario
     /// </summary>
     [Scenario(ClusterKind.Sandbox)]
     public void Suspended_set_resumes_if_its_servers_do_not_leave_raft(ClusterKind cluster) =>
-        SuspendAndResume(cluster, "suspend and resume of servers that do not leave", QuickServersWithoutLeaving);
+        SuspendAndResume(cluster, "suspend and resume of servers that do not leave", ShortTimersWithoutLeaving);
 
     private void SuspendAndResume(ClusterKind cluster, string title, string configuration)
     {

@@ -10,7 +10,7 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
     {
         using var ns = new TestNamespace(cluster, "undo");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         foreach (int leader in Leaders(ns, shell, 3))
         {
             Dictionary<string, PSObject> before = shell.Servers();

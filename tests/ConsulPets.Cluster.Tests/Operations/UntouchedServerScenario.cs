@@ -11,7 +11,7 @@ public sealed class UntouchedServerScenario
     {
         using var ns = new TestNamespace(cluster, "untouched");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"{NoFreeMemory} {QuickServersWithoutLeaving}");
+        shell.Bootstrap("consul", $"{NoFreeMemory} {ShortTimersWithoutLeaving}");
         var data = new UserData(ns);
         Wait.Until(() => Plan().Contains("too little free memory", StringComparison.Ordinal), Plan);
         Dictionary<string, string> pods = ns.Api.PodUids();

@@ -9,7 +9,7 @@ public sealed class UpdateRefusedScenario
     {
         using var ns = new TestNamespace(cluster, "refused");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         JsonElement before = ns.Api.Get("statefulsets", "consul");
         foreach (
             (string command, string error) in (IEnumerable<(string, string)>)

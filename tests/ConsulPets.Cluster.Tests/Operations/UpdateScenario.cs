@@ -10,7 +10,7 @@ public sealed class UpdateScenario(ITestOutputHelper output) : MeasuredScenario(
     {
         using var ns = new TestNamespace(cluster, "config");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         Dictionary<string, PSObject> before = shell.Servers();
         Measure(ns, "server configuration, canary, lost server, and undo", 3, () => UpdateAndUndo(shell, ns));
         ns.AssertOperationDone(shell, before);

@@ -105,7 +105,7 @@ public sealed class UpgradeScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "migration");
         using Shell shell = ns.Shell();
         shell.Set("image", $"{ns.Cluster.ConsulImage}-ent");
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         Assert.Equal("UpgradeNotSupported", shell.Run("Update-ConsulPetSet consul @kube -Image $other").ErrorId);
 

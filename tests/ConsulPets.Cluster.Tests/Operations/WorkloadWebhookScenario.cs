@@ -10,7 +10,7 @@ public sealed class WorkloadWebhookScenario
     {
         using var ns = new TestNamespace(cluster, "policy");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         string[] containers = ns.ServerContainers();
         using var mirror = new RegistryMirror(ns, "statefulsets");
@@ -88,7 +88,7 @@ public sealed class WorkloadWebhookScenario
     {
         using var ns = new TestNamespace(cluster, "rescue");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServersWithoutLeaving);
+        shell.Bootstrap("consul", ShortTimersWithoutLeaving);
         var data = new UserData(ns);
         ns.LoseVolumes("consul-0", "consul-1");
         shell.WaitUntilRepairIsSuggested();
@@ -130,7 +130,7 @@ public sealed class WorkloadWebhookScenario
     {
         using var ns = new TestNamespace(cluster, "paused");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         using var mirror = new RegistryMirror(ns, "statefulsets")
         {
             AppliesTo = static request => !(bool)request["dryRun"]!,
@@ -150,7 +150,7 @@ public sealed class WorkloadWebhookScenario
         using var ns = new TestNamespace(cluster, "daemons");
         using Shell shell = ns.OperatorShell();
         shell.Ok(
-            $"New-ConsulPetSet consul @kube -Kind DaemonSet -Image $image {QuickServers} -Wait -TimeoutSeconds 300"
+            $"New-ConsulPetSet consul @kube -Kind DaemonSet -Image $image {ShortTimers} -Wait -TimeoutSeconds 300"
         );
         ns.Api.Patch("daemonsets", "consul", """{ "spec": { "updateStrategy": { "type": "RollingUpdate" } } }""");
         shell.Ok($"Save-ConsulSnapshot consul @kube -Path '{ns.Folder}/data.snap'");
@@ -172,7 +172,7 @@ public sealed class WorkloadWebhookScenario
         const string Update = "Update-ConsulPetSet consul @kube -ServerConfig @{ node_meta = @{ round = 'new' } }";
         using var ns = new TestNamespace(cluster, "middle");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         shell.Ok($"{Update} -Canary");
         using var mirror = new RegistryMirror(ns, "statefulsets")
         {

@@ -19,7 +19,7 @@ public sealed class LostVolumesScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "split");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         if (Tier.IsAll)
         {
             // An undo would bring back the ConfigMap that the servers read before the update. The resize must change it
@@ -72,7 +72,7 @@ public sealed class LostVolumesScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "recovery");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Acl {QuickServers}");
+        shell.Bootstrap("consul", $"-Acl {ShortTimers}");
         JsonElement tokens = JsonDocument
             .Parse(ns.Api.Secret("consul-server-secrets", "secrets.json"))
             .RootElement.At("acl.tokens");

@@ -14,7 +14,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         using var ns = new TestNamespace(cluster, "repair");
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
-        string survivor = shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving}").Text("Leader");
+        string survivor = shell.Bootstrap("consul", $"-Secure {ShortTimersWithoutLeaving}").Text("Leader");
         string[] lost = [.. shell.Servers().Keys.Where(name => name != survivor)];
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
         ns.LoseVolumes(lost);
@@ -61,7 +61,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "cut");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.DisconnectPods("consul-1", "consul-2");
@@ -92,7 +92,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         using var ns = new TestNamespace(ClusterKind.Sandbox, "two");
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
-        shell.Bootstrap("consul", $"-Replicas 5 {QuickServersWithoutLeaving}");
+        shell.Bootstrap("consul", $"-Replicas 5 {ShortTimersWithoutLeaving}");
         Assert.True(ns.Api.TryPutKey("consul-0", "right"));
         Wait.Until(() => KeysOf("consul-0") == "right", "the key does not arrive");
 
@@ -152,7 +152,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "crash");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServersWithoutLeaving);
+        shell.Bootstrap("consul", ShortTimersWithoutLeaving);
         string[] servers = [.. shell.Servers().Keys];
         using var writer = new SteadyWriter(ns, servers);
         Array.ForEach(servers, server => ns.Api.Run(server, "sh", "-c", "echo '{' > /consul/data/raft/peers.json"));

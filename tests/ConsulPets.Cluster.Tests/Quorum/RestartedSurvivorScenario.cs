@@ -11,7 +11,7 @@ public sealed class RestartedSurvivorScenario
     {
         using var ns = new TestNamespace(cluster, "survivor");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving} {FailedGuard}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimersWithoutLeaving} {BrokenStartGuardParameter}");
         LoseMajorityAndRepair(ns, shell, "consul");
     }
 

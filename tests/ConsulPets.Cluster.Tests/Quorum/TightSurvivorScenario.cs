@@ -11,7 +11,7 @@ public sealed class TightSurvivorScenario(ITestOutputHelper output)
 {
     private const string Survivor = "consul-0";
     private const string Servers =
-        $"{QuickServersWithoutLeaving} -Resources @{{ requests = @{{ cpu = '50m'; memory = '200Mi' }}; "
+        $"{ShortTimersWithoutLeaving} -Resources @{{ requests = @{{ cpu = '50m'; memory = '200Mi' }}; "
         + "limits = @{ cpu = '2'; memory = '200Mi' } }";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
@@ -34,7 +34,10 @@ public sealed class TightSurvivorScenario(ITestOutputHelper output)
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
         ns.EnforceRestricted();
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Wait -TimeoutSeconds 300 {FailedGuard} {parameters}");
+        shell.Ok(
+            "New-ConsulPetSet consul @kube -Image $image -Wait -TimeoutSeconds 300 "
+                + $"{BrokenStartGuardParameter} {parameters}"
+        );
         using var mesh = new ProductionData(ns.Api.Get("pods", Survivor).At("status.podIP").GetString()!);
         await mesh.AddMeshAsync(pods);
         var data = new UserData(ns);

@@ -10,7 +10,7 @@ public sealed class AutopilotScenario
     {
         using var ns = new TestNamespace(cluster, "autopilot");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
 
         PSObject before = shell.One("Get-ConsulAutopilot consul @kube");
         string settings = Settings(ns);

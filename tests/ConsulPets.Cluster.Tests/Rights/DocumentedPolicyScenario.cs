@@ -10,7 +10,7 @@ public sealed class DocumentedPolicyScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "policies");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         string reader = ns.CreateAclToken("reader", DocumentedPolicy(0));
         string[] others =
         [

@@ -14,7 +14,7 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
 {
-    private const string Servers = $"-Secure {QuickServersWithWan} {StrictNamespace.ServerResources}";
+    private const string Servers = $"-Secure {ShortTimersWithWan} {StrictNamespace.ServerResources}";
 
     // Rights for other clusters.
     private static readonly Right[] ReaderOnOtherClusters =

@@ -12,7 +12,7 @@ public sealed class ApiStreamScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "stream");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         shell.Set("value", RandomNumberGenerator.GetBytes(500_000));
         shell.Ok("1..210 | ForEach-Object { Invoke-ConsulApi kv/large/$_ consul @kube -Method Put -Body $value }");
 

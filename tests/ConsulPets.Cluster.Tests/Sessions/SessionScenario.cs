@@ -11,7 +11,7 @@ public sealed class SessionScenario
         using (Shell owner = ns.Shell())
         {
             SetMode.AllowUnsecuredSets(owner);
-            owner.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
+            owner.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
         }
 
         using Shell shell = ns.NewShell(ns.KubeConfigOf("forwarder"));
@@ -38,7 +38,7 @@ public sealed class SessionScenario
     {
         using var ns = new TestNamespace(cluster, "direct");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         string server = shell.One("Connect-ConsulPetSet consul @kube -Via Direct").Text("Pet");
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.KillPods(server);
@@ -60,7 +60,7 @@ public sealed class SessionScenario
     {
         using var ns = new TestNamespace(cluster, "shared");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         shell.Ok("Get-ConsulSession | Disconnect-ConsulPetSet");
         PSObject session = shell.One("Connect-ConsulPetSet consul @kube -Via PortForward");
         string server = session.Text("Pet");

@@ -265,7 +265,7 @@ public sealed class EntryRestoreScenario
         {
             ns = new TestNamespace(cluster, name);
             Shell = ns.OperatorShell();
-            Shell.Bootstrap("consul", $"-Acl:${hasAcls} -Replicas 1 {QuickServers}");
+            Shell.Bootstrap("consul", $"-Acl:${hasAcls} -Replicas 1 {ShortTimers}");
             Shell.Set("folder", ns.Folder);
             IsModern =
                 Version.Parse($"{Api.GetConsul(Server, "agent/self").At("Config").At("Version")}")

@@ -14,7 +14,7 @@ public sealed class KeyRestoreScenario
     {
         using var ns = new TestNamespace(cluster, "keys");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure -Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure -Replicas 1 {ShortTimers}");
         Set(
             ns,
             "hidden"u8.ToArray(),

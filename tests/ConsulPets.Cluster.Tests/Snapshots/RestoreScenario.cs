@@ -13,7 +13,7 @@ public sealed class RestoreScenario
     {
         using var ns = new TestNamespace(cluster, "restore");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         var data = new UserData(ns);
         string[] keys = [.. Enumerable.Range(10, 20).Select(static number => $"app/{number}")];
         Assert.All(keys, key => ns.Api.PutKey("consul-0", key));
@@ -72,7 +72,7 @@ public sealed class RestoreScenario
     {
         using var ns = new TestNamespace(cluster, "killed");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure -Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Secure -Replicas 1 {ShortTimers}");
         var data = new UserData(ns);
         ns.Api.PutKey("consul-0", "app/old");
         ns.Api.PutConsul("consul-0", "acl/token", """{"Policies":[{"Name":"global-management"}]}""");
@@ -102,7 +102,7 @@ public sealed class RestoreScenario
     {
         using var old = new TestNamespace(cluster, "old");
         using Shell source = old.OperatorShell();
-        source.Bootstrap("consul", $"-Acl -Replicas 1 {QuickServers}");
+        source.Bootstrap("consul", $"-Acl -Replicas 1 {ShortTimers}");
         string file = source.One($"Save-ConsulSnapshot consul '{old.Folder}' @kube").Text("Path");
         using var ns = new TestNamespace(cluster, "new");
         using Shell shell = ns.OperatorShell();

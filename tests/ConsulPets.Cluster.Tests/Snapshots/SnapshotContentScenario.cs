@@ -13,7 +13,7 @@ public sealed class SnapshotContentScenario
     {
         using var ns = new TestNamespace(cluster, "content");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Acl -Replicas 1 {QuickServers}");
+        shell.Bootstrap("consul", $"-Acl -Replicas 1 {ShortTimers}");
         Array.ForEach(["app/same", "app/changed", "app/gone", "app/gone*"], key => Put($"kv/{key}", Value));
         Array.ForEach(["same", "changed"], service => Register(service, 80));
         Put("config", """{"Kind":"service-defaults","Name":"web","Protocol":"tcp"}""");

@@ -13,7 +13,7 @@ public sealed class SnapshotScenario
     {
         using var ns = new TestNamespace(cluster, "snapshot");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", QuickServersWithoutLeaving);
+        shell.Bootstrap("consul", ShortTimersWithoutLeaving);
         for (int key = 0; key < Keys; key++)
         {
             string value = Convert.ToBase64String(RandomNumberGenerator.GetBytes(375_000));

@@ -12,7 +12,7 @@ public sealed class MarkedClaimsScenario
     {
         using var ns = new TestNamespace(cluster, "marked");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
         var data = new UserData(ns);
         Array.ForEach(ns.Api.Names(Claims), claim => ns.Api.Delete(Claims, claim));
 

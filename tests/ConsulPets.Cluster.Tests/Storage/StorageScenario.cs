@@ -12,7 +12,7 @@ public sealed class StorageScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "storage");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServers);
+        shell.Bootstrap("consul", ShortTimers);
 
         // The StatefulSet is deleted and created again. Meanwhile, Kubernetes must not delete its volumes.
         ns.Api.Patch(

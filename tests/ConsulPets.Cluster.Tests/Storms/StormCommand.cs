@@ -49,7 +49,7 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         {
             protection = "-Gossip";
         }
-        string config = QuickServers.Replace(
+        string config = ShortTimers.Replace(
             "-ServerConfig @{",
             $"-ServerConfig @{{ limits = @{{ kv_max_value_size = {facts[SetFacts.Setting]} }};",
             StringComparison.Ordinal

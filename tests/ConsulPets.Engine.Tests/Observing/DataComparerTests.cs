@@ -280,7 +280,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
 
         var comparer = new DataComparer(Lab.Cluster) { TrustsGuard = true };
         PetSetObservation set = await Lab.ObserveAsync();
-        set = set with { Pods = [.. set.Pods.Select(static pod => pod with { HasGuard = true })] };
+        set = set with { Pods = [.. set.Pods.Select(static pod => pod with { HasStartGuard = true })] };
         await comparer.CompareAsync(set, Token);
         return comparer.GetResult(set);
     }

@@ -63,7 +63,12 @@ public class OperationWriterTests : FakeClusterTest
             await Lab.WorkloadAsync(),
             Token
         );
-        var turn = new ServerTurn("consul-2", observation.Set.Pods[2].Uid, UpdateMethod.Restart, TurnPhase.Applying);
+        var turn = new ServerProgress(
+            "consul-2",
+            observation.Set.Pods[2].Uid,
+            UpdateMethod.Restart,
+            TurnPhase.Applying
+        );
         var state = new OperationState
         {
             Kind = OperationKind.Restart,

@@ -106,5 +106,9 @@ public class SnapshotItemsTests
     }
 
     private static ulong Fingerprint(string hex) =>
-        new PackedReader(new MemoryStream(Convert.FromHexString(hex)), 16, CancellationToken.None).ReadFingerprint();
+        new MessagePackReader(
+            new MemoryStream(Convert.FromHexString(hex)),
+            16,
+            CancellationToken.None
+        ).ReadFingerprint();
 }

@@ -197,7 +197,7 @@ public class BackupChecksTests
             .WithSurroundings(around =>
                 around with
                 {
-                    Backups = new Fact<IReadOnlyList<ObservedBackups>>(backups is null ? [] : [backups]),
+                    Backups = new Reading<IReadOnlyList<ObservedBackups>>(backups is null ? [] : [backups]),
                 }
             )[Check];
         Assert.Equal((result, fix), (check.Result, check.Fix));
@@ -212,7 +212,7 @@ public class BackupChecksTests
             .WithSurroundings(static around =>
                 around with
                 {
-                    Backups = new Fact<IReadOnlyList<ObservedBackups>>(null, CheckInput.Forbidden),
+                    Backups = new Reading<IReadOnlyList<ObservedBackups>>(null, CheckInput.Forbidden),
                 }
             );
         Assert.Equal(CheckResult.Skipped, input[Check].Result);

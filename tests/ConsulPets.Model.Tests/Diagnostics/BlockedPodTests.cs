@@ -8,7 +8,7 @@ public sealed class BlockedPodTests
 {
     private static readonly Evidence Template = new()
     {
-        Start = new() { Required = [new("Secret", "acl", ["token"]), new("ConfigMap", "settings", [])] },
+        Start = new() { RequiredFiles = [new("Secret", "acl", ["token"]), new("ConfigMap", "settings", [])] },
     };
 
     [Fact]

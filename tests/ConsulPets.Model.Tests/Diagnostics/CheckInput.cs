@@ -28,16 +28,18 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
                 {
                     Rules = [new SpreadingRule(SpreadingForm.Preferred, "kubernetes.io/hostname")],
                 },
-                Nodes = new Fact<IReadOnlyList<ObservedNode>>([
+                Nodes = new Reading<IReadOnlyList<ObservedNode>>([
                     .. Enumerable
                         .Range(1, Math.Max(3, observation.Workload.Replicas))
                         .Select(static number => Node(string.Create(CultureInfo.InvariantCulture, $"worker-{number}"))),
                 ]),
-                Budgets = new Fact<IReadOnlyList<ObservedBudget>>([Budget("consul", maxUnavailable: "1")]),
-                Autopilot = new Fact<AutopilotConfiguration>(
+                Budgets = new Reading<IReadOnlyList<ObservedBudget>>([Budget("consul", maxUnavailable: "1")]),
+                Autopilot = new Reading<AutopilotConfiguration>(
                     CreateAutopilotConfiguration((observation.Workload.Replicas / 2) + 1, cleansUp: true)
                 ),
-                Bootstrap = new Fact<ObservedBootstrap>(new ObservedBootstrap([observation.Workload.Replicas], null)),
+                Bootstrap = new Reading<ObservedBootstrap>(
+                    new ObservedBootstrap([observation.Workload.Replicas], null)
+                ),
             }
         );
 
@@ -79,7 +81,7 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
         WithSurroundings(surroundings =>
             surroundings with
             {
-                Nodes = new Fact<IReadOnlyList<ObservedNode>>([
+                Nodes = new Reading<IReadOnlyList<ObservedNode>>([
                     .. surroundings.Nodes.Value!.Select(change).OfType<ObservedNode>(),
                 ]),
             }
@@ -89,7 +91,7 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
         WithSurroundings(static surroundings =>
             surroundings with
             {
-                Nodes = new Fact<IReadOnlyList<ObservedNode>>(null, Forbidden),
+                Nodes = new Reading<IReadOnlyList<ObservedNode>>(null, Forbidden),
             }
         );
 
@@ -105,7 +107,7 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
         WithSurroundings(surroundings =>
             surroundings with
             {
-                Budgets = new Fact<IReadOnlyList<ObservedBudget>>(budgets),
+                Budgets = new Reading<IReadOnlyList<ObservedBudget>>(budgets),
             }
         );
 
@@ -113,7 +115,7 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
         WithSurroundings(surroundings =>
             surroundings with
             {
-                Autopilot = new Fact<AutopilotConfiguration>(CreateAutopilotConfiguration(number, cleansUp)),
+                Autopilot = new Reading<AutopilotConfiguration>(CreateAutopilotConfiguration(number, cleansUp)),
             }
         );
 
@@ -121,7 +123,7 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
         WithSurroundings(surroundings =>
             surroundings with
             {
-                Bootstrap = new Fact<ObservedBootstrap>(new ObservedBootstrap(configured, argument)),
+                Bootstrap = new Reading<ObservedBootstrap>(new ObservedBootstrap(configured, argument)),
             }
         );
 

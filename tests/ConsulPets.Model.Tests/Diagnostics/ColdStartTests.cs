@@ -24,7 +24,7 @@ public sealed class ColdStartTests
         Probes = [Leader],
         JoinAddresses = ["consul.default.svc:8301"],
         Services = [Service],
-        Trial = new() { Consul = new("1.22.7"), Unresolved = [] },
+        Trial = new() { Consul = new("1.22.7"), UnresolvedNames = [] },
     };
 
     private static readonly Dictionary<string, ObservedStart> Faults = new()
@@ -40,7 +40,7 @@ public sealed class ColdStartTests
         ["which does not exist"] = Sound with { Services = [] },
         ["'consul.default.svc' in 'retry_join' does not resolve"] = Sound with
         {
-            Trial = Sound.Trial! with { Unresolved = ["consul.default.svc"] },
+            Trial = Sound.Trial! with { UnresolvedNames = ["consul.default.svc"] },
         },
         ["address of a Pod"] = Sound with { JoinAddresses = [Given.Pod("consul-0").PodIP!] },
         ["'key' of the Secret 'gossip' is not a gossip key"] = Sound with
@@ -137,7 +137,7 @@ public sealed class ColdStartTests
                 Sound with
                 {
                     JoinAddresses = ["old.invalid", "consul"],
-                    Trial = Sound.Trial! with { Unresolved = ["old.invalid"] },
+                    Trial = Sound.Trial! with { UnresolvedNames = ["old.invalid"] },
                 }
             ).Result
         );

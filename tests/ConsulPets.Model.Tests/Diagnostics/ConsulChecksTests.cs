@@ -653,7 +653,7 @@ public class ConsulChecksTests
             .WithSurroundings(static s =>
                 s with
                 {
-                    Autopilot = new Fact<AutopilotConfiguration>(
+                    Autopilot = new Reading<AutopilotConfiguration>(
                         null,
                         new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
                     ),
@@ -680,7 +680,7 @@ public class ConsulChecksTests
             .WithSurroundings(static s =>
                 s with
                 {
-                    Autopilot = new Fact<AutopilotConfiguration>(
+                    Autopilot = new Reading<AutopilotConfiguration>(
                         null,
                         new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
                     ),
@@ -702,7 +702,7 @@ public class ConsulChecksTests
             .WithSurroundings(static s =>
                 s with
                 {
-                    Autopilot = new Fact<AutopilotConfiguration>(
+                    Autopilot = new Reading<AutopilotConfiguration>(
                         null,
                         new ObservedFailure(
                             ErrorId.ConsulPermissionDenied,

@@ -46,7 +46,7 @@ public class ServingCheckTests
     [InlineData(nameof(ReadResult.Answered), CheckResult.Passed)]
     [InlineData(nameof(ReadResult.Throttled), CheckResult.Failed)]
     [InlineData(nameof(ReadResult.Failed), CheckResult.Failed)]
-    [InlineData(nameof(ReadResult.Silent), CheckResult.Warning)]
+    [InlineData(nameof(ReadResult.NoResponse), CheckResult.Warning)]
     public void Error_from_Consul_fails_the_check(string reads, string result) =>
         Assert.Equal(
             result,

@@ -107,7 +107,7 @@ public class ClientAgentsTests
         );
         Assert.Contains(
             "your new CA",
-            ClientAgents.GetNotes(observation with { IsSupplied = true }, trustOnly: true).Single(),
+            ClientAgents.GetNotes(observation with { IsUserSupplied = true }, trustOnly: true).Single(),
             StringComparison.Ordinal
         );
         Assert.EndsWith(

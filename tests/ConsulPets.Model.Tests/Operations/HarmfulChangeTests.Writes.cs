@@ -14,7 +14,7 @@ public partial class HarmfulChangeTests
     [InlineData("Works", "Refused", 0, "Refused")]
     [InlineData("Works", "Failed", 29, "Wait")]
     [InlineData("Works", "Failed", 30, "Refused")]
-    [InlineData("Works", "Silent", 60, "Wait")]
+    [InlineData("Works", "NoResponse", 60, "Wait")]
     [InlineData("Works", "Unknown", 60, "Step")]
     [InlineData("Refused", "Refused", 60, "Step")]
     [InlineData("Failed", "Failed", 60, "Step")]

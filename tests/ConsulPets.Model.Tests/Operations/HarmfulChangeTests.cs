@@ -56,7 +56,7 @@ public partial class HarmfulChangeTests
     [InlineData("Throttled", 3, "Refused")]
     [InlineData("Failed", 10, "Wait")]
     [InlineData("Failed", 30, "Refused")]
-    [InlineData("Silent", 300, "Wait")]
+    [InlineData("NoResponse", 300, "Wait")]
     public void Next_server_waits_until_the_previous_one_serves(string result, int seconds, string expected)
     {
         OperationDecision decision = OperationPlanner.Decide(
@@ -189,7 +189,7 @@ public partial class HarmfulChangeTests
     internal void Slow_server_is_asked_a_second_time_before_its_change(int seconds, OperationDecisionKind expected)
     {
         OperationObservation observation = Started(Given.Healthy(1).Outdated("consul-0"));
-        var slow = new ObservedReads(ReadResult.Silent) { Duration = TimeSpan.FromSeconds(seconds) };
+        var slow = new ObservedReads(ReadResult.NoResponse) { Duration = TimeSpan.FromSeconds(seconds) };
 
         observation = observation with
         {
@@ -204,7 +204,13 @@ public partial class HarmfulChangeTests
     public void Timeout_does_not_take_more_memory_back() =>
         Assert.Null(
             OperationPlanner
-                .Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), UpdateMethod.Resources))
+                .Decide(
+                    Update with
+                    {
+                        RaisesMemory = true,
+                    },
+                    Reloaded(new(ReadResult.NoResponse), UpdateMethod.Resources)
+                )
                 .Rollback
         );
 
@@ -474,7 +480,7 @@ public partial class HarmfulChangeTests
             Updates = set.Pods.ToDictionary(static pod => pod.Uid, _ => ServerUpdate.Create(way, "it can")),
             Reads = set.Pods.ToDictionary(
                 static pod => pod.Uid,
-                static pod => new ObservedReads(pod.Running ? ReadResult.Answered : ReadResult.Silent)
+                static pod => new ObservedReads(pod.Running ? ReadResult.Answered : ReadResult.NoResponse)
             ),
         };
         return observation with

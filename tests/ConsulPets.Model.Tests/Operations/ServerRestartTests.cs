@@ -117,7 +117,7 @@ public class ServerRestartTests
         PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { KeepsData = keepsData });
         OperationObservation observation = Observe(isHealthy ? set : set.Unhealthy("consul-1")) with
         {
-            GossipKeys = new Fact<GossipKeyUse>(
+            GossipKeys = new Reading<GossipKeyUse>(
                 null,
                 new ObservedFailure(ErrorId.ConsulPermissionDenied, "no keyring:read", "use a token")
             ),

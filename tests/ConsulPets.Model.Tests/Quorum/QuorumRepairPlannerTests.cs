@@ -348,7 +348,7 @@ public class QuorumRepairPlannerTests
         {
             Set = TwoOfFive,
             Bootstrap = new([5], null),
-            GossipKeys = new Fact<GossipKeyUse>(
+            GossipKeys = new Reading<GossipKeyUse>(
                 new GossipKeyUse("new", [new GossipPool(false, "dc1", 1, other, other, null)])
             ),
         };

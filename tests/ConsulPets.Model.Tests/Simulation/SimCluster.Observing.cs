@@ -48,7 +48,7 @@ internal sealed partial class SimCluster
         "change the policy"
     );
 
-    private static readonly Fact<GossipKeyUse> OtherKey = new(
+    private static readonly Reading<GossipKeyUse> OtherKey = new(
         new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Keys, Keys, null)])
     );
 
@@ -76,7 +76,7 @@ internal sealed partial class SimCluster
             Image = scenario.KeepsVersion ? "consul" : Template,
             ClaimTemplates = scenario.IsDaemonSet ? [] : ["data"],
             Selector = "app=consul",
-            HasGuard = scenario.HasGuard,
+            HasStartGuard = scenario.HasGuard,
             TemplateLabels = scenario.HasServiceLabel ? ServiceLabels : NoLabels,
             Created = ToTime(-3600),
         };
@@ -159,7 +159,7 @@ internal sealed partial class SimCluster
     {
         if (!pod.Server.IsResponding)
         {
-            return new ObservedReads(ReadResult.Silent);
+            return new ObservedReads(ReadResult.NoResponse);
         }
 
         if (IsHarmful(pod.LoadedTemplate))
@@ -227,7 +227,7 @@ internal sealed partial class SimCluster
             Running = pod.IsRunning || Now < pod.AppearsReadyUntil,
             LastInPlaceRestart = pod.Restarted,
             LastInPlaceChange = pod.Changed,
-            HasGuard = scenario.HasGuard,
+            HasStartGuard = scenario.HasGuard,
             Restarts = pod.Restarted is null && !scenario.LacksMemory ? 0 : pod.Starts,
             ContainerId = pod.Restarted is null ? string.Empty : $"{pod.Starts}",
             Deleting = pod.IsDeleting,

@@ -59,7 +59,7 @@ internal sealed partial class SimHistory
     }
 
     // Counts an occurrence of the scenario's phase, and returns the server's update if the interruption is due.
-    private ServerTurn? FindUpdateToInterrupt(OperationState? state)
+    private ServerProgress? FindUpdateToInterrupt(OperationState? state)
     {
         if (scenario.Interruption is not { } interruption || state is not { Turns: [.., var serverUpdate] })
         {
@@ -88,7 +88,7 @@ internal sealed partial class SimHistory
         return state.Kind != OperationKind.Resize || hasSameTarget;
     }
 
-    private void Interrupt(ServerTurn serverUpdate)
+    private void Interrupt(ServerProgress serverUpdate)
     {
         if (scenario.Interruption!.LosesPod && cluster.FindPod(serverUpdate.Server) is { } pod)
         {

@@ -15,7 +15,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(10);
 
     public async Task<ObservedActivity> ReadAsync(
-        Task<Fact<IReadOnlyList<ObservedLoad>>> loads,
+        Task<Reading<IReadOnlyList<ObservedLoad>>> loads,
         CancellationToken cancellationToken
     )
     {
@@ -57,11 +57,11 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
     private bool HasLostPeer(ObservedActivity activity) =>
         activity.Peerings.Value is { } peerings && peerings.Any(peering => peering.IsDown(set));
 
-    private async Task<Fact<IReadOnlyList<ObservedPeering>>> ReadPeeringsAsync(CancellationToken cancellationToken)
+    private async Task<Reading<IReadOnlyList<ObservedPeering>>> ReadPeeringsAsync(CancellationToken cancellationToken)
     {
         if (!PeeringsCheck.CanBeRead(set))
         {
-            return new Fact<IReadOnlyList<ObservedPeering>>(null, null);
+            return new Reading<IReadOnlyList<ObservedPeering>>(null, null);
         }
 
         return await ClusterConnection.ReadAsync(ListPeeringsAsync, ReadTimeout, cancellationToken);

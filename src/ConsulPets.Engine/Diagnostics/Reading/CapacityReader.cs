@@ -21,8 +21,8 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     // A command in a throttled container is slow too.
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
 
-    private Task<Fact<IReadOnlyList<ContainerUsage>>>? usage;
-    private Task<Fact<IReadOnlyList<ObservedThrottling>>>? throttling;
+    private Task<Reading<IReadOnlyList<ContainerUsage>>>? usage;
+    private Task<Reading<IReadOnlyList<ObservedThrottling>>>? throttling;
 
     private ObservedPod? Leader { get; } =
         set.Pods.FirstOrDefault(pod =>
@@ -49,7 +49,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     /// <summary>
     /// Runs one script in each Consul container, once. It needs no leader, but the permission for <c>pods/exec</c>.
     /// </summary>
-    public Task<Fact<IReadOnlyList<ContainerUsage>>> ReadUsageAsync(CancellationToken cancellationToken) =>
+    public Task<Reading<IReadOnlyList<ContainerUsage>>> ReadUsageAsync(CancellationToken cancellationToken) =>
         usage ??= ReadFromPodsAsync<ContainerUsage>(
             set.Pods.Where(static pod => pod.Running),
             ReadPodUsageAsync,
@@ -77,9 +77,9 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         return [new ContainerUsage(pod, output)];
     }
 
-    public async Task<Fact<IReadOnlyList<ObservedDisk>>> ReadDisksAsync(CancellationToken cancellationToken)
+    public async Task<Reading<IReadOnlyList<ObservedDisk>>> ReadDisksAsync(CancellationToken cancellationToken)
     {
-        Fact<IReadOnlyList<ContainerUsage>> usages = await ReadUsageAsync(cancellationToken);
+        Reading<IReadOnlyList<ContainerUsage>> usages = await ReadUsageAsync(cancellationToken);
         return new(
             [
                 .. usages.Value!.SelectMany(static usage =>
@@ -101,7 +101,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             return [];
         }
 
-        Fact<IReadOnlyList<ContainerUsage>> usages = await ReadUsageAsync(cancellationToken);
+        Reading<IReadOnlyList<ContainerUsage>> usages = await ReadUsageAsync(cancellationToken);
         if (usages.Failure is { IsDenied: true } || usages.Value is null)
         {
             return [];
@@ -142,7 +142,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             .Where(static disk => disk.Size > 0);
 
     /// <summary>Returns the metrics of the servers that responded to the observation.</summary>
-    public Task<Fact<IReadOnlyList<ObservedLoad>>> ReadLoadsAsync(CancellationToken cancellationToken) =>
+    public Task<Reading<IReadOnlyList<ObservedLoad>>> ReadLoadsAsync(CancellationToken cancellationToken) =>
         ReadServerLoadsAsync(
             set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name)),
             cancellationToken
@@ -161,15 +161,15 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             return [];
         }
 
-        Fact<IReadOnlyList<ObservedLoad>> loads = await ReadServerLoadsAsync([Leader], cancellationToken);
+        Reading<IReadOnlyList<ObservedLoad>> loads = await ReadServerLoadsAsync([Leader], cancellationToken);
         CheckVerdict? verdict = CapacityChecks.CheckCatchUp(set, loads);
         return verdict is { Result: CheckResult.Warning } ? [verdict.Detail] : [];
     }
 
-    public async Task<Fact<ObservedMeshCA>> ReadMeshCAAsync(CancellationToken cancellationToken)
+    public async Task<Reading<ObservedMeshCA>> ReadMeshCAAsync(CancellationToken cancellationToken)
     {
         // Without a leader, Consul holds the request for 7 s.
-        Fact<ObservedMeshCA> firstAttempt = set.Consul is { HasLeader: true } ? await ReadAsync() : new(null, null);
+        Reading<ObservedMeshCA> firstAttempt = set.Consul is { HasLeader: true } ? await ReadAsync() : new(null, null);
         if (firstAttempt.Failure is not { ErrorId: ErrorId.ConsulRequestFailed })
         {
             return firstAttempt;
@@ -180,7 +180,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         await Task.Delay(Timeout, cluster.Clock, cancellationToken);
         return await ReadAsync();
 
-        Task<Fact<ObservedMeshCA>> ReadAsync() =>
+        Task<Reading<ObservedMeshCA>> ReadAsync() =>
             ClusterConnection.ReadAsync(
                 timeoutToken => cluster.Agent(set).FindMeshCAAsync(timeoutToken),
                 Timeout,
@@ -188,7 +188,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             );
     }
 
-    private Task<Fact<IReadOnlyList<ObservedLoad>>> ReadServerLoadsAsync(
+    private Task<Reading<IReadOnlyList<ObservedLoad>>> ReadServerLoadsAsync(
         IEnumerable<ObservedPod> pods,
         CancellationToken cancellationToken
     ) =>
@@ -225,14 +225,14 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         };
 
     // Returns what the servers report, and the first failure.
-    private static async Task<Fact<IReadOnlyList<T>>> ReadFromPodsAsync<T>(
+    private static async Task<Reading<IReadOnlyList<T>>> ReadFromPodsAsync<T>(
         IEnumerable<ObservedPod> pods,
         Func<ObservedPod, CancellationToken, Task<IEnumerable<T>>> read,
         CancellationToken cancellationToken,
         TimeSpan? timeout = null
     )
     {
-        Fact<IEnumerable<T>>[] results = await Task.WhenAll(
+        Reading<IEnumerable<T>>[] results = await Task.WhenAll(
             pods.Select(pod =>
                 ClusterConnection.ReadAsync<IEnumerable<T>>(
                     async timeoutToken => await read(pod, timeoutToken),
@@ -242,7 +242,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             )
         );
         ObservedFailure? firstFailure = Array.Find(results, static fact => fact.Failure is not null)?.Failure;
-        return new Fact<IReadOnlyList<T>>([.. results.SelectMany(static fact => fact.Value ?? [])], firstFailure);
+        return new Reading<IReadOnlyList<T>>([.. results.SelectMany(static fact => fact.Value ?? [])], firstFailure);
     }
 
     private static long ParseBytes(Match line, string column) =>

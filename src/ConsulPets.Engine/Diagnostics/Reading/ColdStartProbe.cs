@@ -89,7 +89,7 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
             Consul = await consulCheck,
             IsStartKnown = ImageChecker.IsStartKnown(workload),
             MissingImages = [.. otherImages.Where((_, index) => pullProblems[index] is not null)],
-            Unresolved = await unresolvedNames,
+            UnresolvedNames = await unresolvedNames,
         };
     }
 

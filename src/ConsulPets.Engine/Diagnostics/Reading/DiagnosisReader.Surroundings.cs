@@ -17,23 +17,23 @@ internal sealed partial class DiagnosisReader
     public async Task<PetSetSurroundings> ReadSurroundingsAsync(CancellationToken cancellationToken)
     {
         Task<JsonElement> workloadTask = ReadWorkloadAsync(cancellationToken);
-        Task<Fact<IReadOnlyList<ObservedNode>>> allNodes = TryReadAsync(() =>
+        Task<Reading<IReadOnlyList<ObservedNode>>> allNodes = TryReadAsync(() =>
             nodes ??= ReadNodesAsync(null, cancellationToken)
         );
-        Task<Fact<IReadOnlyList<ObservedDisk>>> disks = capacity.ReadDisksAsync(cancellationToken);
+        Task<Reading<IReadOnlyList<ObservedDisk>>> disks = capacity.ReadDisksAsync(cancellationToken);
         Task<ObservedServing> serving = new ServingSurvey(cluster, set, capacity).ReadAsync(
             workloadTask,
             cancellationToken
         );
         Task<ObservedReplication?> replication = ReadReplicationAsync(cancellationToken);
-        Task<Fact<IReadOnlyList<ObservedLoad>>> loads = capacity.ReadLoadsAsync(cancellationToken);
+        Task<Reading<IReadOnlyList<ObservedLoad>>> loads = capacity.ReadLoadsAsync(cancellationToken);
         Task<ObservedActivity> activity = new ActivityReader(cluster, set, capacity).ReadAsync(
             loads,
             cancellationToken
         );
-        Task<Fact<ObservedMeshCA>> meshCA = capacity.ReadMeshCAAsync(cancellationToken);
+        Task<Reading<ObservedMeshCA>> meshCA = capacity.ReadMeshCAAsync(cancellationToken);
         bool budgetsAreBeta = false;
-        Task<Fact<IReadOnlyList<ObservedBudget>>> budgets = TryReadAsync(async () =>
+        Task<Reading<IReadOnlyList<ObservedBudget>>> budgets = TryReadAsync(async () =>
         {
             (string version, IReadOnlyList<ObservedBudget> allBudgets) = await ReadBudgetsAsync(
                 workload.Namespace,
@@ -42,22 +42,22 @@ internal sealed partial class DiagnosisReader
             budgetsAreBeta = version == "v1beta1";
             return allBudgets;
         });
-        Task<Fact<AutopilotConfiguration>> autopilot = ReadAutopilotAsync(cancellationToken);
-        Task<Fact<IReadOnlyList<ObservedBackups>>> backups = TryReadAsync(() => ReadBackupsAsync(cancellationToken));
-        Task<Fact<IReadOnlyList<ObservedCertificate>>> serverCertificates = TryReadAsync(() =>
+        Task<Reading<AutopilotConfiguration>> autopilot = ReadAutopilotAsync(cancellationToken);
+        Task<Reading<IReadOnlyList<ObservedBackups>>> backups = TryReadAsync(() => ReadBackupsAsync(cancellationToken));
+        Task<Reading<IReadOnlyList<ObservedCertificate>>> serverCertificates = TryReadAsync(() =>
             ReadCertificatesAsync(cancellationToken)
         );
-        Task<Fact<IReadOnlyList<ObservedCertificate>>> caCertificates = TryReadAsync(() =>
+        Task<Reading<IReadOnlyList<ObservedCertificate>>> caCertificates = TryReadAsync(() =>
             ReadCACertificatesAsync(cancellationToken)
         );
-        Task<Fact<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(set, cancellationToken);
+        Task<Reading<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(set, cancellationToken);
         Task<UnfinishedRotations> rotations = new RotationReader(cluster, workload).ReadAsync(cancellationToken);
         bool canReadCatalog =
             workload.Credentials.Token is not null && set.Consul is { HasLeader: true, FilteredByAcls: false };
-        Task<Fact<IReadOnlyList<CatalogNode>>> catalog = canReadCatalog
+        Task<Reading<IReadOnlyList<CatalogNode>>> catalog = canReadCatalog
             ? TryReadAsync(() => cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken))
-            : Task.FromResult(new Fact<IReadOnlyList<CatalogNode>>(null, null));
-        Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(async () =>
+            : Task.FromResult(new Reading<IReadOnlyList<CatalogNode>>(null, null));
+        Task<Reading<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(async () =>
             workload is { IsCreatedByModule: true, Credentials.GossipKey: not null }
                 ? await new RevisionReader(cluster, workload).ReadSetupsAsync(cancellationToken)
                 : []
@@ -66,9 +66,9 @@ internal sealed partial class DiagnosisReader
         {
             InfersFromFieldOwners = true,
         }.CompareAsync(null, null, cancellationToken);
-        Task<Fact<ObservedWan>> wan = set.Consul?.Datacenter is { } datacenter
+        Task<Reading<ObservedWan>> wan = set.Consul?.Datacenter is { } datacenter
             ? TryReadAsync(() => ReadWanAsync(cluster.Agent(set), datacenter, cancellationToken))
-            : Task.FromResult(new Fact<ObservedWan>(null, null));
+            : Task.FromResult(new Reading<ObservedWan>(null, null));
         Task<ProbeAccess> probeAccess = workload.IsReadyWhenVoting
             ? new ProbePreparer(cluster, workload).CheckAccessAsync(set, cancellationToken)
             : Task.FromResult<ProbeAccess>(default);
@@ -76,10 +76,14 @@ internal sealed partial class DiagnosisReader
         // Each request starts as soon as it can, because the API server can be far away.
         JsonElement workloadJson = await workloadTask;
         var gitOps = new GitOpsReader(cluster.Api);
-        Task<Fact<ObservedBootstrap>> bootstrap = TryReadAsync(() =>
+        Task<Reading<ObservedBootstrap>> bootstrap = TryReadAsync(() =>
             new ServerConfigMaps(cluster.Api).ReadBootstrapAsync(workload, workloadJson, cancellationToken)
         );
-        Task<Fact<GitOpsController>> controller = gitOps.FindAsync($"{workload.Kind}", workloadJson, cancellationToken);
+        Task<Reading<GitOpsController>> controller = gitOps.FindAsync(
+            $"{workload.Kind}",
+            workloadJson,
+            cancellationToken
+        );
         Task<ConfigMapChange?> settings = cluster.TryAsync("cannot read the settings", () =>
             gitOps.FindLastSettingsChangeAsync(workloadJson, cancellationToken)
         );
@@ -154,7 +158,7 @@ internal sealed partial class DiagnosisReader
     }
 
     // Without a leader, Consul holds the request for 7 s.
-    private async Task<Fact<AutopilotConfiguration>> ReadAutopilotAsync(CancellationToken cancellationToken)
+    private async Task<Reading<AutopilotConfiguration>> ReadAutopilotAsync(CancellationToken cancellationToken)
     {
         if (set.Consul is { HasLeader: true })
         {
@@ -168,10 +172,10 @@ internal sealed partial class DiagnosisReader
             "there is no leader",
             Advice.Run("To find unavailable servers", $"Get-ConsulPet")
         );
-        return new Fact<AutopilotConfiguration>(null, failure);
+        return new Reading<AutopilotConfiguration>(null, failure);
     }
 
-    private static Task<Fact<T>> TryReadAsync<T>(Func<Task<T>> read)
+    private static Task<Reading<T>> TryReadAsync<T>(Func<Task<T>> read)
         where T : class => ClusterConnection.ReadAsync<T>(async _ => await read(), null, CancellationToken.None);
 
     private async Task<IReadOnlyList<ObservedBackups>> ReadBackupsAsync(CancellationToken cancellationToken)

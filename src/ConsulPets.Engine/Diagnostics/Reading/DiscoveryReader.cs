@@ -32,7 +32,7 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
         {
             Waits = false,
         };
-        Fact<IReadOnlyList<StalePet>> deadInstances = await ClusterConnection.ReadAsync<IReadOnlyList<StalePet>>(
+        Reading<IReadOnlyList<StalePet>> deadInstances = await ClusterConnection.ReadAsync<IReadOnlyList<StalePet>>(
             async timeoutToken => await finder.FindAsync(set.Workload, SearchInterval, timeoutToken),
             SearchTimeout,
             cancellationToken

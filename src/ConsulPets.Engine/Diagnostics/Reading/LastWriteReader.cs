@@ -24,7 +24,7 @@ internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservati
         }
 
         long afterIndex = leader.Log!.LastIndex;
-        Fact<string> result = await ClusterConnection.ReadAsync(
+        Reading<string> result = await ClusterConnection.ReadAsync(
             timeoutToken =>
                 leader.Writes.TopKind switch
                 {

@@ -32,7 +32,7 @@ internal static partial class StartReader
             Probes = [.. ReadProbes(sources)],
             JoinAddresses = FindJoinAddresses(set.Workload, sources, settings),
             Services = sources.Services?.Select(service => ParseService(service, labels)).ToArray(),
-            Required =
+            RequiredFiles =
             [
                 .. from entry in new TemplateReferences(sources.Workload).RequiredEntries
                 group entry.Entry by (entry.Resource.Kind, entry.Name) into file

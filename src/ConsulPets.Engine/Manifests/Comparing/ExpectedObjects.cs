@@ -68,7 +68,7 @@ internal static class ExpectedObjects
         Action<string>? onRemark
     )
     {
-        IReadOnlyList<string> remarks = NewServerConfiguration.CheckControlled(
+        IReadOnlyList<string> remarks = NewServerConfiguration.CheckReservedSettings(
             currentSettings,
             settings,
             workload.Replicas,

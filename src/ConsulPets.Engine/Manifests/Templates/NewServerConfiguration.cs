@@ -79,12 +79,12 @@ internal static class NewServerConfiguration
     }
 
     /// <summary>Checks the user's settings against those that a set controls.</summary>
-    /// <inheritdoc cref="ControlledSettings.Check"/>
-    public static IReadOnlyList<string> CheckControlled(
+    /// <inheritdoc cref="ReservedSettings.Check"/>
+    public static IReadOnlyList<string> CheckReservedSettings(
         string currentSettings,
         string settings,
         int servers,
-        bool hasOwnObjects
+        bool hasGeneratedObjects
     )
     {
         JsonObject newSettings = ServerConfigText.Parse(currentSettings);
@@ -94,9 +94,9 @@ internal static class NewServerConfiguration
             path => FindValue(oldSettings, path),
             path => FindValue(newSettings, path),
             servers,
-            hasOwnObjects
+            hasGeneratedObjects
         );
-        return ControlledSettings.Check(change);
+        return ReservedSettings.Check(change);
     }
 
     /// <summary>Returns whether the user's settings specify which servers to join.</summary>

@@ -24,7 +24,12 @@ internal static class PetSetManifest
         string defaults = NewServerConfiguration.Build(specification with { ServerConfigJson = null });
         return (
             ServerConfiguration.Check(settings, specification.Image),
-            NewServerConfiguration.CheckControlled(defaults, settings, specification.Replicas, hasOwnObjects: true)
+            NewServerConfiguration.CheckReservedSettings(
+                defaults,
+                settings,
+                specification.Replicas,
+                hasGeneratedObjects: true
+            )
         );
     }
 

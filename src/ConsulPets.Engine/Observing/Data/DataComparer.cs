@@ -158,7 +158,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        ObservedPod[] pods = [.. uncheckedPods.Where(pod => pod.HasGuard && !IsGuarded(pod))];
+        ObservedPod[] pods = [.. uncheckedPods.Where(pod => pod.HasStartGuard && !IsGuarded(pod))];
         ServerStart[] starts = await Task.WhenAll(
             pods.Select(pod => cluster.Agent(set.Workload, pod).ReadServerStartAsync(cancellationToken))
         );

@@ -166,7 +166,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             foreach (ObservedPod pod in lowMemoryPods)
             {
                 MemoryBudget budget = watch.FindBudget(pod)!;
-                TimeSpan timeout = budget.HasCollected ? MetricsTimeout : GarbageCollectionTimeout;
+                TimeSpan timeout = budget.HasCollectedGarbage ? MetricsTimeout : GarbageCollectionTimeout;
                 bool canWait = WaitsForMemory && !hasRefused && elapsed < timeout;
                 if (!canWait || !budget.CanFitLater(pod.MemoryLimit!, size))
                 {

@@ -160,7 +160,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         // The version decides which settings Consul reloads. The request also shows that the server responds.
         bool canRestart =
             change.Update.Requires(UpdateMethod.Restart)
-            || (change.Update.LimitsMemory && pod is { HasGuard: true, MemoryLimit: not null });
+            || (change.Update.LimitsMemory && pod is { HasStartGuard: true, MemoryLimit: not null });
         bool usesConsul = change.Update.NeedsFiles || canRestart || OutdatedSettings.Contains(pod.Uid);
         (Version? version, bool? skipsLeave) = usesConsul
             ? await cluster.Agent(workload, pod).ReadVersionAndSkipLeaveAsync(cancellationToken)

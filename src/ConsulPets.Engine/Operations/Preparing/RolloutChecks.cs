@@ -369,7 +369,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             return RolloutFinding.Refuse(refusal);
         }
 
-        Fact<GitOpsController> controller = await new GitOpsReader(cluster.Api).FindAsync(
+        Reading<GitOpsController> controller = await new GitOpsReader(cluster.Api).FindAsync(
             view.Workload,
             cancellationToken
         );

@@ -70,7 +70,7 @@ internal sealed record RolloutContext(
             ReplacedTemplate = template?.ReplacedHash,
             MutatedTemplate = template?.Mutation?.TemplateHash,
             Image = template?.Image,
-            HasGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
+            HasStartGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
             WipingContainer = template is null
                 ? null
                 : DataWipeDetector.FindWipingContainer(template.Template.GetProperty("spec")),

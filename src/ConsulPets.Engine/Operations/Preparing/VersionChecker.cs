@@ -136,5 +136,5 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutContext su
     // A rollback to a newer version is an upgrade too.
     private bool FollowsUpgradeRules(VersionChange change) => isRollback == false || change.CanBeUpgrade;
 
-    private bool NeedsSnapshot(VersionChange change) => change.IsPending && FollowsUpgradeRules(change);
+    private bool NeedsSnapshot(VersionChange change) => change.HasNoUpgradedServer && FollowsUpgradeRules(change);
 }

@@ -36,7 +36,7 @@ internal sealed class RecordFields
     public string this[string field] => texts.GetValueOrDefault(field, string.Empty);
 
     /// <param name="withFingerprint">Whether to compute the fingerprint, which takes time.</param>
-    public static RecordFields Read(byte type, PackedReader reader, bool withFingerprint) =>
+    public static RecordFields Read(byte type, MessagePackReader reader, bool withFingerprint) =>
         type == SnapshotRecordType.ConfigEntry
             ? ParseEntry(reader.ReadBytes(MaxEntryBytes), withFingerprint)
             : new RecordFields().ReadMap(
@@ -58,7 +58,7 @@ internal sealed class RecordFields
             {
                 // Some empty values of a config entry have an effect, such as a subset without a filter.
                 JsonObject entry = EntryJson.WithoutComputedFields(SnapshotEntries.Decode(bytes));
-                record.Fingerprint = PackedReader.HashText(EntryJson.Compact(entry).ToJsonString());
+                record.Fingerprint = MessagePackReader.HashText(EntryJson.Compact(entry).ToJsonString());
             }
             catch (InvalidDataException)
             {
@@ -70,7 +70,7 @@ internal sealed class RecordFields
     }
 
     private RecordFields ReadMap(
-        PackedReader reader,
+        MessagePackReader reader,
         bool withFingerprint,
         bool isCatalog = false,
         bool hasSources = false,
@@ -107,9 +107,9 @@ internal sealed class RecordFields
                     // An older version of Consul has no field for the default scope.
                     if (withFingerprint && text != "default")
                     {
-                        Fingerprint += PackedReader.HashField(
-                            PackedReader.HashText(field),
-                            PackedReader.HashText(text)
+                        Fingerprint += MessagePackReader.HashField(
+                            MessagePackReader.HashText(field),
+                            MessagePackReader.HashText(text)
                         );
                     }
                     return this;
@@ -137,7 +137,10 @@ internal sealed class RecordFields
                         return null;
                     }
 
-                    Fingerprint += PackedReader.HashField(PackedReader.HashText(field), reader.ReadFingerprint());
+                    Fingerprint += MessagePackReader.HashField(
+                        MessagePackReader.HashText(field),
+                        reader.ReadFingerprint()
+                    );
                     return this;
             }
         });

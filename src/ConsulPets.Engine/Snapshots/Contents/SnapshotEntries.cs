@@ -50,7 +50,7 @@ internal static class SnapshotEntries
         );
         return (content, new SavedEntries(entries, access));
 
-        void ReadRecord(byte type, PackedReader reader)
+        void ReadRecord(byte type, MessagePackReader reader)
         {
             if (type == SnapshotRecordType.ConfigEntry)
             {
@@ -100,11 +100,11 @@ internal static class SnapshotEntries
     }
 
     /// <summary>Passes the entry in a record to a function that reads it, and returns its kind.</summary>
-    public static string ReadEntry(byte[] record, Func<PackedReader, object> read)
+    public static string ReadEntry(byte[] record, Func<MessagePackReader, object> read)
     {
         // The value is encoded twice: the kind, and a request with the entry. An entry of the kind proxy-defaults is
         // encoded a third time.
-        var request = new PackedReader(new MemoryStream(record), 4096, CancellationToken.None);
+        var request = new MessagePackReader(new MemoryStream(record), 4096, CancellationToken.None);
         string kind = request.ReadText();
         request.ReadFields(field => field == "Entry" ? read(request.Unwrap(record.Length)) : null);
         return kind;

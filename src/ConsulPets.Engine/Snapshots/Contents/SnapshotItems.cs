@@ -36,7 +36,7 @@ internal static class SnapshotItems
         return content;
 
         // As in "consul snapshot inspect", the first record includes the header.
-        void ReadRecord(byte type, PackedReader reader)
+        void ReadRecord(byte type, MessagePackReader reader)
         {
             RecordFields record = RecordFields.Read(type, reader, withFingerprint: forComparing);
             long size = reader.Position - position;
@@ -89,7 +89,10 @@ internal static class SnapshotItems
             case SnapshotRecordType.Key:
                 return [CreateItem(SnapshotItem.Key, record["Key"], record)];
             case SnapshotRecordType.Register when record.Registration is ("Service", var service):
-                ulong fingerprint = PackedReader.HashField(PackedReader.HashText(record["Node"]), service.Fingerprint);
+                ulong fingerprint = MessagePackReader.HashField(
+                    MessagePackReader.HashText(record["Node"]),
+                    service.Fingerprint
+                );
                 return [CreateItem("Service", service["Service"], service) with { Fingerprint = fingerprint }];
             case SnapshotRecordType.ConfigEntry when record["Kind"] == IntentionJson.Kind:
                 return record.Sources.Select(source => CreateIntentionItem(record, source));

@@ -13,7 +13,7 @@ internal sealed record ObservedActivity
     public IReadOnlyList<LogTail>? ElectionLogs { get; init; } = [];
 
     /// <summary>Only read if peering is on.</summary>
-    public Fact<IReadOnlyList<ObservedPeering>> Peerings { get; init; } = new(null, null);
+    public Reading<IReadOnlyList<ObservedPeering>> Peerings { get; init; } = new(null, null);
 
     /// <summary>The mesh gateways that the peerings use, if none of them is healthy.</summary>
     public IReadOnlyList<string> DeadGateways { get; init; } = [];

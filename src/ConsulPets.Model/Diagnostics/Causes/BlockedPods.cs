@@ -80,7 +80,10 @@ internal static partial class BlockedPods
 
         string kind = firstMatch.Groups["secret"].Success ? "Secret" : "ConfigMap";
         string? key = firstMatch.Groups["key"].Success ? firstMatch.Groups["key"].Value : null;
-        RequiredFile[] requiredFiles = [.. (clues.Evidence.Start?.Required ?? []).Where(file => file.Kind == kind)];
+        RequiredFile[] requiredFiles =
+        [
+            .. (clues.Evidence.Start?.RequiredFiles ?? []).Where(file => file.Kind == kind),
+        ];
 
         // For a key of a volume, the kubelet does not name the object.
         string? name = firstMatch.Groups["name"].Success

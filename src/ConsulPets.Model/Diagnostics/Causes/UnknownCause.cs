@@ -148,7 +148,7 @@ internal static class UnknownCause
     // Returns whether a server has had enough time, and still does not run or gets no vote.
     private static bool IsStuck(Clues clues, ObservedPod pod)
     {
-        if (pod.Deleting || clues.Now - (pod.RunningSince ?? pod.Started) < PetSetHealth.MaxStartTime)
+        if (pod.Deleting || clues.Now - (pod.RunningSince ?? pod.StartedAt) < PetSetHealth.MaxStartTime)
         {
             return false;
         }

@@ -246,7 +246,7 @@ internal static class CapacityChecks
     /// again (hashicorp/consul#9609). There is no command for this, because a new setting needs the restarts that are
     /// at risk.
     /// </summary>
-    public static CheckVerdict CheckCatchUp(PetSetObservation set, Fact<IReadOnlyList<ObservedLoad>> loads)
+    public static CheckVerdict CheckCatchUp(PetSetObservation set, Reading<IReadOnlyList<ObservedLoad>> loads)
     {
         if (set.Consul?.Peers is [_])
         {

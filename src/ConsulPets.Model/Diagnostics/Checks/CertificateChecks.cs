@@ -6,7 +6,7 @@ internal static class CertificateChecks
 {
     public static CheckVerdict CheckServerCertificates(CheckSubject subject)
     {
-        Fact<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.Certificates;
+        Reading<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.Certificates;
         if (
             CheckReadable(subject, certificates, "no server completed a TLS handshake with this machine") is
             { } unreadVerdict
@@ -60,7 +60,7 @@ internal static class CertificateChecks
 
     public static CheckVerdict CheckCA(CheckSubject subject)
     {
-        Fact<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.CACertificates;
+        Reading<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.CACertificates;
         if (CheckReadable(subject, certificates, "no CA certificate was found") is { } unreadVerdict)
         {
             return unreadVerdict;
@@ -108,7 +108,7 @@ internal static class CertificateChecks
 
     private static CheckVerdict? CheckReadable(
         CheckSubject subject,
-        Fact<IReadOnlyList<ObservedCertificate>> certificates,
+        Reading<IReadOnlyList<ObservedCertificate>> certificates,
         string reasonIfEmpty
     )
     {

@@ -45,7 +45,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// </summary>
     public bool IsIsolated(ObservedPod pod) => IsolatedServers.Any(server => server.Pod == pod.Name);
 
-    public bool IsStarting(ObservedPod pod) => Observation.ObservedAt - pod.Started < PetSetHealth.MaxStartTime;
+    public bool IsStarting(ObservedPod pod) => Observation.ObservedAt - pod.StartedAt < PetSetHealth.MaxStartTime;
 
     public bool HasLeader => Observation.Consul is { HasLeader: true };
 

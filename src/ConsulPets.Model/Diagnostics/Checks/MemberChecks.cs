@@ -160,7 +160,7 @@ internal static class MemberChecks
         bool HadTimeToJoin(ObservedServer server)
         {
             ObservedPod pod = set.Pods.First(pod => pod.Name == server.Pod);
-            return set.ObservedAt - pod.Started >= PetSetHealth.MaxStartTime;
+            return set.ObservedAt - pod.StartedAt >= PetSetHealth.MaxStartTime;
         }
     }
 

@@ -13,9 +13,9 @@ internal sealed record PetSetSurroundings
 
     public required ObservedPlacement Placement { get; init; }
 
-    public required Fact<IReadOnlyList<ObservedNode>> Nodes { get; init; }
+    public required Reading<IReadOnlyList<ObservedNode>> Nodes { get; init; }
 
-    public required Fact<IReadOnlyList<ObservedBudget>> Budgets { get; init; }
+    public required Reading<IReadOnlyList<ObservedBudget>> Budgets { get; init; }
 
     /// <summary>
     /// Whether the cluster has only <c>policy/v1beta1</c> (before Kubernetes 1.21), which current kubectl versions
@@ -23,12 +23,12 @@ internal sealed record PetSetSurroundings
     /// </summary>
     public bool BudgetsAreBeta { get; init; }
 
-    public required Fact<AutopilotConfiguration> Autopilot { get; init; }
+    public required Reading<AutopilotConfiguration> Autopilot { get; init; }
 
-    public required Fact<ObservedBootstrap> Bootstrap { get; init; }
+    public required Reading<ObservedBootstrap> Bootstrap { get; init; }
 
     /// <summary>The scheduled backups of the set. Empty if they were never enabled.</summary>
-    public Fact<IReadOnlyList<ObservedBackups>> Backups { get; init; } = new([]);
+    public Reading<IReadOnlyList<ObservedBackups>> Backups { get; init; } = new([]);
 
     /// <summary>What was read to find the cause. Empty for a healthy set.</summary>
     public Evidence Evidence { get; init; } = new();
@@ -42,27 +42,27 @@ internal sealed record PetSetSurroundings
     /// <summary>
     /// The gossip keys that decide whether a new server can join. Null if the servers read none from a Secret.
     /// </summary>
-    public Fact<GossipKeyUse>? GossipKeys { get; init; }
+    public Reading<GossipKeyUse>? GossipKeys { get; init; }
 
     /// <summary>
     /// What the revisions make the servers run, with the newest one last. Only read if the module has secured the set.
     /// </summary>
-    public Fact<IReadOnlyList<ServerSetup>> Setups { get; init; } = new([]);
+    public Reading<IReadOnlyList<ServerSetup>> Setups { get; init; } = new([]);
 
     /// <summary>Null if no other tool applies the set.</summary>
     public SourceDifferences? Source { get; init; }
 
     /// <summary>The controller that applies the set from Git. The failure is that of reading its own object.</summary>
-    public Fact<GitOpsController> Controller { get; init; } = new(null, null);
+    public Reading<GitOpsController> Controller { get; init; } = new(null, null);
 
     /// <summary>Null unless a controller has changed the settings of a set with the strategy OnDelete.</summary>
     public ConfigMapChange? Settings { get; init; }
 
     /// <summary>The other datacenters. Only read if a server responds.</summary>
-    public Fact<ObservedWan> Wan { get; init; } = new(null, null);
+    public Reading<ObservedWan> Wan { get; init; } = new(null, null);
 
     /// <summary>Consul's nodes. Only read if the set has ACLs.</summary>
-    public Fact<IReadOnlyList<CatalogNode>> Catalog { get; init; } = new(null, null);
+    public Reading<IReadOnlyList<CatalogNode>> Catalog { get; init; } = new(null, null);
 
     /// <summary>Null unless the servers copy ACLs from a primary datacenter.</summary>
     public ObservedReplication? Replication { get; init; }
@@ -77,19 +77,19 @@ internal sealed record PetSetSurroundings
     public ObservedLimits Limits { get; init; } = new();
 
     /// <summary>The file systems of the servers that reported them. The failure is that of another server.</summary>
-    public Fact<IReadOnlyList<ObservedDisk>> Disks { get; init; } = new([]);
+    public Reading<IReadOnlyList<ObservedDisk>> Disks { get; init; } = new([]);
 
     /// <summary>The metrics of the servers that reported them. The failure is that of another server.</summary>
-    public Fact<IReadOnlyList<ObservedLoad>> Loads { get; init; } = new([]);
+    public Reading<IReadOnlyList<ObservedLoad>> Loads { get; init; } = new([]);
 
     /// <summary>Only read if there is a leader, and if the service mesh is on.</summary>
-    public Fact<ObservedMeshCA> MeshCA { get; init; } = new(null, null);
+    public Reading<ObservedMeshCA> MeshCA { get; init; } = new(null, null);
 
     public UnfinishedRotations Rotations { get; init; } = new();
 
     /// <summary>The certificates that the servers use.</summary>
-    public Fact<IReadOnlyList<ObservedCertificate>> Certificates { get; init; } = new([]);
+    public Reading<IReadOnlyList<ObservedCertificate>> Certificates { get; init; } = new([]);
 
     /// <summary>The CA certificates that clients trust.</summary>
-    public Fact<IReadOnlyList<ObservedCertificate>> CACertificates { get; init; } = new([]);
+    public Reading<IReadOnlyList<ObservedCertificate>> CACertificates { get; init; } = new([]);
 }

@@ -216,7 +216,7 @@ internal static class UpdateChecks
         string? readError = subject.Surroundings.Controller.Failure?.Message;
         string mode = controller.Mode switch
         {
-            SyncMode.ByItself => "It reverts changes by itself.",
+            SyncMode.Automatic => "It reverts changes by itself.",
             SyncMode.AtNextSync => "It reverts changes at its next sync, but not by itself.",
             SyncMode.Paused => "It is paused.",
             _ => $"Whether it reverts changes by itself is unknown. {readError}".TrimEnd(),

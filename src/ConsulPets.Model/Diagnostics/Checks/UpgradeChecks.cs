@@ -89,7 +89,7 @@ internal static class UpgradeChecks
         }
 
         return CheckVerdict.Passed(
-            change.IsPending
+            change.HasNoUpgradedServer
                 ? $"Consul supports a direct upgrade from {change.From} to {change.To}."
                 : $"Servers of the set already run {change.To}."
         );

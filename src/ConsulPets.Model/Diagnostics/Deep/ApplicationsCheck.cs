@@ -24,7 +24,7 @@ internal static class ApplicationsCheck
             return CheckVerdict.Unknown(reason);
         }
 
-        Fact<ObservedApplications> readResult = subject.Surroundings.Deep!.Applications;
+        Reading<ObservedApplications> readResult = subject.Surroundings.Deep!.Applications;
         if (readResult.Value is not { } observation)
         {
             ObservedFailure? failure = readResult.Failure;

@@ -85,7 +85,7 @@ internal static class ColdStartCheck
         }
 
         yield return StartRules.CheckProbes(start);
-        var joinRules = new JoinRules(set, start, dryRun.Unresolved ?? [], isColdStart: true);
+        var joinRules = new JoinRules(set, start, dryRun.UnresolvedNames ?? [], isColdStart: true);
         yield return joinRules.FindProblem(JoinRules.GetAddressesForNewPod(set, start));
     }
 
@@ -107,7 +107,7 @@ internal static class ColdStartCheck
                     + $"{LogTail.Quote(complaint)}",
             _ when subject.Workload.Replicas <= 1 => null,
             { Services: null } => "The Services in 'retry_join' cannot be read. For the reason, use -Verbose.",
-            { Trial.Unresolved: null } =>
+            { Trial.UnresolvedNames: null } =>
                 "No Pod could look up the names in 'retry_join'. For the reason, use -Verbose.",
             _ => null,
         };

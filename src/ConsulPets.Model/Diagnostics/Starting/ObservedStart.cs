@@ -17,7 +17,7 @@ internal sealed record ObservedStart
     public IReadOnlyList<ObservedService>? Services { get; init; }
 
     /// <summary>The Secrets and ConfigMaps without which the kubelet does not start a Pod.</summary>
-    public IReadOnlyList<RequiredFile> Required { get; init; } = [];
+    public IReadOnlyList<RequiredFile> RequiredFiles { get; init; } = [];
 
     /// <summary>The entries of Secrets and ConfigMaps with which Consul does not start.</summary>
     public IReadOnlyList<BrokenEntry> BrokenEntries { get; init; } = [];
@@ -72,7 +72,7 @@ internal sealed record StartDryRun
     public IReadOnlyList<string> MissingImages { get; init; } = [];
 
     /// <summary>The names in <c>retry_join</c> that do not resolve. Null if they were not tried.</summary>
-    public IReadOnlyList<string>? Unresolved { get; init; }
+    public IReadOnlyList<string>? UnresolvedNames { get; init; }
 }
 
 /// <summary>A reason why a set does not start.</summary>

@@ -26,7 +26,7 @@ internal sealed record MemoryBudget(ObservedLoad InitialLoad)
     private long OlderGarbage { get; init; }
 
     /// <summary>Whether Go has collected garbage since the first metrics.</summary>
-    public bool HasCollected => LatestLoad.Collections > InitialLoad.Collections;
+    public bool HasCollectedGarbage => LatestLoad.Collections > InitialLoad.Collections;
 
     public DataSizes Sizes => new(LowestHeap, LatestLoad.Counts);
 

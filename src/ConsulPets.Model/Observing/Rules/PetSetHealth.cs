@@ -169,7 +169,7 @@ internal static class PetSetHealth
             return false;
         }
 
-        TimeSpan timeSinceStart = observation.ObservedAt - (pod.RunningSince ?? pod.Started);
+        TimeSpan timeSinceStart = observation.ObservedAt - (pod.RunningSince ?? pod.StartedAt);
         return pod.Ready || LacksOnlyVote(observation, pod) || timeSinceStart < MaxStartTime;
     }
 

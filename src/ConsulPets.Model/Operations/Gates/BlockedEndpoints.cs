@@ -57,7 +57,7 @@ internal static class BlockedEndpoints
     }
 
     private static IReadOnlyList<string>? FindBlockedEndpoints(OperationView view, ObservedPod pod) =>
-        view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: not ReadResult.Silent } reads
+        view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: not ReadResult.NoResponse } reads
             ? reads.BlockedEndpoints
             : null;
 }

@@ -220,7 +220,7 @@ internal static class DataGate
         ObservedPod? nextPod
     )
     {
-        ServerTurn turn = view.GetTurn(pod);
+        ServerProgress turn = view.GetProgress(pod);
         bool isUnverifiable =
             data.SkipReason is not null && !data.ComparedServers.Contains(pod.Name) && !data.Differs(pod.Name);
         if (isUnverifiable)
@@ -230,10 +230,10 @@ internal static class DataGate
             return TurnProgress.HasRestarted(view, pod)
                 && couldDropWrites
                 && !view.IsOnlyServer
-                && !view.IsGuarded(pod);
+                && !view.WasStartGuarded(pod);
         }
 
-        if (turn is { HasChange: true, Method: >= UpdateMethod.Restart })
+        if (turn is { IsChangeApplied: true, Method: >= UpdateMethod.Restart })
         {
             return data.Differs(pod.Name);
         }

@@ -119,7 +119,7 @@ internal static class HarmfulChange
 
         IEnumerable<HarmedServer> newlyHarmedServers =
             from pod in view.Pods
-            let turn = view.GetTurn(pod)
+            let turn = view.GetProgress(pod)
             where
                 replacedState.Purpose == RunPurpose.Command
                 && turn is { WasHealthy: true, Method: < UpdateMethod.Restart }
@@ -154,7 +154,7 @@ internal static class HarmfulChange
             return null;
         }
 
-        if (view.Pods.Any(pod => view.GetTurn(pod) is { HasChange: true, Method: >= UpdateMethod.Restart }))
+        if (view.Pods.Any(pod => view.GetProgress(pod) is { IsChangeApplied: true, Method: >= UpdateMethod.Restart }))
         {
             return null;
         }
@@ -162,7 +162,7 @@ internal static class HarmfulChange
         string?[] previousRevisions =
         [
             .. from pod in view.Pods
-            let revision = view.IsPending(pod) ? pod.CompleteRevision : view.GetTurn(pod).PreviousRevision
+            let revision = view.IsPending(pod) ? pod.CompleteRevision : view.GetProgress(pod).PreviousRevision
             group pod by revision into podsWithRevision
             orderby podsWithRevision.Count() descending
             select podsWithRevision.Key,

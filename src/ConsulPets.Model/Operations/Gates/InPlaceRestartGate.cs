@@ -65,7 +65,7 @@ internal static class InPlaceRestartGate
         observation.Set.Pods.FirstOrDefault(pod =>
             pod.WasSignaledRecently(observation.Set.ObservedAt)
             && pod.LastInPlaceRestart!.Container != pod.ContainerId
-            && observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent }
+            && observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.NoResponse }
         );
 
     /// <summary>Returns whether a server can be back from its restart in place at any moment.</summary>
@@ -124,7 +124,7 @@ internal static class InPlaceRestartGate
     public static ObservedPod? FindPodAwaitingProbe(OperationView view)
     {
         bool probeWorks = view.Pods.Any(pod =>
-            pod.Ready && view.GetTurn(pod) is { HasChange: true, Method: UpdateMethod.Restart }
+            pod.Ready && view.GetProgress(pod) is { IsChangeApplied: true, Method: UpdateMethod.Restart }
         );
         if (!probeWorks)
         {

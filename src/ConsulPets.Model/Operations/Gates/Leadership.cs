@@ -131,6 +131,6 @@ internal static class Leadership
             data.Majority.Contains(pod.Name) && data.Majority.Contains(leader);
     }
 
-    private static Blocker? RequireLeader(ObservedPod? successor, string reason) =>
+    private static Blocker.WrongLeader? RequireLeader(ObservedPod? successor, string reason) =>
         successor is null ? null : new Blocker.WrongLeader(successor, reason);
 }

@@ -65,7 +65,9 @@ internal static class RunningUpdateGates
         ObservedPod[] activePods = [.. view.Pods.Where(static pod => !pod.Deleting)];
         bool isStarting =
             activePods.Length < view.Workload.Replicas
-            || activePods.Any(pod => view.GetTurn(pod) is { HasChange: true, Method: >= UpdateMethod.Restart });
+            || activePods.Any(pod =>
+                view.GetProgress(pod) is { IsChangeApplied: true, Method: >= UpdateMethod.Restart }
+            );
         return isStarting && !activePods.Any(pod => !view.IsPending(pod) && pod.Ready)
             ? Blocker.Wait(OperationGate.PartialChange, "no server is ready with the change yet")
             : null;
@@ -91,7 +93,7 @@ internal static class RunningUpdateGates
             return false;
         }
 
-        bool wasHealthyBeforeChange = view.GetTurn(pod).WasHealthy && pod.LastInPlaceChange.Run == view.State.Run;
+        bool wasHealthyBeforeChange = view.GetProgress(pod).WasHealthy && pod.LastInPlaceChange.Run == view.State.Run;
         if (!wasHealthyBeforeChange && !HarmfulChange.HasHarmed(view, pod))
         {
             return false;
@@ -111,7 +113,7 @@ internal static class RunningUpdateGates
 
         foreach (ObservedPod pod in view.Pods.Where(pod => !view.IsPending(pod)))
         {
-            bool wasHealthy = view.GetTurn(pod).WasHealthy;
+            bool wasHealthy = view.GetProgress(pod).WasHealthy;
             if ((wasHealthy || HarmfulChange.HasHarmed(view, pod)) && !view.IsHealthy(pod))
             {
                 string reason = $"{pod.Name} was healthy before its update, and is not healthy now";

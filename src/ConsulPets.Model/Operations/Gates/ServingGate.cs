@@ -51,7 +51,7 @@ internal static class ServingGate
             return null;
         }
 
-        ObservedPod[] changedPods = [.. view.Pods.Where(pod => !pod.Deleting && view.GetTurn(pod).HasChange)];
+        ObservedPod[] changedPods = [.. view.Pods.Where(pod => !pod.Deleting && view.GetProgress(pod).IsChangeApplied)];
         foreach (ObservedPod pod in changedPods)
         {
             if (BlockedEndpoints.Check(view, pod) is { } blocker)
@@ -97,7 +97,7 @@ internal static class ServingGate
             return null;
         }
 
-        if (reads is null || reads.Result == ReadResult.Silent)
+        if (reads is null || reads.Result == ReadResult.NoResponse)
         {
             return HarmfulChange.WaitForRecovery(view, OperationGate.Serving, pod, $"{pod.Name} does not serve yet");
         }
@@ -128,5 +128,5 @@ internal static class ServingGate
     }
 
     public static ReadResult GetReadResult(OperationView view, ObservedPod pod) =>
-        view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;
+        view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.NoResponse;
 }

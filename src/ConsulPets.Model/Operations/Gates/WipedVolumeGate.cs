@@ -77,7 +77,7 @@ internal static class WipedVolumeGate
 
         // The first view can still show the previous node ID of a server that an earlier run has emptied.
         IEnumerable<ObservedPod> restartedPods = firstView.Pods.Where(pod =>
-            isContinued && firstView.GetTurn(pod).HasChange
+            isContinued && firstView.GetProgress(pod).IsChangeApplied
         );
         string[] earlierServers = [.. restartedPods.Select(pod => pod.Name)];
         string[] wipedServers = [.. FindWipedServers(lastView).Except(earlierServers).Order(StringComparer.Ordinal)];
@@ -127,7 +127,7 @@ internal static class WipedVolumeGate
     private static bool HasLostData(OperationView view, ObservedPod pod, DataBaseline baseline)
     {
         bool hasSameVolume = view.Set.Claims.Any(claim => claim.Uid == baseline.Claim && claim.Name == pod.DataClaim);
-        if (!hasSameVolume || !pod.Running || !view.GetTurn(pod).HasChange)
+        if (!hasSameVolume || !pod.Running || !view.GetProgress(pod).IsChangeApplied)
         {
             return false;
         }
@@ -155,6 +155,6 @@ internal static class WipedVolumeGate
 
         // A restart in place starts only Consul's container again.
         UpdateMethod requiredMethod = container == pod.Container ? UpdateMethod.Restart : UpdateMethod.NewPod;
-        return view.GetTurn(pod).Method >= requiredMethod && TurnProgress.HasRestarted(view, pod);
+        return view.GetProgress(pod).Method >= requiredMethod && TurnProgress.HasRestarted(view, pod);
     }
 }

@@ -21,7 +21,7 @@ internal static class WriteGate
         bool isStopping =
             pod.WasSignaledRecently(view.Set.ObservedAt) && pod.LastInPlaceRestart!.Container == pod.ContainerId;
         ObservedReads? reads = view.Observation.Reads?.GetValueOrDefault(pod.Uid);
-        return !isStopping && reads is not { Result: ReadResult.Silent or ReadResult.Failed };
+        return !isStopping && reads is not { Result: ReadResult.NoResponse or ReadResult.Failed };
     }
 
     /// <summary>
@@ -41,7 +41,7 @@ internal static class WriteGate
                 continue;
             }
 
-            if (probe.Writes.All(static write => write.Result != WriteResult.Silent))
+            if (probe.Writes.All(static write => write.Result != WriteResult.NoResponse))
             {
                 IEnumerable<ProbedWrite> acceptedWrites = probe.Writes.Where(static write =>
                     write.Result == WriteResult.Works
@@ -66,7 +66,7 @@ internal static class WriteGate
             return false;
         }
 
-        return view.GetTurn(pod).HasChange
+        return view.GetProgress(pod).IsChangeApplied
             && (FindTransientFailure(view, pod) is not null || AwaitsSettings(view, pod));
     }
 

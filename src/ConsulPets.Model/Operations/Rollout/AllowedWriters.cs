@@ -34,7 +34,7 @@ internal static class AllowedWriters
     /// could not restore a setting of Autopilot, so it must not override one.
     /// </summary>
     public static bool IsLockedOutByChange(OperationView view) =>
-        view.Pods.Any(pod => IsLockedOut(view, pod) && view.GetTurn(pod).HasChange);
+        view.Pods.Any(pod => IsLockedOut(view, pod) && view.GetProgress(pod).IsChangeApplied);
 
     /// <summary>Returns whether each server that has responded refuses the writes of this command.</summary>
     public static bool IsLockedOutOfAll(OperationView view)

@@ -106,14 +106,14 @@ internal static class RolloutPlanner
                 .Pods.Where(pod => view.GetIndex(pod) < writtenShape.Partition)
                 .TakeWhile(pod => !pod.Deleting && !view.IsPending(pod)),
         ];
-        if (updatedPods.LastOrDefault(pod => view.GetTurn(pod).Method != UpdateMethod.NewPod) is not { } lowestPod)
+        if (updatedPods.LastOrDefault(pod => view.GetProgress(pod).Method != UpdateMethod.NewPod) is not { } lowestPod)
         {
             return null;
         }
 
         // A server that was only reloaded or resized can return with the previous template, until it has proven the new
         // one.
-        if (view.GetTurn(lowestPod).Method != UpdateMethod.Restart && ServingGate.Check(view) is not null)
+        if (view.GetProgress(lowestPod).Method != UpdateMethod.Restart && ServingGate.Check(view) is not null)
         {
             return null;
         }

@@ -147,7 +147,7 @@ internal static class RolloutRules
 
         bool StartedBeforeChange(ObservedPod pod)
         {
-            DateTimeOffset? startTime = pod.RunningSince ?? pod.Started;
+            DateTimeOffset? startTime = pod.RunningSince ?? pod.StartedAt;
             return startTime is not null && filesChanged is not null && startTime.Value < filesChanged.Value;
         }
     }

@@ -34,7 +34,7 @@ internal static class ServingBaseline
         ObservedPod? slowPod = outdatedPods.FirstOrDefault(pod =>
             pod.Ready
             && !recordedServers.Contains(view.GetServerName(pod))
-            && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent } reads
+            && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.NoResponse } reads
             && reads.Duration < RetryDelay
         );
         IReadOnlyDictionary<string, IReadOnlyList<string>>? writableEndpoints = WriteGate.GetBaseline(

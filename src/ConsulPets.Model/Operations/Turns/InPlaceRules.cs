@@ -68,7 +68,7 @@ internal static class InPlaceRules
             return "the changed servers refuse this command's writes to Autopilot";
         }
 
-        if (!view.IsGuarded(pod) && FindObstacleWithoutGuard(view, pod) is { } obstacle)
+        if (!view.WasStartGuarded(pod) && FindObstacleWithoutGuard(view, pod) is { } obstacle)
         {
             return obstacle;
         }

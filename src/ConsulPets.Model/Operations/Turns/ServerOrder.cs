@@ -125,7 +125,8 @@ internal static class ServerOrder
     private static bool MustFinishFirst(OperationView view, ObservedPod pod)
     {
         bool isChanging =
-            view.GetTurn(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Method: < UpdateMethod.NewPod };
+            view.GetProgress(pod) is
+            { Phase: TurnPhase.Preparing or TurnPhase.Applying, Method: < UpdateMethod.NewPod };
         bool willPause = view.Operation.Canary || view.Operation.StopAfter is not null;
         bool becameUnhealthy = !view.IsHealthy(pod) && HarmfulChange.HasHarmed(view, pod);
         bool isHarmed = becameUnhealthy || (!willPause && ServingGate.HasStoppedServing(view, pod));

@@ -6,11 +6,11 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class TurnProgress
 {
-    public static ServerTurn Confirm(OperationView view, OperationState state, ObservedPod pod)
+    public static ServerProgress Confirm(OperationView view, OperationState state, ObservedPod pod)
     {
-        ServerTurn turn = state.Turns.FirstOrDefault(storedTurn => storedTurn.Pod == pod.Uid)
+        ServerProgress turn = state.Turns.FirstOrDefault(storedTurn => storedTurn.Pod == pod.Uid)
             ?? LegacyState.FindTurn(state, pod, view.GetServerName(pod))
-            ?? new ServerTurn(view.GetServerName(pod), pod.Uid, UpdateMethod.NewPod, TurnPhase.Waiting);
+            ?? new ServerProgress(view.GetServerName(pod), pod.Uid, UpdateMethod.NewPod, TurnPhase.Waiting);
         UpdateMethod? appliedMethod = FindMethodAppliedInPlace(view, state, pod);
         if (LacksChange(view, state, pod, appliedMethod))
         {
@@ -57,13 +57,13 @@ internal static class TurnProgress
     /// </summary>
     public static bool HasRestarted(OperationView view, ObservedPod pod)
     {
-        ServerTurn turn = view.GetTurn(pod);
+        ServerProgress turn = view.GetProgress(pod);
         IReadOnlyList<string> existingPods = view.State.ExistingPods ?? [];
         bool hasNewPod = turn.Method == UpdateMethod.NewPod && !existingPods.Contains(pod.Uid);
-        return turn.HasChange && (hasNewPod || turn.Method == UpdateMethod.Restart);
+        return turn.IsChangeApplied && (hasNewPod || turn.Method == UpdateMethod.Restart);
     }
 
-    private static ServerTurn ConfirmPendingTurn(ServerTurn turn, ObservedPod pod)
+    private static ServerProgress ConfirmPendingTurn(ServerProgress turn, ObservedPod pod)
     {
         // A failed step or a replaced operation can have left a part of a change.
         bool isChangingInPlace =

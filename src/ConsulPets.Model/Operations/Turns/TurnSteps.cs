@@ -15,7 +15,7 @@ internal static class TurnSteps
         OperationStep step
     )
     {
-        var turn = new ServerTurn(view.GetServerName(pod), pod.Uid, method, phase)
+        var turn = new ServerProgress(view.GetServerName(pod), pod.Uid, method, phase)
         {
             PreviousRevision = pod.CompleteRevision,
             WasHealthy = WasHealthy(view, pod),
@@ -27,10 +27,10 @@ internal static class TurnSteps
         }
 
         OperationState state = step.State ?? view.State;
-        IEnumerable<ServerTurn> otherTurns =
+        IEnumerable<ServerProgress> otherTurns =
             from otherTurn in state.Turns
             where otherTurn.Server != turn.Server
-            select otherTurn.HasChange ? otherTurn with { Phase = TurnPhase.Done } : otherTurn;
+            select otherTurn.IsChangeApplied ? otherTurn with { Phase = TurnPhase.Done } : otherTurn;
 
         // A server of a DaemonSet can have joined since the start.
         string[] serverIds = [.. state.InitialServers.Append(view.FindNodeId(pod)).OfType<string>().Distinct()];
@@ -78,5 +78,5 @@ internal static class TurnSteps
     }
 
     private static bool WasHealthy(OperationView view, ObservedPod pod) =>
-        view.IsHealthy(pod) || view.GetTurn(pod).WasHealthy || HarmfulChange.HasHarmed(view, pod);
+        view.IsHealthy(pod) || view.GetProgress(pod).WasHealthy || HarmfulChange.HasHarmed(view, pod);
 }

@@ -25,7 +25,7 @@ internal static class UpgradeRules
             );
         }
 
-        if (change is not { IsPending: true, To: { } target })
+        if (change is not { HasNoUpgradedServer: true, To: { } target })
         {
             return null;
         }
@@ -60,7 +60,7 @@ internal static class UpgradeRules
     /// <summary>Returns what the user must know about a step that is not refused.</summary>
     public static IEnumerable<string> GetWarnings(VersionChange change)
     {
-        if (change is not { IsPending: true, To: { } target })
+        if (change is not { HasNoUpgradedServer: true, To: { } target })
         {
             yield break;
         }

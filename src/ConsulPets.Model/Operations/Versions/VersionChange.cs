@@ -20,16 +20,17 @@ internal sealed record VersionChange(
     /// Whether the version can change, and no server works with the new one yet. Afterwards, completing the rollout is
     /// the safest choice.
     /// </summary>
-    public bool IsPending => !Servers.Any(server => server.Pod.Image == Image || server.Build == To);
+    public bool HasNoUpgradedServer => !Servers.Any(server => server.Pod.Image == Image || server.Build == To);
 
     /// <summary>Whether the servers get a newer version, which none of them runs yet.</summary>
-    public bool IsUpgrade => IsPending && To is not null && To.Number > From.Number;
+    public bool IsUpgrade => HasNoUpgradedServer && To is not null && To.Number > From.Number;
 
     /// <summary>
     /// Whether a rollback can be an upgrade. With an unknown version, it can if the last upgrade started from the
     /// present image.
     /// </summary>
-    public bool CanBeUpgrade => IsUpgrade || (IsPending && To is null && Workload.UpgradeSnapshot?.Image == FromImage);
+    public bool CanBeUpgrade =>
+        IsUpgrade || (HasNoUpgradedServer && To is null && Workload.UpgradeSnapshot?.Image == FromImage);
 
     /// <summary>Returns the change. Null if no server works, so that the present version is unknown.</summary>
     /// <param name="reportedVersion">What the Consul program in the image reports. Null to rely on the tag.</param>

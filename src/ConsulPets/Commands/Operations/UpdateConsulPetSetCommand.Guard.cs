@@ -13,7 +13,9 @@ public sealed partial class UpdateConsulPetSetCommand
 
     // Helm keeps fields that it has not written. Other tools can remove them.
     private bool NeedsGuardPatch(ObservedWorkload workload) =>
-        StartGuard && !workload.HasGuard && workload is { Controller: not null } or { Tool: not null, Release: null };
+        StartGuard
+        && !workload.HasStartGuard
+        && workload is { Controller: not null } or { Tool: not null, Release: null };
 
     private async Task WriteGuardPatchAsync(ClusterConnection cluster, ObservedWorkload workload)
     {

@@ -77,7 +77,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         string? summaryLine = await CIJob.AddSummaryAsync(report, StopToken);
         foreach (string line in lines.Append(summaryLine).OfType<string>())
         {
-            await TellRunnerAsync(line);
+            await WriteRunnerCommandAsync(line);
         }
 
         // A file that cannot be written does not prevent the others.

@@ -3,7 +3,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Operations;
 
-public class ServiceExitTests
+public class ServiceMembershipTests
 {
     private static readonly OperationRequest Restart = new() { Kind = OperationKind.Restart, InPlace = true };
 

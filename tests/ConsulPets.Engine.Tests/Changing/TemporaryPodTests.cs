@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Tests.Changing;
 
-public sealed class ShortPodTests : FakeClusterTest
+public sealed class TemporaryPodTests : FakeClusterTest
 {
     private const string Unschedulable = """
         { "phase": "Pending", "conditions": [{ "type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/3 nodes are available" }] }

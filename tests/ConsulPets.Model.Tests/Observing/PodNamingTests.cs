@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ConsulPets.Model.Tests.Observing;
 
-public class PetNameTests
+public class PodNamingTests
 {
     [Theory]
     [InlineData("consul-0", "consul", 0)]

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Tests.Changing;
 
 /// <summary>The messages are those of Kubernetes 1.34.</summary>
-public sealed class PodFitTests
+public sealed class PodAdjusterTests
 {
     private const string Ratio = "memory max limit to request ratio per Container is 2, but provided ratio is 5.000000";
     private const string Policy =

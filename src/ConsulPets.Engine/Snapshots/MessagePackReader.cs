@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Snapshots;
 /// holds a whole value in memory, and overflows the stack on a deep one. Each method consumes one value, and returns an
 /// empty result if the value has another type.
 /// </summary>
-internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationToken cancellationToken)
+internal sealed class MessagePackReader(Stream stream, int bufferBytes, CancellationToken cancellationToken)
 {
     private const int MaxFingerprintDepth = 64;
     private const int MaxJsonDepth = 60;
@@ -50,13 +50,13 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// Returns the reader for the next value: this one, or another one if the value was encoded once more as binary
     /// data.
     /// </summary>
-    public PackedReader Unwrap(int limit) =>
-        IsBytes(Peek()) ? new PackedReader(new MemoryStream(ReadBytes(limit)), 4096, cancellationToken) : this;
+    public MessagePackReader Unwrap(int limit) =>
+        IsBytes(Peek()) ? new MessagePackReader(new MemoryStream(ReadBytes(limit)), 4096, cancellationToken) : this;
 
     /// <summary>
     /// Passes the name of each field of a map to a function, which reads its value or returns null to skip it.
     /// </summary>
-    public PackedReader ReadFields(Func<string, object?> read)
+    public MessagePackReader ReadFields(Func<string, object?> read)
     {
         Header header = ReadHeader();
         if (!header.IsMap)
@@ -77,7 +77,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     }
 
     /// <summary>Calls a function for each item of a list, which reads the item.</summary>
-    public PackedReader ReadItems(Action read)
+    public MessagePackReader ReadItems(Action read)
     {
         Header header = ReadHeader();
         if (header.IsMap)

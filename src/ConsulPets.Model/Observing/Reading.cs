@@ -1,10 +1,10 @@
 namespace ConsulPets.Observing;
 
 /// <summary>A value, or why it could not be read.</summary>
-internal sealed record Fact<T>(T? Value, ObservedFailure? Failure)
+internal sealed record Reading<T>(T? Value, ObservedFailure? Failure)
     where T : class
 {
-    public Fact(T value)
+    public Reading(T value)
         : this(value, null) { }
 }
 

@@ -4,7 +4,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Operations;
 
-public class CheapestWayTests
+public class UpdateMethodsTests
 {
     private static readonly OperationRequest Update = new()
     {

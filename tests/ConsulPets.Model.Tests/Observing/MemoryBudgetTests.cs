@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Model.Tests.Observing;
 
-public class ServerRoomTests
+public class MemoryBudgetTests
 {
     private const long Mi = 1 << 20;
 

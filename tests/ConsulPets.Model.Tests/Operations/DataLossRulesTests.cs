@@ -3,7 +3,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Operations;
 
-public class LastCopyTests
+public class DataLossRulesTests
 {
     private static readonly OperationRequest Suspend = Given.Request(OperationKind.Suspend);
 

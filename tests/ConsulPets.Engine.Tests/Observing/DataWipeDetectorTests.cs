@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Tests.Observing;
 
-public class EmptyingCommandTests
+public class DataWipeDetectorTests
 {
     [Theory]
     [InlineData("true", "rm -rf /consul/data/*", "consul")]

@@ -5,7 +5,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Operations;
 
-public class EmptyReturnTests
+public class WipedVolumeGateTests
 {
     private static readonly OperationRequest Restart = Given.Request(OperationKind.Restart);
 

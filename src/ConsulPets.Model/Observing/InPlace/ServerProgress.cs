@@ -33,7 +33,7 @@ internal enum TurnPhase
 /// </summary>
 /// <param name="Server">The name of the Pod. In a DaemonSet, its node.</param>
 /// <param name="Pod">The UID of the Pod.</param>
-internal sealed record ServerTurn(
+internal sealed record ServerProgress(
     string Server,
     string Pod,
     [property: JsonPropertyName("way")] UpdateMethod Method,
@@ -47,7 +47,7 @@ internal sealed record ServerTurn(
     public bool WasHealthy { get; init; }
 
     [JsonIgnore]
-    public bool HasChange => Phase is TurnPhase.Verifying or TurnPhase.Rejoining or TurnPhase.Done;
+    public bool IsChangeApplied => Phase is TurnPhase.Verifying or TurnPhase.Rejoining or TurnPhase.Done;
 
     /// <summary>Whether a restart in place has begun, and is not verified yet.</summary>
     [JsonIgnore]

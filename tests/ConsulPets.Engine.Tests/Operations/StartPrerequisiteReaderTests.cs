@@ -5,7 +5,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Tests.Operations;
 
 /// <summary>Checks whether Kubernetes would accept the Pod of a restarted server.</summary>
-public class ReturnReaderTests : FakeClusterTest
+public class StartPrerequisiteReaderTests : FakeClusterTest
 {
     private const string Pods = "/api/v1/namespaces/default/pods";
 

@@ -6,7 +6,7 @@ namespace ConsulPets.Tests.Hazards;
 /// <summary>
 /// Servers whose data does not outlive their Pods. <see cref="HazardTable"/> has the refusals before the prompt.
 /// </summary>
-public sealed class LastCopyTests : IAsyncLifetime
+public sealed class DataLossRulesTests : IAsyncLifetime
 {
     private const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Volumes";
 

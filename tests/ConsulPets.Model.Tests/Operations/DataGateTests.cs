@@ -4,7 +4,7 @@ using ConsulPets.Quorum;
 
 namespace ConsulPets.Model.Tests.Operations;
 
-public class SameDataTests
+public class DataGateTests
 {
     private static readonly string[] Names = ["consul-0", "consul-1", "consul-2"];
     private static readonly OperationRequest Restart = Given.Request(OperationKind.Restart) with { InPlace = true };
@@ -37,7 +37,7 @@ public class SameDataTests
     [InlineData(false, 1)]
     public void Guarded_server_takes_a_snapshot_only_if_it_loses_its_guard(bool keepsGuard, int snapshots)
     {
-        OperationRequest request = Given.Request(OperationKind.Restart) with { HasGuard = keepsGuard };
+        OperationRequest request = Given.Request(OperationKind.Restart) with { HasStartGuard = keepsGuard };
         Assert.Equal(
             snapshots,
             Decide(

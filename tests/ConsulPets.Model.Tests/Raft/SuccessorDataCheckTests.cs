@@ -5,7 +5,7 @@ using ConsulPets.Raft;
 namespace ConsulPets.Model.Tests.Raft;
 
 /// <summary>consul-0 leads. The digits name the servers that lack an intention.</summary>
-public class LeaderDataTests
+public class SuccessorDataCheckTests
 {
     [Theory]
     [InlineData("1", null, "consul-2")]

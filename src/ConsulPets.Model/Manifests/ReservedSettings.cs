@@ -25,7 +25,7 @@ internal sealed record SettingsChange(
 /// The settings that are right for only one server, or that the set must control. A value that the set already has is
 /// always accepted.
 /// </summary>
-internal static class ControlledSettings
+internal static class ReservedSettings
 {
     private const string AddressReason = "each server has its own address. A template such as {{ GetPrivateIP }} works";
     private const string PortReason = "the Services and the other servers use the default port";

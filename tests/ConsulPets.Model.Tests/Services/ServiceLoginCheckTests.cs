@@ -4,7 +4,7 @@ using ConsulPets.Services;
 
 namespace ConsulPets.Model.Tests.Services;
 
-public class LoginLinkTests
+public class ServiceLoginCheckTests
 {
     [Theory]
     [InlineData(true, "kubectl rollout restart deployment web --namespace shop")]
