@@ -58,7 +58,7 @@ internal sealed partial class BackupScheduler
     // Without a leader, Consul holds the request for 7 s.
     private async Task<bool> ReachesVaultAsync(string image, PetSetObservation set, CancellationToken cancellationToken)
     {
-        if (set.Consul is not { HasLeader: true } || !VaultRisk.StartsMesh(image, set))
+        if (set.Consul is not { HasLeader: true } || !VaultRisk.RestoreTestStartsMeshCA(image, set))
         {
             return false;
         }

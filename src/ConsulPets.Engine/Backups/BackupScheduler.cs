@@ -32,7 +32,7 @@ internal sealed record BackupPlan(
     public bool StaysInGit { get; init; }
 
     /// <summary>What the rules of the namespace mean for the runs.</summary>
-    public required BackupAdmissionResult Fit { get; init; }
+    public required BackupAdmissionResult AdmissionResult { get; init; }
 
     /// <summary>Whether the backups are enabled with these settings already.</summary>
     public bool IsUnchanged { get; init; }
@@ -135,7 +135,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
 
         return new BackupPlan(desiredCronJob, claimChange, schedule, steps)
         {
-            Fit = fit,
+            AdmissionResult = fit,
             ChecksDestination = checksDestination,
             EndsEncryption = EndsEncryption(currentDestination, newDestination),
             StaysInGit = staysInGit,

@@ -13,7 +13,7 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
     {
         // The order of these reads matters. A command can restore the selector at any time, so the Service must be the
         // same before and after the others.
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         JsonElement? firstRead = await ReadAsync();
         if (firstRead is null || ServiceSelectors.FindTemporary(firstRead.Value) is null)
         {

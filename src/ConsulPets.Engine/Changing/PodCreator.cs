@@ -68,7 +68,7 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
     /// <summary>Returns the Pods of checks and backups that use the quota now, and will end.</summary>
     public async Task<IReadOnlyList<JsonElement>> ListActiveHelpersAsync(CancellationToken cancellationToken)
     {
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         string selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
         IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
             KubernetesResource.Pods,

@@ -96,7 +96,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             return error;
         }
 
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         PetSetObservation? set = await cluster.ReadOptionalAsync(
             timeoutToken => cluster.Observer.ObserveAgainAsync(workload, new(ToleratesRefusal: true), timeoutToken),
             cancellationToken

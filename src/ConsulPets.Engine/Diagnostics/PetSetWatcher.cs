@@ -102,7 +102,7 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         }
 
         // A cause that is resolved disappears at once.
-        bool isResolved = cause is { Kind: not CauseKind.MergedClusters } && !Causes.NeedsEvidence(observation);
+        bool isResolved = cause is { Kind: not CauseKind.MergedClusters } && !Causes.HasSymptoms(observation);
         if (round % CauseRounds == 1 || isResolved)
         {
             cause = await cluster.FindCause(observation, cancellationToken);

@@ -163,7 +163,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             rotation = new CARotation(
                 previousCA.Subject,
                 nextCA.Subject,
-                IsPromoted: storedCAs.Next is null,
+                NewCAIsIssuer: storedCAs.Next is null,
                 isReissued,
                 isNextTrusted,
                 isPreviousTrusted
@@ -178,7 +178,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             IsExpired = previousCA.NotAfter < Cluster.Clock.GetUtcNow(),
             IsUserSupplied = ca is not null,
         };
-        if (rotation is not { IsPromoted: true })
+        if (rotation is not { NewCAIsIssuer: true })
         {
             MeshView meshView = await ReadMeshAsync(set, rotation, storedCAs, cancellationToken);
             observation = observation with { Mesh = meshView };

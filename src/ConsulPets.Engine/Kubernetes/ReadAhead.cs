@@ -45,7 +45,7 @@ internal sealed class ReadAhead : IDisposable
     /// <summary>
     /// Makes all further requests wait for a new response. Code that asks again to see a change calls this first.
     /// </summary>
-    public static void End() => Current.Value?.Dispose();
+    public static void DiscardPrefetchedResponses() => Current.Value?.Dispose();
 
     /// <summary>Sends a request that only reads and whose response ends, unless it was sent already.</summary>
     /// <param name="target">The connection.</param>

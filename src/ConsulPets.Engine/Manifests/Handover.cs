@@ -23,7 +23,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
     /// </summary>
     public async Task<IReadOnlyList<string>?> PlanAsync(CancellationToken cancellationToken)
     {
-        if (workload is { Controller: null } or { HasOperation: true })
+        if (workload is { GitOpsController: null } or { HasOperation: true })
         {
             return null;
         }

@@ -56,7 +56,7 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
                         or JsonException
             )
         {
-            cluster.OnDetail?.Invoke($"cannot read the values of {workload.Tool}: {exception.Message}");
+            cluster.OnDetail?.Invoke($"cannot read the values of {workload.DeploymentTool}: {exception.Message}");
             return [];
         }
     }

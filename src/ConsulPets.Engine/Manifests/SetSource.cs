@@ -27,7 +27,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         CancellationToken cancellationToken
     )
     {
-        if (workload.Tool is null)
+        if (workload.DeploymentTool is null)
         {
             return null;
         }
@@ -70,7 +70,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         );
         bool isSourceReadable = helmWorkload is not null;
         bool hasFieldsToRelease = CreateReleasePatch(liveWorkload, helmWorkload) is not null;
-        return new SourceDifferences(workload.Tool, valuesToSet, isSourceReadable, hasFieldsToRelease)
+        return new SourceDifferences(workload.DeploymentTool, valuesToSet, isSourceReadable, hasFieldsToRelease)
         {
             IsOfChart = workload.IsFromChart,
         };
@@ -81,7 +81,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
     /// </summary>
     public async Task ReleaseFieldsAsync(CancellationToken cancellationToken)
     {
-        if (workload.Tool is null)
+        if (workload.DeploymentTool is null)
         {
             return;
         }
@@ -94,7 +94,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             );
 
             // A GitOps controller takes fields by force, and the owners of a file show whether it has changed.
-            if (workload.Controller is { Kind: not GitOpsController.HelmRelease })
+            if (workload.GitOpsController is { Kind: not GitOpsController.HelmRelease })
             {
                 return;
             }
@@ -110,8 +110,8 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         catch (ConsulPetsException exception)
         {
             cluster.OnWarning?.Invoke(
-                $"The next update of {workload.Tool} can fail, because ConsulPets still owns fields of the set. "
-                    + $"{exception.Message}"
+                $"The next update of {workload.DeploymentTool} can fail, because ConsulPets still owns fields "
+                    + $"of the set. {exception.Message}"
             );
         }
 

@@ -120,7 +120,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     /// <summary>Returns only the Pods and templates, and asks Consul nothing.</summary>
     public async Task<MeshView> ReadPodsAsync(CancellationToken cancellationToken)
     {
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         failedReads.Clear();
         var view = new MeshView(cluster.Clock.GetUtcNow(), set.Consul?.Datacenter);
         List<MeshPod>? allPods = await TryReadAsync(

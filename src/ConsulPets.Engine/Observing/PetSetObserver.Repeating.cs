@@ -44,7 +44,7 @@ internal sealed partial class PetSetObserver
             return result;
         }
 
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         cluster.OnRepeat?.Invoke(
             "Consul reports an unhealthy server or no leader. Checking again for up to 10 seconds"
         );

@@ -46,8 +46,8 @@ internal static class WorkloadReader
                 workload.TextOrNull("status", "currentRevision") is { } currentRevision
                 && currentRevision == workload.Text("status", "updateRevision"),
             // A set from the output of "helm template" has Helm's labels too.
-            Tool = WasAppliedByModule(workload) ? controller?.Tool : ManagingTool.Identify(workload)?.Name,
-            Controller = controller,
+            DeploymentTool = WasAppliedByModule(workload) ? controller?.Tool : ManagingTool.Identify(workload)?.Name,
+            GitOpsController = controller,
             Release = workload.TextOrNull("metadata", "annotations", "meta.helm.sh/release-name"),
             HostNetwork = podSpec.Is("hostNetwork"),
             Image = container.Text("image"),

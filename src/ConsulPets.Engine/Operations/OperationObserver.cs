@@ -104,7 +104,7 @@ internal sealed class OperationObserver(
         return (
             WithProbeResults(observation) with
             {
-                Data = shouldCompare ? comparer.GetResult(observation.Set) : null,
+                DataComparison = shouldCompare ? comparer.GetResult(observation.Set) : null,
             },
             resourceVersion
         );
@@ -293,7 +293,7 @@ internal sealed class OperationObserver(
     )
     {
         // The next observation does not need these requests.
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         reloadedMap = null;
         if (workloadJson.PodSpec().Count("terminationGracePeriodSeconds") < MinGracePeriodSeconds)
         {

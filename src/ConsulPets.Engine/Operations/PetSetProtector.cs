@@ -176,7 +176,10 @@ internal sealed class PetSetProtector(
         CancellationToken cancellationToken
     )
     {
-        if (workload is { Tool: not null, Controller: null } || !ExpectedObjects.IsFromParameters(workload))
+        if (
+            workload is { DeploymentTool: not null, GitOpsController: null }
+            || !ExpectedObjects.IsFromParameters(workload)
+        )
         {
             throw CreateNotManagedError();
         }

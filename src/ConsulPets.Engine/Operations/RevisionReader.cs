@@ -198,7 +198,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
             return TemplateSetup.Flatten(template, null);
         }
 
-        if (!configurations.ContainsKey(name))
+        if (!configurations.TryGetValue(name, out JsonObject? configuration))
         {
             JsonElement? map = await cluster.Api.FindAsync(
                 KubernetesResource.ConfigMaps,
@@ -207,10 +207,10 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
                 cancellationToken
             );
             string? text = map?.TextOrNull("data", ServerConfigMaps.File);
-            configurations[name] = text is null ? null : ServerConfigText.ParseOrNull(text);
+            configuration = text is null ? null : ServerConfigText.ParseOrNull(text);
+            configurations[name] = configuration;
         }
 
-        JsonObject? settings = configurations[name];
-        return TemplateSetup.Flatten(template, settings is null ? null : (name, settings));
+        return TemplateSetup.Flatten(template, configuration is null ? null : (name, configuration));
     }
 }

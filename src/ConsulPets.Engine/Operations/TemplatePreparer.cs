@@ -75,7 +75,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         }
 
         // The label is added only together with another change, so that it never causes a rollout by itself.
-        bool isManagedByModule = isFromParameters && workload is { Tool: null, Controller: null };
+        bool isManagedByModule = isFromParameters && workload is { DeploymentTool: null, GitOpsController: null };
         if (isManagedByModule && !JsonNode.DeepEquals(newTemplate, CopyTemplate(workloadJson)))
         {
             PodTemplate.SetServiceLabel(newTemplate, isPresent: true);
@@ -157,7 +157,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             settings.AddRange(configMap.Map("data").Values);
         }
 
-        return StartGuardRules.ShouldOmitForScripts(workload, settings.Any(ServerStart.RunsScripts), addsScripts);
+        return StartGuardRules.ShouldOmitForScriptChecks(workload, settings.Any(ServerStart.RunsScripts), addsScripts);
     }
 
     // An account without this right can update the set, and another account can add the token later.

@@ -254,7 +254,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             );
         }
 
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         ConsulPetSetCheck firstCheck = (await new PetSetChecker(cluster).RunAsync(set.Workload, cancellationToken))[0];
         string problem = failure?.Message
             ?? (set.Consul is null ? "No server responds." : "The servers have no leader.");

@@ -23,7 +23,7 @@ internal static class VaultRisk
         && !script.Contains("HTTP_PROXY=", StringComparison.Ordinal);
 
     /// <summary>Returns whether a temporary server with an image starts the service mesh by default.</summary>
-    public static bool StartsMesh(string image, PetSetObservation set)
+    public static bool RestoreTestStartsMeshCA(string image, PetSetObservation set)
     {
         Version? runningVersion = set.Consul?.FindVersion(set.Consul.Leader?.Id);
         ImageReference reference = ImageReference.Parse(image);

@@ -33,7 +33,7 @@ internal static class RejectedPods
     public static TemplateChange? FindCorrection(PetSetObservation set, IReadOnlyList<SettingDifference> differences)
     {
         if (
-            set is not { Pods.Count: 0, Workload: { Replicas: > 0, Partition: 0, Tool: null } }
+            set is not { Pods.Count: 0, Workload: { Replicas: > 0, Partition: 0, DeploymentTool: null } }
             || differences.Count == 0
         )
         {

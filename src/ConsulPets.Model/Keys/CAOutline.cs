@@ -18,7 +18,7 @@ internal static class CAOutline
             );
         }
 
-        if (observation.Rotation is not { IsPromoted: true })
+        if (observation.Rotation is not { NewCAIsIssuer: true })
         {
             steps.Add(
                 new ConsulPetStep(

@@ -34,7 +34,7 @@ public enum CAStep
 /// <summary>The CAs of an unfinished rotation.</summary>
 /// <param name="Previous">The subject of the CA to remove.</param>
 /// <param name="Next">The subject of the new CA.</param>
-/// <param name="IsPromoted">Whether the new CA issues the certificates.</param>
+/// <param name="NewCAIsIssuer">Whether the new CA issues the certificates.</param>
 /// <param name="IsReissued">
 /// Whether the certificate in the Secret is from the new CA, and no rotation of it is in progress.
 /// </param>
@@ -43,7 +43,7 @@ public enum CAStep
 internal sealed record CARotation(
     string Previous,
     string Next,
-    bool IsPromoted,
+    bool NewCAIsIssuer,
     bool IsReissued,
     bool IsNextTrusted,
     bool IsPreviousTrusted
@@ -109,14 +109,14 @@ internal static class CAPlanner
         }
 
         // Once the new CA issues certificates, the rotation must be completed.
-        bool hasPromotionStarted = rotation is { IsPromoted: true } or { IsPromoting: true };
+        bool hasPromotionStarted = rotation is { NewCAIsIssuer: true } or { IsPromoting: true };
         if (!hasPromotionStarted && CheckSharedCA(observation) is { } sharedCARefusal)
         {
             return sharedCARefusal;
         }
 
         // When the rotation has passed this point, the user has run the command with -TrustOnly.
-        if (!trustOnly && rotation is not ({ IsNextTrusted: true } or { IsPromoted: true }))
+        if (!trustOnly && rotation is not ({ IsNextTrusted: true } or { NewCAIsIssuer: true }))
         {
             if (CheckClients(observation) is { } refusal)
             {
@@ -165,7 +165,7 @@ internal static class CAPlanner
             return CAStep.Trust;
         }
 
-        if (!rotation.IsPromoted)
+        if (!rotation.NewCAIsIssuer)
         {
             CAStep? nextStep = trustOnly ? null : CAStep.Promote;
             return ReloadServers(observation, [rotation.Previous, rotation.Next], nextStep);

@@ -64,7 +64,7 @@ internal static class ClientAgents
         [
             .. observation.Agents.Where(static agent => agent.LacksNextCA).Select(static agent => agent.Name),
         ];
-        if (agentsWithoutNewCA.Length > 0 && !rotation.IsPromoted)
+        if (agentsWithoutNewCA.Length > 0 && !rotation.NewCAIsIssuer)
         {
             CredentialReference caBundle = workload.Credentials.CACertificate!;
             return Refuse(
@@ -82,7 +82,7 @@ internal static class ClientAgents
                 .Agents.Where(static agent => agent.HasPreviousCertificate)
                 .Select(static agent => agent.Name),
         ];
-        bool needNewCertificates = rotation.IsPromoted ? rotation.IsReissued : !workload.Credentials.IsCAFromChart;
+        bool needNewCertificates = rotation.NewCAIsIssuer ? rotation.IsReissued : !workload.Credentials.IsCAFromChart;
         return outdatedAgents.Length > 0 && needNewCertificates
             ? Refuse(
                 $"their certificates are from the previous CA: {Phrases.List(outdatedAgents)}",
@@ -102,7 +102,7 @@ internal static class ClientAgents
     private static string DescribeHowToIssue(CAObservation observation)
     {
         CredentialReferences credentials = observation.Set.Workload.Credentials;
-        bool isPromoted = observation.Rotation is { IsPromoted: true };
+        bool isPromoted = observation.Rotation is { NewCAIsIssuer: true };
         if (credentials.IsCAFromChart && isPromoted)
         {
             return "Restart the agents of the Helm release, which get a certificate when they start. "

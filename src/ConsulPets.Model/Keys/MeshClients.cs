@@ -11,7 +11,8 @@ internal static class MeshClients
     /// </summary>
     public static PlanRefusal? CheckPrepared(CAObservation observation)
     {
-        bool isAboutToPromote = observation.Rotation is { IsNextTrusted: true, IsPromoted: false, IsPromoting: false };
+        bool isAboutToPromote =
+            observation.Rotation is { IsNextTrusted: true, NewCAIsIssuer: false, IsPromoting: false };
         MeshView? view = observation.Mesh;
         if (observation.IsExpired || view is null || !isAboutToPromote)
         {

@@ -59,7 +59,7 @@ internal sealed record PetSetSpecification
     public bool PrefersZones { get; init; } = true;
 
     /// <summary>False for a set of versions 0.1 to 0.4, whose running Pods cannot get other settings.</summary>
-    public bool HasOverlay { get; init; } = true;
+    public bool HasSettingsOverlay { get; init; } = true;
 
     /// <summary>
     /// Whether the Pods have <see cref="ServiceLabel"/>. Those of earlier versions get it with their next update.

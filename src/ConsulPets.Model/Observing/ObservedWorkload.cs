@@ -38,10 +38,10 @@ internal sealed record ObservedWorkload
     /// The tool that applies the set from its own source, for example <c>the Helm release 'consul'</c>. Null if there
     /// is none.
     /// </summary>
-    public string? Tool { get; init; }
+    public string? DeploymentTool { get; init; }
 
     /// <summary>The GitOps controller that has marked the set. Its mode is unknown.</summary>
-    public GitOpsController? Controller { get; init; }
+    public GitOpsController? GitOpsController { get; init; }
 
     /// <summary>The name of the Helm release. Null if Helm did not install the set.</summary>
     public string? Release { get; init; }

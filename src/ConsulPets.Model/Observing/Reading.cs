@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace ConsulPets.Observing;
 
 /// <summary>A value, or why it could not be read.</summary>
@@ -6,6 +8,17 @@ internal sealed record Reading<T>(T? Value, ObservedFailure? Failure)
 {
     public Reading(T value)
         : this(value, null) { }
+
+    public Reading(ObservedFailure failure)
+        : this(null, failure) { }
+
+    /// <summary>Returns true with the value, or false with the reason why there is none.</summary>
+    public bool TryGet([NotNullWhen(true)] out T? value, [NotNullWhen(false)] out ObservedFailure? failure)
+    {
+        value = Value;
+        failure = Failure;
+        return value is not null;
+    }
 }
 
 internal sealed record ObservedFailure(ErrorId ErrorId, string Message, Advice Advice)

@@ -32,7 +32,7 @@ internal static class DroppedWrites
     /// </summary>
     public static OperationDecision WithSnapshots(OperationDecision decision, OperationView view)
     {
-        if (decision.Step is not { } step || view.Observation.Data is not { } data)
+        if (decision.Step is not { } step || view.Observation.DataComparison is not { } data)
         {
             return decision;
         }

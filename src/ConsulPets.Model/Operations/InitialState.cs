@@ -14,7 +14,9 @@ internal static class InitialState
                 ? view.Operation.TemplateHash
                 : null,
             ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
-            StopsNoServer = RunningUpdate.IsEnough(view) && view.Observation.State is null or { StopsNoServer: true },
+            StopsNoServer =
+                UpdateWithoutRestart.CanUpdateAllServers(view)
+                && view.Observation.State is null or { StopsNoServer: true },
             FromReplicas = view.Workload.Replicas,
             TargetReplicas = view.Workload.Replicas,
             Volumes = view.Operation.Volumes,
@@ -30,7 +32,8 @@ internal static class InitialState
                     .Union(view.Observation.State?.InitialServers ?? []),
             ],
             Rejoins = FindStateWithLostEntries(view)?.Rejoins,
-            EntriesIndex = FindStateWithLostEntries(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
+            EntriesIndex = FindStateWithLostEntries(view)?.EntriesIndex
+                ?? view.Observation.DataComparison?.EntriesIndex,
             ExistingPods = TurnProgress.GetExistingPods(view),
             DataBaselines = WipedVolumeGate.GetBaseline(view),
             Canary = FindPreviousCanary(view),
@@ -44,7 +47,7 @@ internal static class InitialState
         int? partitionBeforePause = view.Observation.PartitionBeforePause;
         bool isOnDelete = view.Observation.OnDelete && partitionBeforePause is null;
         int partition = partitionBeforePause ?? view.Observation.Shape.Partition;
-        return new OriginalSettings(isOnDelete, view.Workload.Tool is null ? 0 : partition);
+        return new OriginalSettings(isOnDelete, view.Workload.DeploymentTool is null ? 0 : partition);
     }
 
     // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.

@@ -64,7 +64,7 @@ internal sealed record OperationObservation
     public IReadOnlyCollection<string> CaughtUpServers { get; init; } = [];
 
     /// <summary>Null if no server runs a version that can drop data, or if the operation stops no server.</summary>
-    public DataComparison? Data { get; init; }
+    public DataComparison? DataComparison { get; init; }
 
     /// <summary>The number of Pods that a StatefulSet's controller counts as updated. Null if unknown.</summary>
     public int? CountedAsUpdated { get; init; }

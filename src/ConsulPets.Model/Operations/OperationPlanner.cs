@@ -203,7 +203,7 @@ internal static class OperationPlanner
             changes.Add("the Pod template");
         }
 
-        GitOpsController? controller = view.Workload.Controller;
+        GitOpsController? controller = view.Workload.GitOpsController;
         string causeAdvice = controller is null
             ? "Find out who changed the set."
             : $"Check the last sync of the controller. The steps are in {GitOpsRules.Runbook}.";

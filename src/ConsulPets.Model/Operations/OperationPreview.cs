@@ -221,7 +221,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         }
         else if (
             step.Kind == OperationStepKind.RestartInPlace
-            && set.Current.Data is { HasMeshData: true }
+            && set.Current.DataComparison is { HasMeshData: true }
             && !set.View.WasStartGuarded(stoppedPod!)
         )
         {

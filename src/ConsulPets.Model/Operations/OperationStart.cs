@@ -54,7 +54,7 @@ internal static class OperationStart
         bool isRepair =
             view.Operation.Kind == OperationKind.Undo
             || view.Pods.Any(OperationView.IsStuck)
-            || RunningUpdate.IsEnough(view);
+            || UpdateWithoutRestart.CanUpdateAllServers(view);
         OperationDecision? refusal = CheckNotSuspended(view) ?? CheckCanaryExists(view);
         if (refusal is null && !isTemplateWritten && !isRepair)
         {
@@ -93,7 +93,7 @@ internal static class OperationStart
     private static bool IsRolloutComplete(OperationView view)
     {
         bool hasPartition = view.IsStatefulSet && !view.Observation.OnDelete && view.Observation.Shape.Partition != 0;
-        bool toolKeepsPartition = view.Workload is { Tool: not null, IsRolledOut: true };
+        bool toolKeepsPartition = view.Workload is { DeploymentTool: not null, IsRolledOut: true };
         if (hasPartition && !toolKeepsPartition)
         {
             return false;

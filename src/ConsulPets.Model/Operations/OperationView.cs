@@ -157,10 +157,11 @@ internal sealed class OperationView
 
     /// <summary>Returns whether the start guard has protected the last start of a server.</summary>
     public bool WasStartGuarded(ObservedPod pod) =>
-        Observation.Data is { } data && data.GuardedServers.Contains(pod.Name);
+        Observation.DataComparison is { } data && data.ServersWithGuardedStart.Contains(pod.Name);
 
     /// <summary>Returns whether a server is known to lack data that another server has.</summary>
-    public bool LacksData(ObservedPod pod) => Observation.Data is { } data && data.IncompleteServers.Contains(pod.Name);
+    public bool LacksData(ObservedPod pod) =>
+        Observation.DataComparison is { } data && data.IncompleteServers.Contains(pod.Name);
 
     /// <summary>
     /// Returns whether a Pod cannot start for a lasting reason: a missing image, a crash loop, no node.

@@ -22,7 +22,7 @@ internal sealed class PredictedSet
             Reads = null,
             Outcomes = [.. observation.Outcomes.Select(static outcome => outcome with { Time = default })],
             CountedAsUpdated = null,
-            Data = observation.Data is { } data ? data with { WaitReason = null } : null,
+            DataComparison = observation.DataComparison is { } data ? data with { WaitReason = null } : null,
             CaughtUpServers = [.. observation.Set.Pods.Select(static pod => pod.Name)],
             Set = observation.Set with { Neighbors = [] },
             CanTransferLeadership = new OperationView(operation, observation).CanTransferLeadership,
@@ -305,9 +305,12 @@ internal sealed class PredictedSet
         ObservedWorkload workload = Current.Set.Workload;
         bool isLeader = View.IsLeader(pod);
         ClearDataGaps(pod);
-        if (Current.Data is { } data && View.NewPodsHaveStartGuard && !pod.HasStartGuard)
+        if (Current.DataComparison is { } data && View.NewPodsHaveStartGuard && !pod.HasStartGuard)
         {
-            Current = Current with { Data = data with { GuardedServers = [.. data.GuardedServers, pod.Name] } };
+            Current = Current with
+            {
+                DataComparison = data with { ServersWithGuardedStart = [.. data.ServersWithGuardedStart, pod.Name] },
+            };
         }
 
         SetClaims(Current.Set.Claims.Where(claim => !claim.Deleting || claim.Name != pod.DataClaim));
@@ -416,9 +419,12 @@ internal sealed class PredictedSet
 
     private void ClearDataGaps(ObservedPod pod)
     {
-        if (Current.Data is { } data)
+        if (Current.DataComparison is { } data)
         {
-            Current = Current with { Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] } };
+            Current = Current with
+            {
+                DataComparison = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] },
+            };
         }
     }
 

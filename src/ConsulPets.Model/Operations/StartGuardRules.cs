@@ -1,6 +1,9 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Decides when a set gets the start guard, and what a plan says about the guard.</summary>
+/// <summary>
+/// Decides when a set gets the start guard, and what a plan says about it. The start guard is a script that keeps
+/// Consul from dropping writes while it starts.
+/// </summary>
 internal static class StartGuardRules
 {
     /// <summary>
@@ -10,7 +13,7 @@ internal static class StartGuardRules
     public static bool CanAddWithoutExtraRestart(OperationView view)
     {
         OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
-        return view.Workload is { HasStartGuard: false, Tool: null, Controller: null }
+        return view.Workload is { HasStartGuard: false, DeploymentTool: null, GitOpsController: null }
             && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
             && !OperationContinuation.Continues(fullRollout, view.Observation)
             && view.Pods.All(static pod => pod.Ready)
@@ -21,7 +24,7 @@ internal static class StartGuardRules
     /// Returns whether an update without -StartGuard leaves the guard out. A set that has both the guard and scripts
     /// has them on request.
     /// </summary>
-    public static bool ShouldOmitForScripts(ObservedWorkload workload, bool hasScripts, bool addsScripts) =>
+    public static bool ShouldOmitForScriptChecks(ObservedWorkload workload, bool hasScripts, bool addsScripts) =>
         workload switch
         {
             { HasStartGuard: false } => hasScripts || addsScripts,
@@ -30,7 +33,7 @@ internal static class StartGuardRules
         };
 
     /// <summary>
-    /// Returns the warning for those of the unguarded servers that have the guard. Null if there are none.
+    /// Returns the warning for servers whose start guard did not protect their last start. Null if there are none.
     /// </summary>
     public static string? DescribeFailure(PetSetObservation set, IEnumerable<string> unguardedServers)
     {
@@ -76,7 +79,7 @@ internal static class StartGuardRules
         bool changesLimit = change.Differences.Any(static difference => difference.Key == SetupKey.MemoryLimit);
         if (
             changesLimit
-            && RunningUpdate.IsEnough(view)
+            && UpdateWithoutRestart.CanUpdateAllServers(view)
             && view.Pods.Any(static pod => pod is { HasStartGuard: true, MemoryLimit: null or { Soft: null } })
         )
         {
@@ -93,14 +96,14 @@ internal static class StartGuardRules
                 + $"See {ServerStart.Guide}.";
         }
 
-        if (view.Observation.Data is not { } data)
+        if (view.Observation.DataComparison is not { } data)
         {
             return null;
         }
 
         if (view.NewPodsHaveStartGuard)
         {
-            return DescribeFailure(view.Set, data.ComparedServers.Except(data.GuardedServers))
+            return DescribeFailure(view.Set, data.ComparedServers.Except(data.ServersWithGuardedStart))
                 ?? "The start guard keeps Consul from dropping writes while it starts.";
         }
 

@@ -28,7 +28,7 @@ internal static class CommandEvents
     /// <summary>
     /// Runs a change between two Events. The subject is the part of the set that changes, for example a server.
     /// </summary>
-    public static async Task RecordAsync(
+    public static async Task RunWithEventsAsync(
         this AsyncCmdlet cmdlet,
         ClusterConnection cluster,
         ObservedWorkload set,
@@ -47,7 +47,7 @@ internal static class CommandEvents
     }
 
     /// <summary>Runs a change between two Events, for a set that can be missing before or after it.</summary>
-    public static Task RecordAsync(
+    public static Task RunWithEventsAsync(
         this AsyncCmdlet cmdlet,
         ClusterConnection cluster,
         string namespaceName,

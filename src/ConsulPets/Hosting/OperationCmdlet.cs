@@ -103,7 +103,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         string? canary = null;
         try
         {
-            await this.RecordAsync(
+            await this.RunWithEventsAsync(
                 cluster,
                 workload,
                 async () => canary = await runner.RunAsync(rollout, StepTimeout, StopToken),
@@ -135,7 +135,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
             result += $" {omission}";
         }
 
-        result += await new ApplicationReader(cluster).DescribeResultAsync(rollout, StopToken);
+        result += await new ClientImpactReader(cluster).DescribeResultAsync(rollout, StopToken);
         await FinishAsync(cluster, workload, result);
     }
 
@@ -166,16 +166,16 @@ public abstract class OperationCmdlet : ChangeCmdlet
         if (differences is { OwnsFields: true })
         {
             shouldReleaseFields = await ConfirmAsync(
-                $"{target}: give changed fields back to {workload.Tool}",
-                $"Let {workload.Tool} change all fields of {target} again?"
+                $"{target}: give changed fields back to {workload.DeploymentTool}",
+                $"Let {workload.DeploymentTool} change all fields of {target} again?"
             );
         }
 
         string result;
         if (shouldReleaseFields)
         {
-            await this.RecordAsync(cluster, workload, () => source.ReleaseFieldsAsync(StopToken));
-            result = $"Gave the changed fields of {target} back to {workload.Tool}.";
+            await this.RunWithEventsAsync(cluster, workload, () => source.ReleaseFieldsAsync(StopToken));
+            result = $"Gave the changed fields of {target} back to {workload.DeploymentTool}.";
         }
         else
         {
@@ -212,7 +212,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
             }
         }
 
-        if (rollout.Workload.Controller is null && differences?.Advice is { } advice)
+        if (rollout.Workload.GitOpsController is null && differences?.Advice is { } advice)
         {
             warnings.Add($"When this command has succeeded, update the source of the set. {advice}");
         }

@@ -174,7 +174,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         OperationRunner runner = new OperationProgress(this, DescribeActivity(servers), rollout.Plan).CreateRunner(
             cluster
         );
-        await this.RecordAsync(
+        await this.RunWithEventsAsync(
             cluster,
             workload,
             () => runner.RunAsync(rollout, TimeSpan.FromSeconds(TimeoutSeconds), StopToken),
@@ -197,7 +197,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             result = CatalogRules.AppendLostTokenNote(result, rollout.Observation.Set);
         }
 
-        result += await new ApplicationReader(cluster).DescribeResultAsync(rollout, StopToken);
+        result += await new ClientImpactReader(cluster).DescribeResultAsync(rollout, StopToken);
         await NotifyAsync(result);
 
         string DescribeActivity(IEnumerable<string> serverNames) =>

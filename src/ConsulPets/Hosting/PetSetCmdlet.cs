@@ -204,7 +204,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         bool isConfirmed = await ConfirmAsync(plan, question, [], []);
         if (isConfirmed)
         {
-            await this.RecordAsync(cluster, set, change);
+            await this.RunWithEventsAsync(cluster, set, change);
         }
         return isConfirmed;
     }

@@ -173,10 +173,10 @@ public sealed class HarmfulChangeScenario
 
         void AssertTakenBack(string command)
         {
-            (string before, string[] records) = (Untouched(ns), Records(ns));
+            (string before, string[] records) = (Untouched(ns), ReadChangeAnnotations(ns));
             AssertFails("ServerNotServing", "rate limit exceeded", shell.Run(command));
             Assert.Equal(before, Untouched(ns));
-            AssertOneChanged(records, Records(ns));
+            AssertOneChanged(records, ReadChangeAnnotations(ns));
             Assert.Empty(Refusing(ns));
         }
     }
@@ -278,7 +278,7 @@ public sealed class HarmfulChangeScenario
     private static string[] Generations(TestNamespace ns) =>
         [.. ns.Api.List("pods").Select(static pod => $"{pod.At("metadata.generation")}")];
 
-    private static string[] Records(TestNamespace ns) =>
+    private static string[] ReadChangeAnnotations(TestNamespace ns) =>
         [.. ns.Api.List("pods").Select(static pod => Annotation(pod, "changed-in-place"))];
 
     // What must be the same after a change that was taken back.

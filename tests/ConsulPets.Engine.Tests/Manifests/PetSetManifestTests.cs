@@ -335,7 +335,7 @@ public class PetSetManifestTests
                         {
                             ReadyWhenVoting = false,
                             PrefersZones = false,
-                            HasOverlay = false,
+                            HasSettingsOverlay = false,
                             HasServiceLabel = false,
                             HasGuard = false,
                         }

@@ -23,7 +23,7 @@ public sealed class CauseTests
     [Fact]
     public void Healthy_set_needs_no_evidence_and_has_no_cause()
     {
-        Assert.False(Causes.NeedsEvidence(Given.Healthy()));
+        Assert.False(Causes.HasSymptoms(Given.Healthy()));
         Assert.Null(Given.Healthy().CauseOf());
     }
 

@@ -8,7 +8,7 @@ public class CAPlannerTests
     private static readonly CARotation Trusting = new(
         "old",
         "new",
-        IsPromoted: false,
+        NewCAIsIssuer: false,
         IsReissued: false,
         IsNextTrusted: true,
         IsPreviousTrusted: true
@@ -75,7 +75,7 @@ public class CAPlannerTests
                     files.CAs = ["old", "new"];
                     break;
                 case CAStep.Promote:
-                    rotation = Trusting with { IsPromoted = true };
+                    rotation = Trusting with { NewCAIsIssuer = true };
                     break;
                 case CAStep.Reissue:
                     rotation = rotation! with { IsReissued = true };
@@ -173,7 +173,7 @@ public class CAPlannerTests
 
         Assert.Equal(ErrorId.CAIsShared, RefusalOf(shared));
         Assert.Null(RefusalOf(shared with { IsExpired = true }));
-        Assert.Null(RefusalOf(shared with { Rotation = Trusting with { IsPromoted = true } }));
+        Assert.Null(RefusalOf(shared with { Rotation = Trusting with { NewCAIsIssuer = true } }));
 
         static ErrorId? RefusalOf(CAObservation observation) =>
             CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Refusal?.ErrorId;
@@ -236,7 +236,7 @@ public class CAPlannerTests
     [Fact]
     public void New_CA_is_added_again_before_the_previous_one_is_removed()
     {
-        CARotation restored = Trusting with { IsPromoted = true, IsReissued = true, IsNextTrusted = false };
+        CARotation restored = Trusting with { NewCAIsIssuer = true, IsReissued = true, IsNextTrusted = false };
         Assert.Equal(
             CAStep.Trust,
             CAPlanner.Decide(Observe(restored, ["new"], ["new"], ["new"]), isStarted: true, trustOnly: false).Step
@@ -246,7 +246,7 @@ public class CAPlannerTests
     [Fact]
     public void Suspended_set_gets_a_certificate_from_the_new_CA()
     {
-        var observation = new CAObservation(Given.Healthy(0), Trusting with { IsPromoted = true }, [], []);
+        var observation = new CAObservation(Given.Healthy(0), Trusting with { NewCAIsIssuer = true }, [], []);
         Assert.Equal(CAStep.Reissue, CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Step);
     }
 

@@ -8,12 +8,12 @@ public class ClientAgentsTests
     private static readonly CARotation Trusting = new(
         "old",
         "new",
-        IsPromoted: false,
+        NewCAIsIssuer: false,
         IsReissued: false,
         IsNextTrusted: true,
         IsPreviousTrusted: true
     );
-    private static readonly CARotation Reissued = Trusting with { IsPromoted = true, IsReissued = true };
+    private static readonly CARotation Reissued = Trusting with { NewCAIsIssuer = true, IsReissued = true };
     private static readonly AgentTrust Outdated = new("agent-1", LacksNextCA: false, HasPreviousCertificate: true);
     private static readonly AgentTrust Distrusting = new("agent-1", LacksNextCA: true, HasPreviousCertificate: false);
 
@@ -79,7 +79,7 @@ public class ClientAgentsTests
         Assert.Equal(CAStep.Promote, Decide(Observe(Trusting, Outdated, isChart: true)).Step);
         Assert.Equal(
             CAStep.Reissue,
-            Decide(Observe(Trusting with { IsPromoted = true }, Outdated, isChart: true)).Step
+            Decide(Observe(Trusting with { NewCAIsIssuer = true }, Outdated, isChart: true)).Step
         );
         Assert.StartsWith(
             "Restart the agents",

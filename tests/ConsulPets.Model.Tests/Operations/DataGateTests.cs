@@ -41,7 +41,7 @@ public class DataGateTests
         Assert.Equal(
             snapshots,
             Decide(
-                Started(Equal with { GuardedServers = Names }, Given.Healthy(1), request),
+                Started(Equal with { ServersWithGuardedStart = Names }, Given.Healthy(1), request),
                 request
             ).Step!.SnapshotsFirst.Count
         );
@@ -57,7 +57,7 @@ public class DataGateTests
                     {
                         SkipReason = "no memory",
                         LacksMemory = true,
-                        GuardedServers = Names,
+                        ServersWithGuardedStart = Names,
                     }
                 )
             )
@@ -217,7 +217,7 @@ public class DataGateTests
         Assert.Equal(
             ErrorId.ServerDataDiffers,
             OperationPreview
-                .CreatePlan(undo, started with { State = state, Data = Equal with { EntriesIndex = 5 } })
+                .CreatePlan(undo, started with { State = state, DataComparison = Equal with { EntriesIndex = 5 } })
                 .Refusal?.ErrorId
         );
     }
@@ -435,7 +435,7 @@ public class DataGateTests
     private static OperationObservation Observe(PetSetObservation set, DataComparison data) =>
         Given.Observation(set) with
         {
-            Data = data,
+            DataComparison = data,
             CaughtUpServers = Names,
             LeavesOnTerminate = false,
             Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = false },

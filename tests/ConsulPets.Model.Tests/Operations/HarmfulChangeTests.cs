@@ -116,7 +116,7 @@ public partial class HarmfulChangeTests
         observation = observation with
         {
             Set = observation.Set.Workload(workload =>
-                isByHelm ? workload with { Tool = "Helm", Release = "consul" } : workload
+                isByHelm ? workload with { DeploymentTool = "Helm", Release = "consul" } : workload
             ),
         };
 

@@ -122,7 +122,7 @@ internal sealed partial class SimCluster
             Services = scenario.HasService ? ClientService : null,
             Selector = Service.Selector,
             CaughtUpServers = ListServersFollowingLeader(),
-            Data = scenario.DropsWrites ? CompareData(pods) : null,
+            DataComparison = scenario.DropsWrites ? CompareData(pods) : null,
             PodRefusal = scenario.RejectsPods ? Rejection : null,
             GossipKeys = scenario.GossipKeyDiffers ? OtherKey : null,
             LeavesOnTerminate = scenario.LeavesOnTerminate,
@@ -137,7 +137,7 @@ internal sealed partial class SimCluster
         bool hasJustStarted = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now);
         var comparison = new DataComparison
         {
-            GuardedServers = scenario.HasGuard ? servers : [],
+            ServersWithGuardedStart = scenario.HasGuard ? servers : [],
             HasMeshData = true,
             MeshIsChanging = scenario.MeshIsChanging,
             WaitReason = hasJustStarted ? "a server has just started" : null,

@@ -94,7 +94,7 @@ public sealed class CommandEventTests : FakeShellTest
             static file =>
                 Path.GetFileName(file).Split("Consul")[0] is not ("Save" or "Export" or "ClusterCmdlet.cs")
                 && File.ReadAllText(file).Contains("await ConfirmAsync(", StringComparison.Ordinal)
-                && !File.ReadAllText(file).Contains(".RecordAsync(", StringComparison.Ordinal)
+                && !File.ReadAllText(file).Contains(".RunWithEventsAsync(", StringComparison.Ordinal)
         );
 
     private void Forbid(string path) =>

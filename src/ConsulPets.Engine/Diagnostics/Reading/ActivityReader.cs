@@ -31,7 +31,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
             return activity;
         }
 
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         cluster.OnWaiting?.Invoke(isSlow ? "measuring the writes again" : "checking the peerings again");
         await Task.Delay(Interval, cluster.Clock, cancellationToken);
         IReadOnlyList<ObservedLoad>? laterLoads = isSlow

@@ -176,7 +176,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         }
 
         // The error fails the check, but an election causes one too.
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         await Task.Delay(Timeout, cluster.Clock, cancellationToken);
         return await ReadAsync();
 

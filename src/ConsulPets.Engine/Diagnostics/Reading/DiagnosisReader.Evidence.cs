@@ -20,12 +20,12 @@ internal sealed partial class DiagnosisReader
                 cancellationToken
             ),
         };
-        if (!Causes.NeedsEvidence(set))
+        if (!Causes.HasSymptoms(set))
         {
             return (set with { Cause = Causes.Find(set, evidence) }, evidence);
         }
 
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         Task<Evidence> symptoms = AddSymptomsAsync(evidence, cancellationToken);
         IReadOnlyList<ObservedServer> servers = set.Servers;
         if (servers.Count == 0)

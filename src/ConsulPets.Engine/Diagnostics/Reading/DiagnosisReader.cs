@@ -37,7 +37,7 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     /// <summary>Returns what a new Pod depends on, and tries it with short-lived Pods.</summary>
     public async Task<ObservedStart> ProbeColdStartAsync(CancellationToken cancellationToken)
     {
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
 
         // The search for a cause has a time limit, which can have ended its read.
         if (sources is { IsCompletedSuccessfully: false })

@@ -74,7 +74,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         {
             if (attempt > 1)
             {
-                ReadAhead.End();
+                ReadAhead.DiscardPrefetchedResponses();
                 await Task.Delay(RetryDelay, cluster.Clock, cancellationToken);
             }
 

@@ -124,7 +124,7 @@ internal static class ExpectedObjects
                 .ParsePlacement(item)
                 .Rules.Any(static rule => rule.TopologyKey == PlacementRules.ZoneLabel),
             HasGuard = item.Template().Annotations().ContainsKey(ServerStart.Annotation),
-            HasOverlay = SettingsOverlay.IsIn(podSpec),
+            HasSettingsOverlay = SettingsOverlay.IsIn(podSpec),
             HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),
             License = ServerLicense.FindReference(container),
             HasAssignedUser =

@@ -44,7 +44,7 @@ internal static class PodTemplate
         }
 
         SetServiceLabel(template, specification.HasServiceLabel);
-        if (specification.HasOverlay)
+        if (specification.HasSettingsOverlay)
         {
             SettingsOverlay.AddTo(template);
         }

@@ -49,7 +49,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         {
             LacksMemory = LacksMemory,
             MeshIsChanging = MeshIsChanging,
-            GuardedServers = [.. set.Pods.Where(IsGuarded).Select(static pod => pod.Name)],
+            ServersWithGuardedStart = [.. set.Pods.Where(IsGuarded).Select(static pod => pod.Name)],
             ComparedServers = [.. lastResult.ComparedServers.Intersect(checkedServers)],
             Gaps = [.. lastResult.Gaps.Where(gap => checkedServers.Contains(gap.Server))],
             WaitReason = waitReason,

@@ -50,7 +50,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
 
     private async Task CompareAsync(CancellationToken cancellationToken)
     {
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         long startedAt = cluster.Clock.GetTimestamp();
         if (await reading.CanBeFilteredAsync(cancellationToken))
         {

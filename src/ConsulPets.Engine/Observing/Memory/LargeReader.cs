@@ -129,7 +129,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     public async Task<DataSizes?> EstimateSizesAsync(ObservedPod[] pods, CancellationToken cancellationToken)
     {
         // A repeated command would send a remembered request before it has measured anything.
-        ReadAhead.End();
+        ReadAhead.DiscardPrefetchedResponses();
         bool hasLimit = pods.Any(static pod => pod.MemoryLimit is not null);
         var waiter = new ClusterWaiter(cluster.Clock, MetricsTimeout) { PollInterval = static () => Interval };
         await waiter.TryWaitAsync(CheckMetricsAsync, cancellationToken);

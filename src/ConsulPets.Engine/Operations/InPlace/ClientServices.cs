@@ -139,7 +139,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     // The module does not change a Service that another tool or a GitOps controller manages.
     private bool CanChangeSelector(JsonElement service) =>
         service.Name() == clientServiceName
-        && workload is { Tool: null, Controller: null }
+        && workload is { DeploymentTool: null, GitOpsController: null }
         && PetSetLabels.IsManagedByModule(service)
         && (!UsesLabel(service) || service.Annotations().ContainsKey(TemporarySelector.Annotation));
 

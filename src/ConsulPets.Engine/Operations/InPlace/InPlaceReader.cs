@@ -230,7 +230,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         bool canSwitch =
             currentMap is not null
             && desiredMap is not null
-            && workload.Tool is null
+            && workload.DeploymentTool is null
             && SettingsOverlay.IsIn(podJson.GetProperty("spec"));
         return new PodComparison(podJson, currentTemplate, template.Template, sources.DryRunPod)
         {

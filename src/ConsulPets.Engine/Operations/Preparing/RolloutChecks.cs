@@ -340,7 +340,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             : RolloutFinding.None;
 
     private async Task<RolloutFinding> CheckCatchUpRisksAsync(CancellationToken cancellationToken) =>
-        subject.ChangesServers && !RunningUpdate.IsEnough(view)
+        subject.ChangesServers && !UpdateWithoutRestart.CanUpdateAllServers(view)
             ? new() { Risks = await cluster.FindRisks(view.Set, view.Operation.Kind, cancellationToken) }
             : RolloutFinding.None;
 
@@ -407,7 +407,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             return RolloutFinding.None;
         }
 
-        Applications = await new ApplicationReader(cluster).ReadAsync(view.Set, stops, cancellationToken);
+        Applications = await new ClientImpactReader(cluster).ReadAsync(view.Set, stops, cancellationToken);
         ObservedServices? services =
             plan.RestartsInPlace.Count > 0 && !view.IsOnlyServer ? view.Observation.Services : null;
         IEnumerable<string> serviceNotes = services is null ? [] : ServiceMembership.GetNotes(view.Set, services);

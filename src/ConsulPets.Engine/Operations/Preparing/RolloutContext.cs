@@ -86,7 +86,7 @@ internal sealed record RolloutContext(
             },
             static attempt =>
                 WaitRules.IsTransientRefusal(attempt.Decision.Refusal, attempt.Observation.Set)
-                || attempt.Observation.Data?.WaitReason is not null,
+                || attempt.Observation.DataComparison?.WaitReason is not null,
             cancellationToken
         );
 

@@ -129,7 +129,7 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutContext su
             return true;
         }
 
-        bool isFromGit = subject.IsExternalChange && workload.Controller is not null;
+        bool isFromGit = subject.IsExternalChange && workload.GitOpsController is not null;
         return isFromGit && await new RevisionReader(cluster, workload).HasRunImageAsync(image, cancellationToken);
     }
 

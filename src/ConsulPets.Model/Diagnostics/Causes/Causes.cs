@@ -43,7 +43,7 @@ internal static class Causes
     ];
 
     /// <summary>Returns whether the servers show a problem, so that their logs and Events are worth reading.</summary>
-    public static bool NeedsEvidence(PetSetObservation set)
+    public static bool HasSymptoms(PetSetObservation set)
     {
         if (set.Workload.Replicas <= 0)
         {

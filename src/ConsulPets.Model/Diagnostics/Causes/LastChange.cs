@@ -261,7 +261,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
     }
 
     private bool IsFromGit(params ObservedChange[] changes) =>
-        clues.Workload is { Controller: not null, IsOnDelete: true }
+        clues.Workload is { GitOpsController: not null, IsOnDelete: true }
         || changes.Any(static change => DescribeAuthor(change) is "Argo CD" or "Flux");
 
     // The cause keeps its own remedy. No command is suggested, because the previous revision can need the missing

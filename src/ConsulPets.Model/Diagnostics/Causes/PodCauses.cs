@@ -43,7 +43,7 @@ internal static partial class PodCauses
 
         // An update needs a leader, so a set that has never worked must be created again.
         bool canCreateAgain =
-            workload is { IsCreatedByModule: true, Tool: null }
+            workload is { IsCreatedByModule: true, DeploymentTool: null }
             && (clues.Set.Pods.Count == 0 || BootstrapRules.HasNothingToLose(clues.Set));
         string reason = rejection.Message.Split(" error: ", 2)[^1];
         string kind = workload.Kind.ToString().ToLowerInvariant();

@@ -249,6 +249,7 @@ internal static class SecretChecks
     }
 
     private static bool IsUnsecured(CheckSubject subject) =>
-        subject.Workload is { IsCreatedByModule: true, Tool: null, Credentials: { GossipKey: null, Token: null } }
+        subject.Workload
+            is { IsCreatedByModule: true, DeploymentTool: null, Credentials: { GossipKey: null, Token: null } }
         && subject.Observation.Pods.All(static pod => pod.TlsPort is null);
 }

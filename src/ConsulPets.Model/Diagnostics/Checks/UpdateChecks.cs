@@ -179,7 +179,10 @@ internal static class UpdateChecks
             );
         }
 
-        if (workload is { Tool: not null, IsRolledOut: true } && workload.Partition >= Math.Max(1, workload.Replicas))
+        if (
+            workload is { DeploymentTool: not null, IsRolledOut: true }
+            && workload.Partition >= Math.Max(1, workload.Replicas)
+        )
         {
             return CheckVerdict.Passed(
                 "All servers run the newest revision. "
@@ -192,7 +195,7 @@ internal static class UpdateChecks
             return CheckVerdict.Warning(
                 $"The update strategy still has 'partition: {workload.Partition}', "
                     + "so the next rollout would skip the servers with a lower ordinal.",
-                workload.Tool is null ? new Suggestion.Update() : null
+                workload.DeploymentTool is null ? new Suggestion.Update() : null
             );
         }
 

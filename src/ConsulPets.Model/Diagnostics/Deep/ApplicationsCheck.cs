@@ -81,13 +81,17 @@ internal static class ApplicationsCheck
     private static CheckVerdict ReportMissingService(CheckSubject subject, string service)
     {
         string detail = $"Applications cannot resolve the Service '{service}', because it does not exist.";
-        return subject.Workload is { Tool: null } && service != subject.Name
+        return subject.Workload is { DeploymentTool: null } && service != subject.Name
             ? CheckVerdict.Failed(
                 $"{detail} Create it again, which restarts no server.",
                 new Suggestion.Configure($"New-ConsulPetSet {subject.Name}"),
                 service
             )
-            : CheckVerdict.Failed($"{detail} Apply {subject.Workload.Tool ?? "the manifest"} again.", null, service);
+            : CheckVerdict.Failed(
+                $"{detail} Apply {subject.Workload.DeploymentTool ?? "the manifest"} again.",
+                null,
+                service
+            );
     }
 
     private static CheckVerdict? CheckEndpoint(

@@ -131,7 +131,7 @@ internal static class LimitRules
         );
         Suggestion? fix = null;
         if (
-            set.Workload is { IsCreatedByModule: true, Tool: null }
+            set.Workload is { IsCreatedByModule: true, DeploymentTool: null }
             && UnfinishedOperation.Describe(set.Workload) is null
         )
         {
@@ -201,7 +201,7 @@ internal static class LimitRules
             { Release: not null } when name == "limits.request_limits" =>
                 "the Helm value 'server.limits.requestLimits'",
             { Release: not null } => $"'{name}' in the Helm value 'server.extraConfig'",
-            { IsCreatedByModule: true, Tool: null } => $"'{name}' with Update-ConsulPetSet -ServerConfig",
+            { IsCreatedByModule: true, DeploymentTool: null } => $"'{name}' with Update-ConsulPetSet -ServerConfig",
             _ => $"the setting '{name}'",
         };
 

@@ -130,7 +130,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
     private CheckVerdict ReportMissingService(string name, string consequence, string fields)
     {
         string problem = $"The Service '{name}' does not exist, {consequence}.";
-        if (workload.Tool is null && serving.ClientService is not null)
+        if (workload.DeploymentTool is null && serving.ClientService is not null)
         {
             return CheckVerdict.Failed(
                 $"{problem} New-ConsulPetSet creates only what is missing.",
@@ -181,7 +181,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
         return null;
     }
 
-    private string SourceNote => workload.Tool is null ? string.Empty : " in the source of the Service";
+    private string SourceNote => workload.DeploymentTool is null ? string.Empty : " in the source of the Service";
 
     private string DescribeRemedy(string manualStep) =>
         workload.Release is { } release

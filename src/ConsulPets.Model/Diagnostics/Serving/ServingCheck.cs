@@ -47,7 +47,7 @@ internal static class ServingCheck
             subject.Surroundings.Serving.Throttling,
             subject.Surroundings.Limits
         );
-        string result = Causes.NeedsEvidence(subject.Observation) ? CheckResult.Failed : CheckResult.Warning;
+        string result = Causes.HasSymptoms(subject.Observation) ? CheckResult.Failed : CheckResult.Warning;
         return cause is null ? null : CheckVerdict.FromCause(cause) with { Result = result };
     }
 
@@ -132,7 +132,7 @@ internal static class ServingCheck
         IReadOnlyList<RepeatedLine> lines
     )
     {
-        if (Causes.NeedsEvidence(set))
+        if (Causes.HasSymptoms(set))
         {
             return null;
         }

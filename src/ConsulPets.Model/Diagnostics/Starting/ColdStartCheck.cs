@@ -158,7 +158,7 @@ internal static class ColdStartCheck
             return null;
         }
 
-        string source = workload.Tool ?? "its ConfigMap";
+        string source = workload.DeploymentTool ?? "its ConfigMap";
         return new StartProblem(
             $"Consul refuses the present settings: {LogTail.Quote(check.ValidationError!)}",
             $"Correct the setting in {source}."

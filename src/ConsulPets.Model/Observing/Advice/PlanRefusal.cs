@@ -21,7 +21,7 @@ internal sealed record PlanRefusal(ErrorId ErrorId, string Message, Advice Advic
         {
             // A set from Git is rolled back in Git, so a rollback is not offered as an alternative.
             bool isAlternative = advice is not null;
-            if (isAlternative && workload.Controller is not null && command is Suggestion.Undo)
+            if (isAlternative && workload.GitOpsController is not null && command is Suggestion.Undo)
             {
                 continue;
             }

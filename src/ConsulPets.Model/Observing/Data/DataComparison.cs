@@ -9,7 +9,7 @@ internal sealed partial record DataComparison
     public IReadOnlyCollection<string> ComparedServers { get; init; } = [];
 
     /// <summary>The servers that report a guarded start.</summary>
-    public IReadOnlyCollection<string> GuardedServers { get; init; } = [];
+    public IReadOnlyCollection<string> ServersWithGuardedStart { get; init; } = [];
 
     /// <summary>
     /// Whether the servers have mesh data, and clients were changing the catalog or the config entries at the first

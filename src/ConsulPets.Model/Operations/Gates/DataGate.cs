@@ -12,10 +12,10 @@ internal static class DataGate
     private const string StillInLogAdvice =
         $"The data is still in the Raft log. Do not save a snapshot, and see {Runbook}.";
 
-    /// <summary>Returns whether an operation needs <see cref="OperationObservation.Data"/>.</summary>
+    /// <summary>Returns whether an operation needs <see cref="OperationObservation.DataComparison"/>.</summary>
     public static bool IsNeeded(OperationView view)
     {
-        if (RunningUpdate.IsEnough(view) && view.Observation.State is not { StopsNoServer: false })
+        if (UpdateWithoutRestart.CanUpdateAllServers(view) && view.Observation.State is not { StopsNoServer: false })
         {
             return false;
         }
@@ -32,7 +32,7 @@ internal static class DataGate
     public static Blocker? Check(OperationView view, ServerChange kind, ObservedPod? nextPod = null)
     {
         if (
-            view.Observation.Data is not { } data
+            view.Observation.DataComparison is not { } data
             || !view.IsGateEnabled(OperationGate.Data)
             || !OperationContinuation.Continues(view.Operation, view.Observation)
         )
@@ -80,7 +80,7 @@ internal static class DataGate
     /// </summary>
     public static RolloutFinding GetFinding(OperationView view, bool savesSnapshot)
     {
-        if (view.Observation.Data is not { } data)
+        if (view.Observation.DataComparison is not { } data)
         {
             return RolloutFinding.None;
         }
@@ -112,7 +112,7 @@ internal static class DataGate
 
     /// <summary>Returns the warning for a run that ends although a server lacks data. Null if none does.</summary>
     public static string? FindWarning(OperationObservation observation) =>
-        observation.Data is { IncompleteServers: [var server, ..] } data
+        observation.DataComparison is { IncompleteServers: [var server, ..] } data
             ? $"{data.Describe(server)}. Its answers can be wrong. See {Runbook}."
             : null;
 
@@ -196,7 +196,7 @@ internal static class DataGate
             return false;
         }
 
-        return view.Observation.Data?.EntriesIndex is { } currentIndex && currentIndex < previousIndex;
+        return view.Observation.DataComparison?.EntriesIndex is { } currentIndex && currentIndex < previousIndex;
     }
 
     private static PlanRefusal? CheckLostEntries(OperationView view)

@@ -73,7 +73,7 @@ internal static class HarmfulChange
         }
 
         ShellCommand update = new Suggestion.Update(UnhealthyFirst: true).ToCommand(workload.Name);
-        if (workload.Controller is not null)
+        if (workload.GitOpsController is not null)
         {
             return Advice.Run("To roll back, revert the commit. After the sync", update);
         }
@@ -141,7 +141,7 @@ internal static class HarmfulChange
     }
 
     private static bool IsFromTool(ObservedWorkload workload, OperationRequest operation) =>
-        workload.Tool is not null && operation.TemplateHash == operation.ReplacedTemplate;
+        workload.DeploymentTool is not null && operation.TemplateHash == operation.ReplacedTemplate;
 
     // A server that has restarted can have a newer version and newer data, so only the user decides about its rollback.
     private static AutomaticRollback? FindRollback(OperationView view, string server, string advice)

@@ -100,7 +100,7 @@ internal static class InPlaceRestartGate
             return false;
         }
 
-        DataComparison? data = view.Observation.Data;
+        DataComparison? data = view.Observation.DataComparison;
         return data is null || (data.ComparedServers.Contains(pod.Name) && !data.Differs(pod.Name));
     }
 

@@ -115,7 +115,7 @@ internal static class Leadership
                 pod.Name != stoppingPod?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod)
             )
             .OrderBy(view.GetIndex);
-        if (view.Observation.Data is not { IncompleteServers.Count: > 0 } data)
+        if (view.Observation.DataComparison is not { IncompleteServers.Count: > 0 } data)
         {
             return voters;
         }

@@ -8,7 +8,9 @@ internal static class TurnGates
 
     /// <summary>Returns why a server must not get the change now. Null if it can.</summary>
     public static Blocker? CheckChange(OperationView view, ObservedPod pod) =>
-        RunningUpdate.IsEnoughFor(view, pod) ? RunningUpdateGates.Check(view, pod) : CheckStop(view, pod);
+        UpdateWithoutRestart.CanUpdateServer(view, pod)
+            ? UpdateWithoutRestartGates.Check(view, pod)
+            : CheckStop(view, pod);
 
     /// <summary>Returns why a server must not stop now. Null if it can.</summary>
     public static Blocker? CheckStop(OperationView view, ObservedPod pod)
@@ -50,7 +52,7 @@ internal static class TurnGates
             return Blocker.Wait(OperationGate.Controller, "the controller has not recreated all Pods yet");
         }
 
-        return RunningUpdateGates.CheckChangedServers(view);
+        return UpdateWithoutRestartGates.CheckChangedServers(view);
     }
 
     // A server that is stuck on an outdated template, or in its restart, blocks the turns of all others. So does the

@@ -57,7 +57,7 @@ internal static class ProtectionAdvice
             : null;
         return ProtectionPlanner.CreateRefusal(
             workload,
-            $"its configuration comes from {workload.Tool ?? "a manifest"}",
+            $"its configuration comes from {workload.DeploymentTool ?? "a manifest"}",
             workload.IsFromChart
                 ? "For each step, set the values, run 'helm upgrade' with server.updatePartition=99, "
                     + "and roll it out with Update-ConsulPetSet. Skip features that are already on. "

@@ -29,7 +29,7 @@ internal static class Dependents
     private static string DescribeJoinDependency(ObservedWorkload set, ObservedWorkload otherSet)
     {
         string settings = $"{{\"retry_join\":[\"{otherSet.ServiceName ?? otherSet.Name}\"]}}";
-        string action = otherSet is { IsCreatedByModule: true, Tool: null }
+        string action = otherSet is { IsCreatedByModule: true, DeploymentTool: null }
             ? "To change that first, run: "
                 + $"{new Suggestion.Change($" -ServerConfig {settings}").ToCommandText(otherSet)}"
             : "Change the setting 'retry_join' of these servers first.";

@@ -29,7 +29,7 @@ internal static class ConfirmedPlan
             operation.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo
             && currentPlan.View.IsOnlyServer
             && confirmedSize > 1
-            && !RunningUpdate.IsEnough(currentPlan.View);
+            && !UpdateWithoutRestart.CanUpdateAllServers(currentPlan.View);
         if (removesMore || isOutage)
         {
             return CreateRefusal(

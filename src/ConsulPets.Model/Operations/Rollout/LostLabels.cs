@@ -90,7 +90,9 @@ internal sealed record LostLabels(
         string patch = JsonSerializer.Serialize(new { spec = new { selector } });
         string quotedNames = Phrases.List([.. lostLabels.Select(static name => $"'{name}'")]);
         string labels = lostLabels.Length == 1 ? $"label {quotedNames}" : $"labels {quotedNames}";
-        string source = workload.Tool is null ? string.Empty : $", also in the source that {workload.Tool} applies";
+        string source = workload.DeploymentTool is null
+            ? string.Empty
+            : $", also in the source that {workload.DeploymentTool} applies";
         return new PlanRefusal(
             ErrorId.ServiceWouldBeEmpty,
             $"The Service '{service}' would lose all its servers, because it selects the {labels}, "

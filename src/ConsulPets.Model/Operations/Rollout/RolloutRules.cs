@@ -60,7 +60,7 @@ internal static class RolloutRules
     /// <summary>Returns whether an operation stops a server that runs, and that has to start again.</summary>
     public static bool StopsRunningServer(OperationView view) =>
         view.Operation.Kind is not (OperationKind.Resize or OperationKind.Resume)
-        && !RunningUpdate.IsEnough(view)
+        && !UpdateWithoutRestart.CanUpdateAllServers(view)
         && view.Pods.Any(pod => pod.Running && view.Operation.Includes(pod.Name));
 
     public static RolloutFinding CheckUnfinishedProtection(OperationView view)
@@ -136,7 +136,7 @@ internal static class RolloutRules
         }
 
         bool hasUntriedTemplate =
-            view is { Operation.Kind: OperationKind.Update, Workload.Tool: not null }
+            view is { Operation.Kind: OperationKind.Update, Workload.DeploymentTool: not null }
             && change.Differences.Any(difference =>
                 difference.Key != SetupKey.Image
                 && difference.Key.Group != SetupKey.Resources

@@ -114,7 +114,7 @@ internal static class ServerRestart
         ObservedPod[] namedPods = FindPods(view, view.Operation.NamedServers ?? []);
         return namedPods.Length > 0 && namedPods.All(pod => !IsHealthy(view, pod) || HasDifferentData(pod));
 
-        bool HasDifferentData(ObservedPod pod) => view.Observation.Data is { } data && data.Differs(pod.Name);
+        bool HasDifferentData(ObservedPod pod) => view.Observation.DataComparison is { } data && data.Differs(pod.Name);
     }
 
     public static OperationDecision Decide(OperationView view, IReadOnlyList<string> servers)

@@ -85,7 +85,7 @@ internal static class InPlaceRules
     // restarts in place stays in the cluster, so it drops the writes that it has missed, and serves sidecars without
     // them.
     private static string? FindObstacleWithoutGuard(OperationView view, ObservedPod pod) =>
-        view.Observation.Data switch
+        view.Observation.DataComparison switch
         {
             { LacksMemory: true } => "the servers lack the memory to compare their data",
             { SkipReason: { } problem } => $"its data cannot be verified after a restart in place ({problem})",

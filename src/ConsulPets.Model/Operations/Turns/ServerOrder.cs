@@ -12,7 +12,7 @@ internal static class ServerOrder
     {
         // Until a server has all of the change, nobody knows whether the change works.
         ObservedPod? startedPod = pendingPods.FirstOrDefault(pod => MustFinishFirst(view, pod));
-        if (startedPod is not null && RunningUpdateGates.CheckServerResponds(view, startedPod) is { } blocker)
+        if (startedPod is not null && UpdateWithoutRestartGates.CheckServerResponds(view, startedPod) is { } blocker)
         {
             return blocker.ToDecision(view);
         }
@@ -21,7 +21,7 @@ internal static class ServerOrder
         IEnumerable<ObservedPod> candidates = canFinishStartedPod
             ? [startedPod!]
             : GetPodsBeforePause(view, pendingPods);
-        if (candidates.FirstOrDefault(pod => RunningUpdate.IsEnoughFor(view, pod)) is { } runningPod)
+        if (candidates.FirstOrDefault(pod => UpdateWithoutRestart.CanUpdateServer(view, pod)) is { } runningPod)
         {
             return TurnPlanner.Decide(view, runningPod);
         }

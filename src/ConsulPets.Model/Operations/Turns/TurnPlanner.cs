@@ -117,7 +117,7 @@ internal sealed class TurnPlanner
 
     private UpdateMethod ChooseMethod()
     {
-        if (RunningUpdate.IsEnoughFor(view, pod))
+        if (UpdateWithoutRestart.CanUpdateServer(view, pod))
         {
             return view.FindUpdate(pod)!.Method;
         }
@@ -131,7 +131,7 @@ internal sealed class TurnPlanner
     private OperationStep? FindOpeningStep()
     {
         // From the first stop of a server on, the rollout ends only when the set is healthy.
-        bool stopsServer = !RunningUpdate.IsEnoughFor(view, pod);
+        bool stopsServer = !UpdateWithoutRestart.CanUpdateServer(view, pod);
         if (stopsServer && view.State.StopsNoServer)
         {
             return Annotate("record the restarts in", view.State with { StopsNoServer = false });

@@ -117,7 +117,7 @@ internal static class ImageRules
             return null;
         }
 
-        string source = workload.Controller is not null ? "Git" : workload.Tool ?? "the ConfigMap";
+        string source = workload.GitOpsController is not null ? "Git" : workload.DeploymentTool ?? "the ConfigMap";
         return new PlanRefusal(
             ErrorId.ServerConfigInvalid,
             $"Consul {check.Version} refuses the changed settings of '{workload.FullName}': "
@@ -145,7 +145,8 @@ internal static class ImageRules
             ErrorId.ImageNotUsable,
             $"An init container of '{workload.FullName}' cannot use the image '{image}': "
                 + $"{problem.TrimEnd('.')}. This command has stopped no server.",
-            $"Correct the image in {workload.Tool ?? "the Pod template"}, then retry. To skip this check, use -Force."
+            $"Correct the image in {workload.DeploymentTool ?? "the Pod template"}, then retry. "
+                + $"To skip this check, use -Force."
         );
 
     /// <summary>

@@ -25,8 +25,9 @@ internal static class StoppedData
                 ErrorId.PetSetIsUpdating,
                 $"The servers of '{workload.Name}' ran {lastImage} when they stopped, but would start with "
                     + $"{workload.Image}. No snapshot would be saved, and the change of version would not be checked.",
-                $"Set the image back to {lastImage} in {workload.Tool ?? "the StatefulSet"}, and resume the set. "
-                    + $"Then change the image with Update-ConsulPetSet. To start the other image anyway, use -Force."
+                $"Set the image back to {lastImage} in {workload.DeploymentTool ?? "the StatefulSet"}, "
+                    + $"and resume the set. Then change the image with Update-ConsulPetSet. "
+                    + $"To start the other image anyway, use -Force."
             );
 
     /// <summary>

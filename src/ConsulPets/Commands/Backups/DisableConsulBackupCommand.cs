@@ -48,7 +48,7 @@ public sealed class DisableConsulBackupCommand : OnePetSetCmdlet
         );
         if (await ConfirmAsync(TableText.FormatPlan(target, steps), question, [], gitOpsWarnings))
         {
-            await this.RecordAsync(cluster, namespaceName, petSet.Name, () =>
+            await this.RunWithEventsAsync(cluster, namespaceName, petSet.Name, () =>
                 stopper.RunAsync(PurgeVolumes, StopToken)
             );
             string purgeNote = PurgeVolumes ? ", and deleted those in the cluster" : string.Empty;

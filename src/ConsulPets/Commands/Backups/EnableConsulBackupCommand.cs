@@ -112,7 +112,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             runner.IsStarted
                 ? $"Saving a backup of {target}: Kubernetes continues the backup. To see the result, run: {listCommand}"
                 : null;
-        await this.RecordAsync(cluster, workload, EnableAsync);
+        await this.RunWithEventsAsync(cluster, workload, EnableAsync);
         if (backup is not null)
         {
             string uploadNote = destination is null
@@ -153,8 +153,8 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             notes.Add($"A backup contains all keys and ACL tokens. {encryption}");
         }
 
-        notes.AddRange(plan.Fit.GetNotes());
-        if (plan.Fit.Rejection is { } rejection)
+        notes.AddRange(plan.AdmissionResult.GetNotes());
+        if (plan.AdmissionResult.Rejection is { } rejection)
         {
             notes.Add(BackupAdmissionResult.DescribeRejection(rejection));
         }
@@ -195,7 +195,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             );
         }
 
-        if (plan.Fit.Rejection is { } rejection)
+        if (plan.AdmissionResult.Rejection is { } rejection)
         {
             await NotifyAsync(BackupAdmissionResult.DescribeRejection(rejection));
         }

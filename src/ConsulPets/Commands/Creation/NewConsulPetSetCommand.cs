@@ -308,7 +308,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         }
 
         ObservedWorkload? createdSet = null;
-        await this.RecordAsync(cluster, specification.Namespace, specification.Name, async () =>
+        await this.RunWithEventsAsync(cluster, specification.Namespace, specification.Name, async () =>
             createdSet = await creator.CreateAsync(plan, choices, StopToken)
         );
         if (plan.RunningSet is null && manifests.Count == 0)

@@ -101,7 +101,7 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
             return;
         }
 
-        await this.RecordAsync(cluster, namespaceName, petSet.Name, () =>
+        await this.RunWithEventsAsync(cluster, namespaceName, petSet.Name, () =>
             remover.RemoveAsync(plan, Wait, TimeSpan.FromSeconds(TimeoutSeconds), StopToken)
         );
         string removedObjects = (PurgeVolumes.IsPresent, plan.Copies) switch

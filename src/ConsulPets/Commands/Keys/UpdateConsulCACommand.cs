@@ -46,7 +46,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
                 return;
             }
 
-            await this.RecordAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
+            await this.RunWithEventsAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
         }
 
         notes = [.. notes, .. MeshClients.GetNotes(rotator.LastMeshObservation ?? observation)];
@@ -74,7 +74,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             return string.Join('\n', [$"Rotated the CA of {target}.", .. notes]);
         }
 
-        string state = rotation is { IsPromoted: true }
+        string state = rotation is { NewCAIsIssuer: true }
             ? $"The new CA of {target} already issues certificates."
             : DescribeClientSteps(observation);
         string nextStep = Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").Format(Location);

@@ -38,7 +38,7 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
             return;
         }
 
-        await this.RecordAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
+        await this.RunWithEventsAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
         string result = isCorrection
             ? $"The Secret of {target} had a different gossip key than the servers. "
                 + "It now has the servers' key, which was not rotated."

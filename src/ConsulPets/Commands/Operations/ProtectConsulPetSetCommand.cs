@@ -70,7 +70,9 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
                 return;
             }
 
-            await this.RecordAsync(cluster, workload, () => protector.RunAsync(CreateRunner, StepTimeout, StopToken));
+            await this.RunWithEventsAsync(cluster, workload, () =>
+                protector.RunAsync(CreateRunner, StepTimeout, StopToken)
+            );
         }
 
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);

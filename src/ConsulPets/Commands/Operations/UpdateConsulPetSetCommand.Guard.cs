@@ -15,7 +15,7 @@ public sealed partial class UpdateConsulPetSetCommand
     private bool NeedsGuardPatch(ObservedWorkload workload) =>
         StartGuard
         && !workload.HasStartGuard
-        && workload is { Controller: not null } or { Tool: not null, Release: null };
+        && workload is { GitOpsController: not null } or { DeploymentTool: not null, Release: null };
 
     private async Task WriteGuardPatchAsync(ClusterConnection cluster, ObservedWorkload workload)
     {

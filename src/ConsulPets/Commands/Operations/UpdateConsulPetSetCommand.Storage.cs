@@ -68,7 +68,7 @@ public sealed partial class UpdateConsulPetSetCommand
         bool changesTemplate = storage.Template is { } template && !template.Meets(desiredStorage);
         string[] writes = changesTemplate ? ["the volume claim template"] : [];
         string[] gitOpsWarnings = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.GitOps);
-        if (tool is not null && workload.Controller is null)
+        if (tool is not null && workload.GitOpsController is null)
         {
             await WarnAsync(
                 $"'{workload.Name}' belongs to {tool.Name}. Also change the size or class there (in HashiCorp's "
@@ -98,7 +98,7 @@ public sealed partial class UpdateConsulPetSetCommand
             return;
         }
 
-        await this.RecordAsync(cluster, namespaceName, workload.Name, ChangeAsync);
+        await this.RunWithEventsAsync(cluster, namespaceName, workload.Name, ChangeAsync);
         await new StoredManifest(cluster, workload).RefreshAsync(StopToken);
         if (plan.BusyRefusal is { } conflict)
         {
@@ -185,7 +185,7 @@ public sealed partial class UpdateConsulPetSetCommand
             return false;
         }
 
-        await this.RecordAsync(cluster, namespaceName, name, () => copyWriter.CreateStatefulSetAsync(StopToken));
+        await this.RunWithEventsAsync(cluster, namespaceName, name, () => copyWriter.CreateStatefulSetAsync(StopToken));
         LogVerbose($"{target}: written: {StorageStep.CreateStatefulSet} {name}");
         return true;
     }

@@ -107,7 +107,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         TemplateChange change = PodSettingParameters.ReadForUpdate(this) with
         {
             ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig),
-            ReadyWhenVoting = ReadyWhenVoting && workload.Tool is null,
+            ReadyWhenVoting = ReadyWhenVoting && workload.DeploymentTool is null,
             HasGuard = changesGuard ? StartGuard.IsPresent : null,
             IsGuardRequested = StartGuard,
         };
@@ -214,17 +214,17 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         string target = workload.FullName;
         if (
             !await ConfirmAsync(
-                $"{target}: leave all fields to {workload.Tool}. {effect}",
-                $"Let only {workload.Tool} own the fields of {target}? {effect}"
+                $"{target}: leave all fields to {workload.DeploymentTool}. {effect}",
+                $"Let only {workload.DeploymentTool} own the fields of {target}? {effect}"
             )
         )
         {
             return workload;
         }
 
-        await this.RecordAsync(cluster, workload, () => handover.RunAsync(StopToken));
+        await this.RunWithEventsAsync(cluster, workload, () => handover.RunAsync(StopToken));
         string deletionNote = deletedFields.Count == 0 ? string.Empty : $" Deleted: {Phrases.List(deletedFields)}.";
-        await NotifyAsync($"Only {workload.Tool} owns the fields of {target} now.{deletionNote}");
+        await NotifyAsync($"Only {workload.DeploymentTool} owns the fields of {target} now.{deletionNote}");
         PetSetObservation observation = await new PetSetWaiter(cluster).WaitForControllerAsync(workload, StopToken);
         return observation.Workload;
     }
@@ -243,7 +243,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             await WarnAsync(BudgetChecks.MissingToken);
         }
 
-        string? patch = workload.Tool is null ? null : await probe.CreatePatchAsync(StopToken);
+        string? patch = workload.DeploymentTool is null ? null : await probe.CreatePatchAsync(StopToken);
         if (patch is null)
         {
             return false;
@@ -252,7 +252,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         string applyCommand = workload.Scope.FormatCommand(
             $"kubectl patch {KubernetesResource.FromKind(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml"
         );
-        string nextStep = workload.Controller is null
+        string nextStep = workload.GitOpsController is null
             ? $"To apply it, run: {applyCommand}"
             : "Add the file to the patches in Git.";
         string rolloutNote =
@@ -260,7 +260,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             + "If the rollout pauses, run Update-ConsulPetSet.";
         await WriteAsync(patch);
         await WarnAsync(
-            $"{workload.FullName} is unchanged, because {workload.Tool} applies it. "
+            $"{workload.FullName} is unchanged, because {workload.DeploymentTool} applies it. "
                 + $"Save this patch as probe.yaml. {rolloutNote} {nextStep}"
         );
         return true;

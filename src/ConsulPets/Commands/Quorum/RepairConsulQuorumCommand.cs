@@ -59,7 +59,7 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
 
             // PowerShell drops warnings after Ctrl-C.
             DescribeStop = () => repairer.CleanupWarning;
-            await this.RecordAsync(cluster, workload, () =>
+            await this.RunWithEventsAsync(cluster, workload, () =>
                 repairer.RunAsync(outline.LastLogEntry, StepTimeout, StopToken)
             );
             result = $"Repaired {target}.";

@@ -104,7 +104,7 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
         }
 
         ShowProgress($"Removing Raft peer {id}", "checking again that the server is dead");
-        await this.RecordAsync(cluster, set, () => remover.RemoveAsync(observation, id, StopToken), id);
+        await this.RunWithEventsAsync(cluster, set, () => remover.RemoveAsync(observation, id, StopToken), id);
         if (PassThru)
         {
             await WriteAsync(peer);

@@ -107,7 +107,12 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
 
         if (confirmedItems.Count > 0)
         {
-            await this.RecordAsync(cluster, workload, RemoveAllAsync, Phrases.Count(confirmedItems.Count, "item"));
+            await this.RunWithEventsAsync(
+                cluster,
+                workload,
+                RemoveAllAsync,
+                Phrases.Count(confirmedItems.Count, "item")
+            );
         }
 
         async Task RemoveAllAsync()
@@ -206,7 +211,7 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
         }
 
         ShowProgress($"Removing stale {item.Kind} {item.Name}", "waiting until gossip and Raft agree");
-        await this.RecordAsync(
+        await this.RunWithEventsAsync(
             cluster,
             observation.Workload,
             () => remover.RemoveAsync(item, observation.Workload, StopToken),

@@ -87,7 +87,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
             }
             else
             {
-                await this.RecordAsync(Cluster!, observation.Workload, ChangeAsync);
+                await this.RunWithEventsAsync(Cluster!, observation.Workload, ChangeAsync);
             }
         }
 

@@ -147,7 +147,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         ConsulApiResponse response = null!;
         if (request.ChangesSet && observation is not null)
         {
-            await this.RecordAsync(Cluster!, observation.Workload, SendAsync, $"{request}");
+            await this.RunWithEventsAsync(Cluster!, observation.Workload, SendAsync, $"{request}");
         }
         else
         {

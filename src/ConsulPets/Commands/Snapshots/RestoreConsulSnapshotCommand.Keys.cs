@@ -252,7 +252,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         DescribeStop = () => $"{DescribeResult()}\nThe command was stopped. To restore the rest, run it again.";
         try
         {
-            await this.RecordAsync(target.Cluster, target.Workload, () =>
+            await this.RunWithEventsAsync(target.Cluster, target.Workload, () =>
                 target.RunAsync(shouldOverwrite, write, StopToken)
             );
         }

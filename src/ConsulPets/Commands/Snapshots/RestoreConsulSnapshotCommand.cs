@@ -261,7 +261,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         };
         try
         {
-            await this.RecordAsync(cluster, workload, () =>
+            await this.RunWithEventsAsync(cluster, workload, () =>
                 restorer.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken)
             );
         }

@@ -1,7 +1,7 @@
 namespace ConsulPets.Operations;
 
 /// <summary>The gates for a reload or a resize, which changes a server while it runs.</summary>
-internal static class RunningUpdateGates
+internal static class UpdateWithoutRestartGates
 {
     private const string OverrideHint = "(to update the others anyway, use -UnhealthyFirst)";
 

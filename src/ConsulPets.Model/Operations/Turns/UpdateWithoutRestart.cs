@@ -4,10 +4,10 @@ namespace ConsulPets.Operations;
 /// Changes servers while they run, by a reload or a resize. That costs no vote, so it needs neither a spare voter nor a
 /// leader.
 /// </summary>
-internal static class RunningUpdate
+internal static class UpdateWithoutRestart
 {
     /// <summary>Returns whether an operation can start without stopping any of the servers that respond.</summary>
-    public static bool IsEnough(OperationView view)
+    public static bool CanUpdateAllServers(OperationView view)
     {
         ServerUpdate[] updates = [.. view.Pods.Select(view.FindUpdate).OfType<ServerUpdate>()];
         if (!view.Operation.InPlace || view.Operation.TemplateHash is null)
@@ -22,7 +22,7 @@ internal static class RunningUpdate
     }
 
     /// <summary>Returns whether a server can get its change without stopping.</summary>
-    public static bool IsEnoughFor(OperationView view, ObservedPod pod)
+    public static bool CanUpdateServer(OperationView view, ObservedPod pod)
     {
         if (!view.Operation.InPlace || view.State.ReplacesPods)
         {

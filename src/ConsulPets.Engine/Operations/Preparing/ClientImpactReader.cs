@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>
 /// Reads which applications use the servers that an operation stops. What the token cannot read is left out.
 /// </summary>
-internal sealed class ApplicationReader(ClusterConnection cluster)
+internal sealed class ClientImpactReader(ClusterConnection cluster)
 {
     public async Task<AffectedApplications> ReadAsync(
         PetSetObservation set,
