@@ -110,7 +110,7 @@ internal sealed partial class ConsulClient
     {
         if (response.Restriction is { RefusesBothRoutes: true } restriction)
         {
-            return new(endpoint, WriteResult.Refused, restriction.Message);
+            return new(endpoint, WriteResult.Refused, restriction.Message) { IsBlocked = true };
         }
 
         if (response.Error is { } error)
@@ -120,7 +120,7 @@ internal sealed partial class ConsulClient
 
         if (AgentConnection.IsEndpointBlocked(response.Text))
         {
-            return new(endpoint, WriteResult.Refused, BlockedMessage);
+            return new(endpoint, WriteResult.Refused, BlockedMessage) { IsBlocked = true };
         }
 
         string firstSentence = response.Text.Split('\n')[0].Split(". ")[0].Trim().TrimEnd('.');
@@ -140,7 +140,8 @@ internal sealed partial class ConsulClient
 
         return response.Status switch
         {
-            200 or 403 or 409 => new(endpoint, WriteResult.Works),
+            200 => new(endpoint, WriteResult.Works) { IsCommitted = true },
+            403 or 409 => new(endpoint, WriteResult.Works),
             413 => new(
                 endpoint,
                 WriteResult.Refused,

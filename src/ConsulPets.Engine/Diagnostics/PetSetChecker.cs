@@ -72,7 +72,12 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
                     cancellationToken
                 ),
             };
-            surroundings = surroundings with { Deep = deepResults };
+            // The test writes come last, so that the metrics above do not count them.
+            surroundings = surroundings with
+            {
+                Deep = deepResults,
+                WriteProbes = await new WriteProbe(cluster, observation).RunAsync(cancellationToken),
+            };
         }
 
         return (observation, surroundings);

@@ -25,11 +25,18 @@ internal enum WriteResult
 /// <param name="Message">The error, without a period.</param>
 internal sealed record ProbedWrite(string Endpoint, WriteResult Result, string Message = "")
 {
+    /// <summary>Whether the write has passed Raft. A denial by the ACLs or a rate limit comes before that.</summary>
+    public bool IsCommitted { get; init; }
+
+    /// <summary>Whether a setting in <c>http_config</c> refuses this endpoint, or this command's address.</summary>
+    public bool IsBlocked { get; init; }
+
     /// <summary>Whether another attempt can have another result, although the server stays the same.</summary>
     public bool CanRecover => Result is WriteResult.Failed or WriteResult.NoResponse;
 }
 
 /// <summary>The responses of one server to writes that change nothing.</summary>
+/// <param name="Writes">The write of a key comes first.</param>
 internal sealed record WriteProbeResult(IReadOnlyList<ProbedWrite> Writes)
 {
     /// <summary>The key that the writes name. It is never created.</summary>

@@ -44,6 +44,29 @@ public sealed class ServingScenario
         set.Shell.WaitForCheck("Serving", "Passed");
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
+    public void Client_Service_that_is_pinned_to_one_Pod_is_found_and_exported(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Get(cluster), "pinned", ShortTimers);
+        set.Ns.Api.Patch(
+            "services",
+            "consul-client",
+            """{"spec":{"selector":{"statefulset.kubernetes.io/pod-name":"consul-1"}}}"""
+        );
+
+        PSObject finding = set
+            .Shell.Ok("Test-ConsulPetSet consul @kube")
+            .Output.Single(static check => check.Text("Name") == "Serving");
+        string export = string.Join('\n', set.Shell.Ok("Export-ConsulPetSet consul @kube").Output);
+
+        Assert.Multiple(
+            () => Assert.Contains("selects only consul-1", finding.Text("Detail"), StringComparison.Ordinal),
+            () => Assert.Contains("name: consul-client", export, StringComparison.Ordinal)
+        );
+        set.Shell.Fix(finding);
+        set.Shell.WaitForCheck("Serving", "Passed");
+    }
+
     // hashicorp/consul#5472
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Unknown_agent_token_is_found_although_the_catalog_is_complete(ClusterKind cluster)

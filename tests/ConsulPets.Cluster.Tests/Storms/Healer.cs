@@ -40,6 +40,16 @@ internal sealed class Healer : IDisposable
         return result.Errors.Count == 0;
     }
 
+    /// <summary>Returns whether a pipeline that uses -Deep as its gate would deploy now.</summary>
+    public bool PassesDeepCheck()
+    {
+        relay.OnRequest = static _ => null;
+        ShellResult result = shell.Run("Test-ConsulPetSet consul -Deep -Quiet");
+        bool passes = result.Errors.Count == 0 && result.Output is [{ BaseObject: true }];
+        timeline.Add($"DEEP {(passes ? "passes" : "does not pass")}");
+        return passes;
+    }
+
     public void Heal()
     {
         TimeSpan deadline = timeline.Now + HealTimeout;

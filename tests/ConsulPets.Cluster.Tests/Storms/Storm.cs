@@ -134,6 +134,12 @@ internal sealed class Storm : IDisposable
             results = [.. results.Select(static result => (result.Command, false))];
         }
 
+        // Before any healing, a pass must mean that the clients work.
+        if (witness is not null && healer.PassesDeepCheck())
+        {
+            witness.AssertWorks("a pass of Test-ConsulPetSet -Deep");
+        }
+
         TimeSpan deadline = timeline.Now + Wait.Timeout;
 
         // Nobody can know yet of a fault that has only just happened.

@@ -52,6 +52,7 @@ internal static class ServiceLister
         )
         {
             HasSelector = selector.Count > 0,
+            Selector = selector,
             Temporary = ServiceSelectors.FindTemporary(service),
         };
 

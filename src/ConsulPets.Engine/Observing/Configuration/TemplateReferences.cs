@@ -52,12 +52,21 @@ internal sealed class TemplateReferences(JsonElement workload)
         };
     }
 
-    public bool IsServedBy(JsonElement service) =>
-        service.Name() == workload.TextOrNull("spec", "serviceName")
-        || (
-            ServiceSelectors.GetNormal(service) is { Count: > 0 } selector
-            && selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value)
-        );
+    public bool IsServedBy(JsonElement service)
+    {
+        // The client Service that the module has created stays a part of the set if someone changes its selector.
+        bool isClientService =
+            service.Name() == $"{workload.Name()}-client"
+            && service.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager
+            && service.Text("spec", "clusterIP") != "None";
+        if (isClientService || service.Name() == workload.TextOrNull("spec", "serviceName"))
+        {
+            return true;
+        }
+
+        Dictionary<string, string> selector = ServiceSelectors.GetNormal(service);
+        return selector.Count > 0 && selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value);
+    }
 
     /// <summary>
     /// Returns whether a disruption budget selects the Pods and no others, as far as its selector shows.

@@ -27,7 +27,10 @@ internal static class WritesCheck
     /// </summary>
     public static bool HasFrequentKind(ObservedLoad leader) => leader.Writes.TopPerSecond >= 0.4;
 
-    public static CheckVerdict Run(CheckSubject subject)
+    public static CheckVerdict Run(CheckSubject subject) =>
+        WriteAccessRules.Apply(CheckSpeed(subject), subject.Observation, subject.Surroundings.WriteProbes);
+
+    private static CheckVerdict CheckSpeed(CheckSubject subject)
     {
         IReadOnlyList<ObservedLoad> laterLoads = subject.Surroundings.Activity.LaterLoads;
         if (IsSlow(laterLoads))

@@ -39,6 +39,10 @@ internal sealed record PetSetSurroundings
     /// <summary>Null without -Deep.</summary>
     public ObservedDeep? Deep { get; init; }
 
+    /// <summary>The test writes of -Deep, by the name of each server.</summary>
+    public IReadOnlyDictionary<string, WriteProbeResult> WriteProbes { get; init; } =
+        new Dictionary<string, WriteProbeResult>();
+
     /// <summary>
     /// The gossip keys that decide whether a new server can join. Null if the servers read none from a Secret.
     /// </summary>

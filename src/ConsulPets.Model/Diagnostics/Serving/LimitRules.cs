@@ -146,18 +146,11 @@ internal static class LimitRules
     /// <summary>Finds rate limits that the ordinary reads do not show.</summary>
     public static CheckVerdict? CheckRateLimits(PetSetObservation set, IReadOnlyList<ObservedLoad> loads)
     {
-        string[] readOnlyServers =
-        [
-            .. set
-                .Servers.Where(static server =>
-                    IsEnforcing(server) && server.FindIntegerSetting("RequestLimitsWriteRate") == 0
-                )
-                .Select(static server => server.Pod),
-        ];
+        string[] readOnlyServers = FindServersWithZeroWriteRate(set);
         if (readOnlyServers.Length > 0)
         {
             return CheckVerdict.Failed(
-                $"Consul refuses each write on {Phrases.List(readOnlyServers)}, because its rate limit is 0. "
+                $"Consul refuses each write on {Phrases.List(readOnlyServers)}, because its rate limit is below 1. "
                     + $"{DescribeRateLimitRemedy(set)}",
                 null,
                 readOnlyServers
@@ -186,6 +179,18 @@ internal static class LimitRules
             null,
             servers
         );
+    }
+
+    /// <summary>Returns the servers whose rate limit lets no write through. Consul rounds the rate down.</summary>
+    public static string[] FindServersWithZeroWriteRate(PetSetObservation set)
+    {
+        return [.. set.Servers.Where(IsEnforcing).Where(HasZeroRate).Select(static server => server.Pod)];
+
+        static bool HasZeroRate(ObservedServer server)
+        {
+            string? setting = server.Settings.GetValueOrDefault("RequestLimitsWriteRate");
+            return double.TryParse(setting, CultureInfo.InvariantCulture, out double rate) && rate is >= 0 and < 1;
+        }
     }
 
     /// <summary>Returns which rate limit to raise, as a sentence.</summary>

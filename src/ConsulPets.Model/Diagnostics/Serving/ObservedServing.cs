@@ -46,6 +46,8 @@ internal sealed record ListedService(
 
     /// <summary>Null if the Service has its normal selector.</summary>
     public TemporarySelector? Temporary { get; init; }
+
+    public IReadOnlyDictionary<string, string> Selector { get; init; } = new Dictionary<string, string>();
 }
 
 /// <param name="Target">The port of the Pods. Null if the Service uses a name that the servers do not declare.</param>

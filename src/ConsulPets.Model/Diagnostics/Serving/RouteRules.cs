@@ -21,7 +21,10 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             return null;
         }
 
-        return CheckHeadlessService(services) ?? CheckClientService(services) ?? CheckPorts(services);
+        return CheckHeadlessService(services)
+            ?? CheckClientService(services)
+            ?? CheckPorts(services)
+            ?? PinnedServiceRule.Check(set, services, serving.ClientService);
     }
 
     /// <summary>Reports the selector that a killed command has left in the client Service.</summary>

@@ -14,7 +14,7 @@ internal static class AllowedWriters
     {
         string newValue = change.Differences.FirstOrDefault(static difference => difference.Key == Setting)?.After
             ?? string.Empty;
-        string[] networks = [.. Regex.Matches(newValue, "[0-9a-fA-F.:]+/[0-9]+").Select(static match => match.Value)];
+        string[] networks = ParseNetworks(newValue);
         if (networks.Length == 0)
         {
             return RolloutFinding.None;
@@ -42,6 +42,10 @@ internal static class AllowedWriters
         ObservedPod[] respondingPods = [.. view.Pods.Where(pod => WriteGate.FindProbe(view, pod) is not null)];
         return respondingPods.Length > 0 && respondingPods.All(pod => IsLockedOut(view, pod));
     }
+
+    /// <summary>Returns the networks in the text of the setting.</summary>
+    public static string[] ParseNetworks(string setting) =>
+        [.. Regex.Matches(setting, "[0-9a-fA-F.:]+/[0-9]+").Select(static match => match.Value)];
 
     private static bool IsLockedOut(OperationView view, ObservedPod pod) =>
         WriteGate.FindProbe(view, pod) is { Lockout: not null };
