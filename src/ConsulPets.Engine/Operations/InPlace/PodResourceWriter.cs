@@ -119,7 +119,7 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
 
     private async Task<bool> FitsOtherNodeAsync(JsonObject resources, CancellationToken cancellationToken)
     {
-        Dictionary<string, string> requests = JsonSerializer.SerializeToElement(resources).Map("requests");
+        Dictionary<string, string> requests = JsonSerializer.SerializeToElement(resources).Map("resources", "requests");
         IReadOnlyList<JsonElement>? nodes = await cluster.TryAsync("cannot read the nodes", () =>
             cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken)
         );
