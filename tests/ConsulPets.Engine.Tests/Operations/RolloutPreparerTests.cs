@@ -30,6 +30,20 @@ public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping(
         Assert.NotNull(await CheckAsync(OperationKind.Update, "1.20.6", force: true));
     }
 
+    [Theory]
+    [InlineData("1.22.7", true)]
+    [InlineData("custom", true)]
+    [InlineData("1.20.6", false)]
+    public async Task Snapshot_is_recorded_unless_the_new_version_is_known_to_be_older(string tag, bool isRecorded)
+    {
+        var saver = new UpgradeSaver(Lab.Cluster, Lab.Server.Folder);
+        VersionChange change = VersionChange.Find(await Lab.ObserveAsync(), $"hashicorp/consul:{tag}")!;
+
+        await saver.SaveAsync(change, Token);
+
+        Assert.Equal(isRecorded, saver.Record is not null);
+    }
+
     [Fact]
     public async Task Rollback_depends_on_the_records_of_the_newer_version()
     {

@@ -162,8 +162,8 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
         // During a rollout, the data can already contain records of the newer version. The earlier snapshot stays the
         // one to return to.
         bool allRunSameVersion = change.From == change.Servers[^1].Build;
-        bool isSameOrNewerSeries = change.To is not null && change.To.Series >= change.From.Series;
-        if (isUpgrade && allRunSameVersion && isSameOrNewerSeries)
+        bool isDowngrade = change.To is not null && change.To.Series < change.From.Series;
+        if (isUpgrade && allRunSameVersion && !isDowngrade)
         {
             Record = CreateRecord(change, path);
         }
