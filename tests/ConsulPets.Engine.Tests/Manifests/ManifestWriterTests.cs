@@ -43,6 +43,14 @@ public class ManifestWriterTests
         );
     }
 
+    [Theory]
+    [InlineData("0o17")]
+    [InlineData("_1")]
+    [InlineData("-_1")]
+    [InlineData("._5")]
+    public void String_that_resembles_a_number_is_quoted(string text) =>
+        Assert.Equal($"a: \"{text}\"\n", ManifestWriter.Write(new JsonObject { ["a"] = text }));
+
     [Fact]
     public void Written_values_are_read_unchanged()
     {

@@ -139,7 +139,7 @@ internal static partial class ManifestWriter
     // Strings that parsers of YAML 1.1 or 1.2 can read as a Boolean, null, a number, a time, or a merge. YamlDotNet
     // also misreads keys with a space before an asterisk or an ampersand.
     [GeneratedRegex(
-        @"^(|.* [*&].*|~|=|<<|null|y|n|yes|no|on|off|true|false|[-+]?\.(inf|nan)|[-+.]*[0-9][0-9a-fx_:.+\-tz ]*)$",
+        @"^(|.* [*&].*|~|=|<<|null|y|n|yes|no|on|off|true|false|[-+]?\.(inf|nan)|[-+._]*[0-9][0-9a-fox_:.+\-tz ]*)$",
         RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
     )]
     private static partial Regex AmbiguousPattern();
