@@ -10,7 +10,6 @@ namespace ConsulPets.Engine.Manifests;
 internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workload)
 {
     private const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
-    private const int MaxAttempts = 5;
 
     private static readonly string[] TemplatePath = ["f:spec", "f:template"];
 
@@ -75,25 +74,30 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
             .Where(static item => item.Resource.Kind != "ConfigMap" && IsShared(item.Json));
         foreach (LiveObject item in sharedObjects)
         {
-            await api.TryMergeAsync(
-                item.Resource,
-                workload.Namespace,
-                item.Name,
-                CreateReleasePatch(item.Json),
-                cancellationToken
-            );
+            await ConflictRetry.RunAsync(item.Resource, item.Name, () => TryReleaseAsync(item, cancellationToken));
         }
 
-        for (int attempt = 0; attempt < MaxAttempts; attempt++)
+        await ConflictRetry.RunAsync(resource, workload.Name, () => TryReleaseWorkloadAsync(cancellationToken));
+    }
+
+    private async Task<bool> TryReleaseAsync(LiveObject item, CancellationToken cancellationToken)
+    {
+        // The ClusterRoles allow only a list of these objects.
+        JsonElement? json = await api.FindInListAsync(item.Resource, workload.Namespace, item.Name, cancellationToken);
+        if (json is null || !IsShared(json.Value))
         {
-            JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
-            JsonObject? patch = CreatePatch(liveWorkload);
-            if (patch is null)
-            {
-                return;
-            }
-            await new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken);
+            return true;
         }
+
+        JsonObject patch = CreateReleasePatch(json.Value);
+        return await api.TryMergeAsync(item.Resource, workload.Namespace, item.Name, patch, cancellationToken);
+    }
+
+    private async Task<bool> TryReleaseWorkloadAsync(CancellationToken cancellationToken)
+    {
+        JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
+        JsonObject? patch = CreatePatch(liveWorkload);
+        return patch is null || await new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken);
     }
 
     /// <summary>

@@ -10,7 +10,6 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private const int MaxAttempts = 5;
     private readonly KubernetesResource resource = KubernetesResource.FromKind(workload.Kind);
 
     /// <summary>
@@ -79,11 +78,12 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
     /// <summary>
     /// Lets the tool change all fields again, except for an image or a size that its source does not have.
     /// </summary>
-    public async Task ReleaseFieldsAsync(CancellationToken cancellationToken)
+    /// <returns>False if that has failed. A warning gives the reason.</returns>
+    public async Task<bool> ReleaseFieldsAsync(CancellationToken cancellationToken)
     {
         if (workload.DeploymentTool is null)
         {
-            return;
+            return true;
         }
 
         try
@@ -96,7 +96,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             // A GitOps controller takes fields by force, and the owners of a file show whether it has changed.
             if (workload.GitOpsController is { Kind: not GitOpsController.HelmRelease })
             {
-                return;
+                return true;
             }
 
             JsonElement patchedWorkload = await cluster.GetAsync(workload, cancellationToken);
@@ -106,6 +106,8 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
                     ManagingTool.Identify(map) is null ? null : new FieldOwners(map).CreateReleasePatch([])
                 );
             }
+
+            return true;
         }
         catch (ConsulPetsException exception)
         {
@@ -113,31 +115,16 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
                 $"The next update of {workload.DeploymentTool} can fail, because ConsulPets still owns fields "
                     + $"of the set. {exception.Message}"
             );
+            return false;
         }
 
-        // The controller writes the status at any time, which causes a conflict.
-        async Task PatchWithRetriesAsync(
-            KubernetesResource kind,
-            string name,
-            Func<JsonElement, JsonObject?> createPatch
-        )
-        {
-            for (int attempt = 0; attempt < MaxAttempts; attempt++)
+        Task PatchWithRetriesAsync(KubernetesResource kind, string name, Func<JsonElement, JsonObject?> createPatch) =>
+            ConflictRetry.RunAsync(kind, name, async () =>
             {
                 JsonElement? item = await cluster.Api.FindAsync(kind, workload.Namespace, name, cancellationToken);
                 JsonObject? patch = item is null ? null : createPatch(item.Value);
-                if (patch is null)
-                {
-                    return;
-                }
-
-                bool wasWritten = await SendAsync(kind, name, patch);
-                if (wasWritten)
-                {
-                    return;
-                }
-            }
-        }
+                return patch is null || await SendAsync(kind, name, patch);
+            });
 
         Task<bool> SendAsync(KubernetesResource kind, string name, JsonObject patch) =>
             kind == resource

@@ -174,8 +174,12 @@ public abstract class OperationCmdlet : ChangeCmdlet
         string result;
         if (shouldReleaseFields)
         {
-            await this.RunWithEventsAsync(cluster, workload, () => source.ReleaseFieldsAsync(StopToken));
-            result = $"Gave the changed fields of {target} back to {workload.DeploymentTool}.";
+            bool isReleased = false;
+            await this.RunWithEventsAsync(cluster, workload, async () =>
+                isReleased = await source.ReleaseFieldsAsync(StopToken)
+            );
+            string outcome = isReleased ? "Gave" : "Could not give";
+            result = $"{outcome} the changed fields of {target} back to {workload.DeploymentTool}.";
         }
         else
         {
