@@ -95,16 +95,27 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
 
         string? limit = GetConsulContainer(livePod.Items("spec", "containers"))
             .TextOrNull("resources", "limits", "memory");
-        JsonElement set = await cluster.GetAsync(workload, cancellationToken);
-        JsonElement server = ConsulContainer.Find(set.PodSpec());
-        decimal? limitBytes = Quantity.Parse(limit);
-        decimal? serverLimitBytes = Quantity.Parse(server.TextOrNull("resources", "limits", "memory"));
-        if (limitBytes is null || serverLimitBytes is null)
+        if (Quantity.ParseBytes(limit) is not { } limitBytes)
         {
             return null;
         }
 
-        return limitBytes.Value < serverLimitBytes.Value ? limit : null;
+        long? serverLimitBytes = await FindServerLimitAsync(cancellationToken);
+        return serverLimitBytes is null || limitBytes < serverLimitBytes.Value ? limit : null;
+    }
+
+    private async Task<long?> FindServerLimitAsync(CancellationToken cancellationToken)
+    {
+        JsonElement set = await cluster.GetAsync(workload, cancellationToken);
+        string? templateLimit = ConsulContainer.Find(set.PodSpec()).TextOrNull("resources", "limits", "memory");
+        if (templateLimit is not null)
+        {
+            return Quantity.ParseBytes(templateLimit);
+        }
+
+        // A LimitRange can have given the servers a default limit.
+        IReadOnlyList<ObservedPod> servers = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
+        return servers.Min(static server => server.MemoryLimit?.Bytes);
     }
 
     private static JsonElement GetConsulContainer(IEnumerable<JsonElement> containers) =>
@@ -192,10 +203,10 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     private ConsulPetsException CreateMemoryError(string limit) =>
         new(
             ErrorId.TemporaryServerFailed,
-            $"The temporary server for '{workload.Name}' needs more memory than the {limit} that the quota of "
-                + "the namespace has left.",
+            $"The temporary server for '{workload.Name}' needs more memory than the {limit} that the quota or "
+                + "the LimitRange of the namespace allows.",
             Advice
-                .Run("Raise the quota, then retry. To show it", $"kubectl describe resourcequota")
+                .Run("Raise that limit, then retry. To show it", $"kubectl describe resourcequota,limitrange")
                 .Format(workload.Scope),
             $"{workload.Namespace}/{Name}"
         );
