@@ -21,12 +21,7 @@ internal static class AgentHttpClient
             var handler = new SocketsHttpHandler { ConnectTimeout = ConnectTimeout };
             if (address.UnixSocket is { } path)
             {
-                handler.ConnectCallback = async (_, cancellationToken) =>
-                {
-                    var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellationToken);
-                    return new NetworkStream(socket, ownsSocket: true);
-                };
+                handler.ConnectCallback = (_, cancellationToken) => ConnectToUnixSocketAsync(path, cancellationToken);
             }
 
             return Create(handler, address.Server, address.Tls);
@@ -63,6 +58,21 @@ internal static class AgentHttpClient
             BaseAddress = new Uri(connection.Server, proxyPath),
             Timeout = Timeout.InfiniteTimeSpan,
         };
+    }
+
+    private static async ValueTask<Stream> ConnectToUnixSocketAsync(string path, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellationToken);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     private static HttpClient Create(SocketsHttpHandler handler, Uri root, ConsulTls tls)

@@ -36,6 +36,39 @@ public class DirectConnectionTests
         Assert.Equal(server, ConsulAddress.Parse(text).Server.ToString());
     }
 
+    [LinuxFact]
+    public async Task Unix_socket_is_closed_if_it_cannot_connect()
+    {
+        const int Attempts = 100;
+        string path = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():n}.sock");
+        HttpClient client = AgentHttpClient.GetOrCreate(ConsulAddress.Parse($"unix://{path}", ConsulTls.None));
+        await FailToConnectAsync();
+        int openSockets = CountUnixSockets();
+
+        for (int attempt = 0; attempt < Attempts; attempt++)
+        {
+            await FailToConnectAsync();
+        }
+
+        Assert.InRange(CountUnixSockets(), 0, openSockets + Attempts / 2);
+
+        Task FailToConnectAsync() =>
+            Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync("v1/status/leader"));
+
+        static int CountUnixSockets()
+        {
+            const int InodeColumn = 6;
+            IEnumerable<string?> openFiles = new DirectoryInfo("/proc/self/fd")
+                .GetFileSystemInfos()
+                .Select(static descriptor => descriptor.LinkTarget);
+            return File.ReadLines("/proc/net/unix")
+                .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+                .Select(static fields => $"socket:[{fields[InodeColumn]}]")
+                .Intersect(openFiles)
+                .Count();
+        }
+    }
+
     [Theory]
     [InlineData("ftp://consul")]
     [InlineData("http://")]
