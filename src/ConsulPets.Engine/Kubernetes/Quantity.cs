@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using k8s.Models;
 
@@ -13,11 +14,15 @@ internal static class Quantity
     /// <summary>
     /// Returns the value of a Kubernetes quantity such as <c>100m</c> or <c>1Gi</c>; null if it is invalid.
     /// </summary>
-    public static decimal? Parse(string? text)
+    public static decimal? Parse(string? text) => text is null ? null : ParseValue(text);
+
+    // Compiling this method loads KubernetesClient, which a missing value does not need.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static decimal? ParseValue(string text)
     {
         try
         {
-            return text is null ? null : new ResourceQuantity(text).ToDecimal();
+            return new ResourceQuantity(text).ToDecimal();
         }
         catch (Exception exception) when (exception is FormatException or ArgumentException or OverflowException)
         {
