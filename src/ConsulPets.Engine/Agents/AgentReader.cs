@@ -11,8 +11,10 @@ namespace ConsulPets.Engine.Agents;
 internal sealed partial class AgentReader(ClusterConnection cluster)
 {
     private const int MaxAttempts = 3;
+    private const int NodesPerRequest = 48;
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(1);
 
+    private readonly HashSet<string> registeredNames = [];
     private IReadOnlyList<byte[]>? keys;
 
     /// <summary>Returns the members that the servers have known. A new leader removes them from the catalog.</summary>
@@ -24,6 +26,27 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
                 .Select(pod => TryRunScriptAsync(set, pod, [Script, pod.DataFolder], cancellationToken))
         );
         return [.. histories.OfType<string>().SelectMany(KnownAgent.ParseGossipHistory)];
+    }
+
+    /// <summary>Returns whether each of these agents has registered its node in the catalog.</summary>
+    public async Task<bool> AreRegisteredAsync(
+        PetSetObservation set,
+        IEnumerable<string> names,
+        CancellationToken cancellationToken
+    )
+    {
+        string[] pendingNames = [.. names.Except(registeredNames)];
+        foreach (string[] batch in pendingNames.Chunk(NodesPerRequest))
+        {
+            IReadOnlyList<CatalogNode> nodes = await cluster.Agent(set).ReadCatalogNodesAsync(batch, cancellationToken);
+            registeredNames.UnionWith(nodes.Where(static node => node.IsComplete).Select(static node => node.Name));
+            if (!registeredNames.IsSupersetOf(batch))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     /// <summary>Returns whether the Raft data has one of these node IDs. The leader registers each member.</summary>

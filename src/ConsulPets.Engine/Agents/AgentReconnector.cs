@@ -254,14 +254,9 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             return "a server must respond";
         }
 
-        IReadOnlyList<CatalogNode> nodes = await cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken);
-        HashSet<string> registeredNames =
-        [
-            .. nodes.Where(static node => node.IsComplete).Select(static node => node.Name),
-        ];
-        return ReconnectedAgents.All(agent => registeredNames.Contains(agent.Name))
-            ? null
-            : "client agents must register again";
+        IEnumerable<string> names = ReconnectedAgents.Select(static agent => agent.Name);
+        bool areRegistered = await reader.AreRegisteredAsync(set, names, cancellationToken);
+        return areRegistered ? null : "client agents must register again";
     }
 
     private Task<string?> WaitAsync(TimeSpan timeout, Func<Task<string?>> check, CancellationToken cancellationToken)

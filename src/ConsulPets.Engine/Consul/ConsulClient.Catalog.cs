@@ -5,9 +5,19 @@ namespace ConsulPets.Engine.Consul;
 
 internal sealed partial class ConsulClient
 {
-    public async Task<IReadOnlyList<CatalogNode>> ReadCatalogNodesAsync(CancellationToken cancellationToken)
+    public Task<IReadOnlyList<CatalogNode>> ReadCatalogNodesAsync(CancellationToken cancellationToken) =>
+        ReadNodeListAsync("v1/catalog/nodes", cancellationToken);
+
+    /// <summary>Returns the nodes that have one of these names.</summary>
+    public Task<IReadOnlyList<CatalogNode>> ReadCatalogNodesAsync(string[] names, CancellationToken cancellationToken)
     {
-        JsonElement nodes = await GetAsync("v1/catalog/nodes", "node:read", cancellationToken);
+        string filter = string.Join(" or ", names.Select(static name => $"Node == `{name}`"));
+        return ReadNodeListAsync($"v1/catalog/nodes?filter={Uri.EscapeDataString(filter)}", cancellationToken);
+    }
+
+    private async Task<IReadOnlyList<CatalogNode>> ReadNodeListAsync(string path, CancellationToken cancellationToken)
+    {
+        JsonElement nodes = await GetAsync(path, "node:read", cancellationToken);
         return [.. nodes.EnumerateArray().Select(ParseNode)];
 
         static CatalogNode ParseNode(JsonElement node) =>
