@@ -35,6 +35,35 @@ public sealed class ObjectTests
     }
 
     [Fact]
+    public async Task The_list_of_groups_omits_the_core_group()
+    {
+        await using ApiFixture api = await StartAsync();
+        (_, JsonNode list) = await api.SendAsync("GET", "/apis");
+        Assert.All(list["groups"]!.AsArray(), static group => Assert.NotNull(group));
+    }
+
+    [Theory]
+    [InlineData("PUT", """{"spec":{}}""", 0)]
+    [InlineData("PUT", """{"spec":{"replicas":2}}""", 2)]
+    [InlineData("PATCH", """{"spec":{}}""", 3)]
+    public async Task Omitted_replicas_of_a_scale_are_zero_except_in_a_patch(string method, string body, int replicas)
+    {
+        const string Scale = "/apis/apps/v1/namespaces/default/statefulsets/consul/scale";
+        await using ApiFixture api = await StartAsync();
+        api.Registry.Create(
+            ResourceKinds.StatefulSets,
+            "default",
+            Controllers.SandboxCluster.StatefulSet(),
+            WriteRequest.Controller
+        );
+        string type = method == "PUT" ? "application/json" : "application/merge-patch+json";
+
+        (_, JsonNode scale) = await api.SendAsync(method, Scale, body, type);
+
+        Assert.Equal(replicas, (int)scale["spec"]!["replicas"]!);
+    }
+
+    [Fact]
     public async Task Server_side_apply_creates_refuses_the_fields_of_others_and_can_be_a_dry_run()
     {
         await using ApiFixture api = await StartAsync();

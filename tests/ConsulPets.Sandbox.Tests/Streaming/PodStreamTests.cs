@@ -67,7 +67,9 @@ public sealed class PodStreamTests
         api.CreatePod("consul-0");
         api.Pods.Listen();
         byte[] block = new byte[1024 * 1024];
-        var content = new StreamContent(new RepeatedStream(block, Megabytes));
+        byte[] sentBlock = new byte[block.Length];
+        new Random(1).NextBytes(sentBlock);
+        var content = new StreamContent(new RepeatedStream(sentBlock, Megabytes));
         content.Headers.ContentLength = Megabytes * (long)block.Length;
         Task<HttpResponseMessage> answer = api.PostAsync($"{Pod}:8500/proxy/v1/snapshot", content);
         using NetworkStream connection = await api.Pods.AcceptAsync();
@@ -84,6 +86,7 @@ public sealed class PodStreamTests
         for (int megabyte = 0; megabyte < Megabytes; megabyte++)
         {
             await connection.ReadExactlyAsync(block);
+            Assert.True(block.AsSpan().SequenceEqual(sentBlock), $"Megabyte {megabyte} differs.");
         }
 
         Task sending = SendAnswerAsync(connection, block, Megabytes);

@@ -3,7 +3,7 @@ namespace ConsulPets.Sandbox.Tests.Streaming;
 /// <summary>A large body that repeats one block and needs no memory.</summary>
 internal sealed class RepeatedStream(byte[] block, int times) : Stream
 {
-    private long remainingBytes = (long)block.Length * times;
+    private long position;
 
     public override bool CanRead => true;
 
@@ -21,8 +21,15 @@ internal sealed class RepeatedStream(byte[] block, int times) : Stream
 
     public override int Read(byte[] buffer, int offset, int count)
     {
-        int bytesRead = (int)Math.Min(count, remainingBytes);
-        remainingBytes -= bytesRead;
+        if (position == (long)block.Length * times)
+        {
+            return 0;
+        }
+
+        int start = (int)(position % block.Length);
+        int bytesRead = Math.Min(count, block.Length - start);
+        Array.Copy(block, start, buffer, offset, bytesRead);
+        position += bytesRead;
         return bytesRead;
     }
 

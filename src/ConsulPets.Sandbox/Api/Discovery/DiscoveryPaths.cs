@@ -65,7 +65,7 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
                 ["kind"] = "APIGroupList",
                 ["apiVersion"] = "v1",
                 ["groups"] = new JsonArray([
-                    .. Kinds.Select(static kind => kind.Group).Distinct().Select(DescribeGroup),
+                    .. Kinds.Select(static kind => kind.Group).Distinct().Select(DescribeGroup).OfType<JsonObject>(),
                 ]),
             },
             ["apis", var group] => DescribeGroup(group),

@@ -49,7 +49,9 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
         JsonObject? desiredScale = call.Request.Verb == "get" ? null : await call.Http.Request.ReadObjectAsync();
         JsonObject? SetReplicas(JsonObject live)
         {
-            live.GetOrAddObject("spec")["replicas"] = desiredScale.GetNumber("spec", "replicas");
+            // Go clients omit a zero. A patch keeps what it omits.
+            long? defaultReplicas = call.Request.Verb == "update" ? 0 : live.GetNumber("spec", "replicas");
+            live.GetOrAddObject("spec")["replicas"] = desiredScale.GetNumber("spec", "replicas") ?? defaultReplicas;
             return live;
         }
 
