@@ -64,7 +64,7 @@ internal static class GoodPages
 
         ### -Mode
 
-        How to observation.
+        How to search.
 
         Default: Fast
 

@@ -86,7 +86,7 @@ public class MamlTests
 
     [Theory]
     [InlineData("Status", "Stale|Alive", "Alive", "The status.")]
-    [InlineData("Mode", "Fast|Slow", "Fast", "How to observation.")]
+    [InlineData("Mode", "Fast|Slow", "Fast", "How to search.")]
     public void A_parameter_has_its_values_and_its_default(string name, string values, string defaultValue, string text)
     {
         using var workspace = new HelpWorkspace();
