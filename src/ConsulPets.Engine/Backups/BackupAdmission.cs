@@ -56,7 +56,7 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
     /// Returns why the next run of a CronJob would get no Pod. Null if it would, or if that is unknown.
     /// </summary>
     /// <param name="newestBackupTime">The time of the newest backup, or null.</param>
-    public async Task<BackupPodRejection?> FindObstacleAsync(
+    public async Task<Reading<BackupPodRejection>> FindObstacleAsync(
         JsonElement cronJob,
         DateTimeOffset? newestBackupTime,
         CancellationToken cancellationToken
@@ -73,23 +73,31 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         if (result.Rejection is { } rejection)
         {
             DryRunResult adjustedResult = await AdjustResourcesAsync(template, null, cancellationToken);
-            return new BackupPodRejection(rejection.Reason, CanFit: adjustedResult.Rejection is null);
+            return new(new BackupPodRejection(rejection.Reason, CanFit: adjustedResult.Rejection is null));
         }
 
         if (result.AdmittedPod is not null)
         {
-            return null;
+            return new(ObservedFailure.NotApplicable);
         }
 
         // An account that cannot create Pods gets no answer from the dry run, but can read the Event of a failed run.
-        if (await FindRejectedRunAsync(null, cancellationToken) is not { } run)
+        Reading<IReadOnlyList<JsonElement>> reading = await ReadJobEventsAsync(cancellationToken);
+        if (!reading.TryGet(out IReadOnlyList<JsonElement>? events, out ObservedFailure? failure))
         {
-            return null;
+            return new(failure);
+        }
+
+        if (FindRejectedRun(events, null) is not { } run)
+        {
+            return new(ObservedFailure.NotApplicable);
         }
 
         bool hasNewerBackup =
             newestBackupTime is not null && run.Time is not null && newestBackupTime.Value > run.Time.Value;
-        return hasNewerBackup ? null : new BackupPodRejection(run.Reason, CanFit: false);
+        return hasNewerBackup
+            ? new(ObservedFailure.NotApplicable)
+            : new(new BackupPodRejection(run.Reason, CanFit: false));
     }
 
     /// <summary>
@@ -101,9 +109,14 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement>? events = await cluster.ReadOptionalAsync(
-            timeoutToken =>
-                cluster.Api.ListAsync(
+        Reading<IReadOnlyList<JsonElement>> reading = await ReadJobEventsAsync(cancellationToken);
+        return reading.TryGet(out IReadOnlyList<JsonElement>? events, out _) ? FindRejectedRun(events, job) : null;
+    }
+
+    private Task<Reading<IReadOnlyList<JsonElement>>> ReadJobEventsAsync(CancellationToken cancellationToken) =>
+        cluster.ReadEvidenceAsync<IReadOnlyList<JsonElement>>(
+            async timeoutToken =>
+                await cluster.Api.ListAsync(
                     KubernetesResource.Events,
                     workload.Namespace,
                     null,
@@ -112,10 +125,10 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
                 ),
             cancellationToken
         );
-        JsonElement[] jobEvents =
-        [
-            .. (events ?? []).Where(IsAboutJob).OrderBy(static item => item.Time("lastTimestamp")),
-        ];
+
+    private (string Reason, DateTimeOffset? Time)? FindRejectedRun(IReadOnlyList<JsonElement> events, string? job)
+    {
+        JsonElement[] jobEvents = [.. events.Where(IsAboutJob).OrderBy(static item => item.Time("lastTimestamp"))];
         if (jobEvents.Length == 0)
         {
             return null;

@@ -316,8 +316,10 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
     )
     {
         var reader = new GitOpsReader(api);
-        GitOpsController? controller = (await reader.FindAsync(resource.Kind, cronJob, cancellationToken)).Value;
-        return controller is { Mode: SyncMode.Automatic } ? controller : null;
+        Reading<GitOpsController> lookup = await reader.FindAsync(resource.Kind, cronJob, cancellationToken);
+        return lookup.TryGet(out GitOpsController? controller, out _) && controller.Mode == SyncMode.Automatic
+            ? controller
+            : null;
     }
 
     private static bool HasSameImage(JsonElement cronJob, JsonElement template) =>

@@ -39,10 +39,10 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
         ManagingTool? tool = ManagingTool.Identify(json);
         if (tool is null)
         {
-            Reading<GitOpsController> controller = await new GitOpsReader(api).FindAsync(kind, json, cancellationToken);
-            if (controller.Value is { Mode: SyncMode.Automatic })
+            Reading<GitOpsController> lookup = await new GitOpsReader(api).FindAsync(kind, json, cancellationToken);
+            if (lookup.TryGet(out GitOpsController? controller, out _) && controller.Mode == SyncMode.Automatic)
             {
-                tool = ManagingTool.Identify(controller.Value);
+                tool = ManagingTool.Identify(controller);
             }
         }
 

@@ -66,9 +66,11 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
                 Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
                 Applications = await new ApplicationProbe(cluster, observation).RunAsync(cancellationToken),
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
-                Mesh = await new MeshReader(cluster, observation).FindFaultsAsync(cancellationToken),
+                Mesh = await new MeshReader(cluster, observation, waitsForMemory: true).FindFaultsAsync(
+                    cancellationToken
+                ),
                 LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(
-                    surroundings.Loads.Value ?? [],
+                    surroundings.Loads.Items,
                     cancellationToken
                 ),
             };

@@ -39,7 +39,7 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
         {
             cluster.OnDetail?.Invoke($"{set.Workload.FullName}: cannot compare the gossip keys: {failure.Message}");
-            return new Reading<GossipKeyUse>(null, PetSetObserver.ToFailure(failure));
+            return new Reading<GossipKeyUse>(PetSetObserver.ToFailure(failure));
         }
     }
 

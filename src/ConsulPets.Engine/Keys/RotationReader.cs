@@ -7,16 +7,25 @@ internal sealed class RotationReader(ClusterConnection cluster, ObservedWorkload
 {
     public async Task<UnfinishedRotations> ReadAsync(CancellationToken cancellationToken)
     {
-        Task<bool> gossipKeyCheck = TryCheckAsync(workload.Credentials.GossipKey, IsGossipKeyRotatingAsync);
-        Task<bool> certificateCheck = TryCheckAsync(workload.Credentials.ServerCertificate, IsCertificateRotatingAsync);
-        Task<bool> caCheck = TryCheckAsync(workload.Credentials.CAKey, IsCARotatingAsync);
-        await Task.WhenAll(gossipKeyCheck, certificateCheck, caCheck);
-        bool rotatesGossipKey = await gossipKeyCheck;
-        bool rotatesCertificate = await certificateCheck;
-        bool rotatesCA = await caCheck;
+        Task<Reading<ObservedRotation>> gossipKey = TryCheckAsync(
+            workload.Credentials.GossipKey,
+            IsGossipKeyRotatingAsync
+        );
+        Task<Reading<ObservedRotation>> certificate = TryCheckAsync(
+            workload.Credentials.ServerCertificate,
+            IsCertificateRotatingAsync
+        );
+        Task<Reading<ObservedRotation>> ca = TryCheckAsync(workload.Credentials.CAKey, IsCARotatingAsync);
+        await Task.WhenAll(gossipKey, certificate, ca);
 
         // The rotation of the CA includes that of the certificate.
-        return new UnfinishedRotations(rotatesGossipKey, rotatesCertificate && !rotatesCA, rotatesCA);
+        var rotations = new UnfinishedRotations { GossipKey = await gossipKey, CA = await ca };
+        return rotations.CA.Shows(static rotation => rotation.IsUnfinished)
+            ? rotations
+            : rotations with
+            {
+                Certificate = await certificate,
+            };
 
         async Task<bool> IsGossipKeyRotatingAsync()
         {
@@ -38,7 +47,20 @@ internal sealed class RotationReader(ClusterConnection cluster, ObservedWorkload
         }
     }
 
-    private async Task<bool> TryCheckAsync(CredentialReference? secret, Func<Task<bool>> read) =>
-        secret is not null
-        && await cluster.TryAsync($"{workload.FullName}: cannot check for an unfinished rotation", read);
+    private async Task<Reading<ObservedRotation>> TryCheckAsync(CredentialReference? secret, Func<Task<bool>> read)
+    {
+        Reading<ObservedRotation> rotation = await ClusterConnection.ReadAsync(
+            async _ => secret is null ? null : new ObservedRotation(await read()),
+            null,
+            CancellationToken.None
+        );
+        if (rotation.Failure is { } failure)
+        {
+            cluster.OnDetail?.Invoke(
+                $"{workload.FullName}: cannot check for an unfinished rotation: {failure.Message}"
+            );
+        }
+
+        return rotation;
+    }
 }

@@ -16,23 +16,33 @@ internal static class AuthMethods
 
     /// <summary>Returns the auth methods with which the Pods cannot log in.</summary>
     /// <param name="methods">The auth methods that Consul or a snapshot has.</param>
+    /// <param name="onUnread">Receives each method whose ServiceAccount cannot be read.</param>
     public static async Task<IReadOnlyList<string>> FindBrokenAsync(
         ClusterConnection cluster,
         MeshView view,
         IReadOnlyList<JsonElement> methods,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        Action<string, ObservedFailure>? onUnread = null
     )
     {
         var brokenMethods = new List<string>();
         foreach (string name in GetUsedNames(view))
         {
             JsonElement method = methods.FirstOrDefault(candidate => candidate.Text("Name") == name);
-            if (
-                method.ValueKind == JsonValueKind.Undefined
-                || await cluster.TryAsync(name, () => IsAccountGoneAsync(cluster.Api, method, cancellationToken))
-            )
+            try
             {
-                brokenMethods.Add(name);
+                if (
+                    method.ValueKind == JsonValueKind.Undefined
+                    || await IsAccountGoneAsync(cluster.Api, method, cancellationToken)
+                )
+                {
+                    brokenMethods.Add(name);
+                }
+            }
+            catch (ConsulPetsException exception) when (!exception.EndsCommand)
+            {
+                cluster.OnDetail?.Invoke($"{name}: {exception.Message}");
+                onUnread?.Invoke(name, PetSetObserver.ToFailure(exception));
             }
         }
 

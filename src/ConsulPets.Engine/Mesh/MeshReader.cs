@@ -9,15 +9,17 @@ namespace ConsulPets.Engine.Mesh;
 /// <summary>
 /// Reads who depends on the servers of a set. The view names each part that cannot be read, and the command continues.
 /// </summary>
-internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation set)
+/// <param name="waitsForMemory">Whether a large read waits until the server has collected its garbage.</param>
+internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation set, bool waitsForMemory = false)
 {
     private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MetricsDelay = TimeSpan.FromSeconds(11);
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TrustDomainTimeout = TimeSpan.FromSeconds(20);
 
     private readonly ObservedWorkload workload = set.Workload;
     private readonly MeshPodReader podReader = new();
-    private readonly LargeReader reader = new(cluster, set);
+    private readonly LargeReader reader = new(cluster, set) { WaitsForMemory = waitsForMemory };
+    private readonly TimeSpan readTimeout = TimeSpan.FromMinutes(waitsForMemory ? 5 : 2);
     private readonly List<(string, ObservedFailure?)> failedReads = [];
 
     /// <summary>Whether the data has just been restored. Then only the leader is certain to have it.</summary>
@@ -100,16 +102,14 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             timeoutToken => FindRegisteredPodsAsync(catalog, timeoutToken),
             cancellationToken
         );
-        string[]? serversWithOldDomain = view.Injectors.Any()
-            ? await cluster.ReadOptionalAsync(FindServersWithOldDomainAsync, cancellationToken)
-            : null;
+        view = await AddOldDomainsAsync(view, cancellationToken);
         List<MeshEntry>? entries = resources is null
             ? null
             : await TryReadAsync("config entries", ReadConfigEntriesAsync, cancellationToken);
         view = view with
         {
             RegisteredPods = registeredPods,
-            ServersWithOldDomain = serversWithOldDomain ?? [],
+
             Resources = resources,
             Entries = entries,
         };
@@ -169,8 +169,8 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     )
         where T : class
     {
-        Reading<T> fact = await ClusterConnection.ReadAsync(read, ReadTimeout, cancellationToken);
-        if (fact.Value is null)
+        Reading<T> fact = await ClusterConnection.ReadAsync(read, readTimeout, cancellationToken);
+        if (!fact.TryGet(out T? value, out _))
         {
             bool lacksMemory = fact.Failure is { ErrorId: ErrorId.ServerLacksMemory };
             string description = lacksMemory ? $"{part} (the server has too little free memory)" : part;
@@ -180,7 +180,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             cluster.OnDetail?.Invoke($"cannot read {part}: {reason}");
         }
 
-        return fact.Value;
+        return value;
     }
 
     private async Task<List<MeshPod>?> ListPodsAsync(string? namespaceName, CancellationToken cancellationToken)
@@ -236,7 +236,12 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         );
         if (pods.Any(pod => GetServerService(pod) != workload.ServiceName))
         {
-            JsonElement[] services = await ListServicesAsync(workload.Namespace, cancellationToken) ?? [];
+            JsonElement[]? services = await ListServicesAsync(workload.Namespace, cancellationToken);
+            if (services is null)
+            {
+                AddMinorGap("Pods that use another Service of the servers", null);
+                services = [];
+            }
             string?[] serverServices =
             [
                 workload.ServiceName,
@@ -278,7 +283,37 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         return MeshPodReader.ParseTrust(pem ?? string.Empty, secret);
     }
 
-    private async Task<string[]> FindServersWithOldDomainAsync(CancellationToken cancellationToken)
+    private async Task<MeshView> AddOldDomainsAsync(MeshView view, CancellationToken cancellationToken)
+    {
+        if (!view.Injectors.Any())
+        {
+            return view;
+        }
+
+        Reading<string[]> reading = await cluster.ReadEvidenceAsync(
+            FindServersWithOldDomainAsync,
+            cancellationToken,
+            TrustDomainTimeout
+        );
+        if (reading.TryGet(out string[]? servers, out ObservedFailure? failure))
+        {
+            return view with { ServersWithOldDomain = servers };
+        }
+
+        AddMinorGap("the trust domain", failure);
+        return view;
+    }
+
+    // After a restore, each unread part leads to the advice to restart the injector, which these do not justify.
+    private void AddMinorGap(string part, ObservedFailure? failure)
+    {
+        if (!FollowsRestore && !failedReads.Contains((part, failure)))
+        {
+            failedReads.Add((part, failure));
+        }
+    }
+
+    private async Task<string[]?> FindServersWithOldDomainAsync(CancellationToken cancellationToken)
     {
         ObservedPod[] servers = [.. set.Pods.Where(static pod => pod is { Ready: true, Deleting: false })];
         string? currentDomain = await cluster.Agent(set).FindTrustDomainAsync(cached: false, cancellationToken);
@@ -317,7 +352,13 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         return view with
         {
             Tokens = tokens,
-            BrokenAuthMethods = await AuthMethods.FindBrokenAsync(cluster, view, methods, cancellationToken),
+            BrokenAuthMethods = await AuthMethods.FindBrokenAsync(
+                cluster,
+                view,
+                methods,
+                cancellationToken,
+                (method, failure) => AddMinorGap($"the ServiceAccount of the auth method '{method}'", failure)
+            ),
         };
     }
 

@@ -6,6 +6,8 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>The connection of a command to a Kubernetes cluster, and through it to Consul agents.</summary>
 internal sealed record ClusterConnection(KubernetesApi Api)
 {
+    private static readonly TimeSpan EvidenceTimeout = TimeSpan.FromSeconds(5);
+
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     /// <summary>Connects to agents; null for the API server's Pod proxy.</summary>
@@ -96,7 +98,8 @@ internal sealed record ClusterConnection(KubernetesApi Api)
             cancellationToken
         ) ?? throw PetSetObserver.CreateNotFoundError(workload.Namespace, workload.Name);
 
-    /// <summary>Returns a value for a check or a diagnosis, or why it cannot be read.</summary>
+    /// <summary>Returns a value for a check or a diagnosis, or why there is none.</summary>
+    /// <param name="read">Returns null if the value does not apply.</param>
     /// <param name="timeout">
     /// With a timeout, the value is optional: no error of the request ends the command, and it cannot delay the command
     /// for long.
@@ -113,23 +116,20 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         try
         {
             T? value = await read(timeout is null ? cancellationToken : deadline.Token);
-            return new Reading<T>(value, null);
+            return value is null ? new(ObservedFailure.NotApplicable) : new(value);
         }
         catch (ConsulPetsException failure) when (timeout is not null || !failure.EndsCommand)
         {
-            return new(null, PetSetObserver.ToFailure(failure));
+            return new(PetSetObserver.ToFailure(failure));
         }
         catch (OperationCanceledException) when (timeout is not null && !cancellationToken.IsCancellationRequested)
         {
-            return new(
-                null,
-                new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry.")
-            );
+            return new(new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry."));
         }
         catch (Exception exception)
             when (timeout is not null && exception is HttpRequestException or IOException or TimeoutException)
         {
-            return new(null, new ObservedFailure(ErrorId.ConnectionLost, exception.Message, "Retry."));
+            return new(new ObservedFailure(ErrorId.ConnectionLost, exception.Message, "Retry."));
         }
     }
 
@@ -143,17 +143,58 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     )
         where T : class?
     {
-        Reading<object> fact = await ReadAsync<object>(
+        Reading<object> reading = await ReadEvidenceAsync<object>(
             async timeoutToken => await read(timeoutToken),
-            TimeSpan.FromSeconds(5),
             cancellationToken
         );
-        if (fact.Failure is { } failure)
+        return reading.TryGet(out object? value, out _) ? (T)value : null;
+    }
+
+    /// <summary>Returns a value, or why there is none. It also reports a failure as a detail.</summary>
+    /// <param name="timeout">Null for five seconds.</param>
+    public async Task<Reading<T>> ReadEvidenceAsync<T>(
+        Func<CancellationToken, Task<T?>> read,
+        CancellationToken cancellationToken,
+        TimeSpan? timeout = null
+    )
+        where T : class
+    {
+        Reading<T> reading = await ReadAsync(read, timeout ?? EvidenceTimeout, cancellationToken);
+        if (reading.Failure is { } failure)
         {
             OnDetail?.Invoke($"cannot read all evidence: {failure.Message}");
         }
 
-        return (T?)fact.Value;
+        return reading;
+    }
+
+    /// <summary>Asks several servers at once. A server for which the read returns null counts as unread.</summary>
+    public async Task<ServerReadings<T>> ReadFromPodsAsync<T>(
+        IEnumerable<ObservedPod> pods,
+        Func<ObservedPod, CancellationToken, Task<T?>> read,
+        CancellationToken cancellationToken,
+        TimeSpan? timeout = null
+    )
+        where T : class
+    {
+        var items = new List<T>();
+        var unreadServers = new List<UnreadServer>();
+        foreach ((string pod, Reading<T> reading) in await Task.WhenAll(pods.Select(ReadPodAsync)))
+        {
+            if (reading.TryGet(out T? item, out ObservedFailure? failure))
+            {
+                items.Add(item);
+            }
+            else
+            {
+                unreadServers.Add(new UnreadServer(pod, failure));
+            }
+        }
+
+        return new ServerReadings<T>(items) { Unread = unreadServers };
+
+        async Task<(string, Reading<T>)> ReadPodAsync(ObservedPod pod) =>
+            (pod.Name, await ReadEvidenceAsync(timeoutToken => read(pod, timeoutToken), cancellationToken, timeout));
     }
 
     /// <summary>

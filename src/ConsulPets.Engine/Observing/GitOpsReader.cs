@@ -60,13 +60,13 @@ internal sealed class GitOpsReader(KubernetesApi api)
         );
         if (item is null)
         {
-            return new Reading<GitOpsController>(null, null);
+            return new Reading<GitOpsController>(ObservedFailure.NotApplicable);
         }
 
         return await FindAsync($"{workload.Kind}", item.Value, cancellationToken);
     }
 
-    /// <returns>The controller, if there is one. With a failure, it is only what the object itself shows.</returns>
+    /// <returns>The controller, if there is one. If it cannot be read, it is what the object shows.</returns>
     public async Task<Reading<GitOpsController>> FindAsync(
         string kind,
         JsonElement item,
@@ -85,11 +85,14 @@ internal sealed class GitOpsReader(KubernetesApi api)
                 is { Kind: GitOpsController.Kustomization or GitOpsController.HelmRelease }
                 ? await ReadFluxControllerAsync(controllerHint, kind, item, cancellationToken)
                 : await FindArgoControllerAsync(controllerHint, kind, item, cancellationToken);
-            return new Reading<GitOpsController>(controller ?? controllerHint, null);
+            controller ??= controllerHint;
+            return controller is null ? new(ObservedFailure.NotApplicable) : new(controller);
         }
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
         {
-            return new(controllerHint, PetSetObserver.ToFailure(failure));
+            return controllerHint is null
+                ? new(PetSetObserver.ToFailure(failure))
+                : new(controllerHint with { ReadError = failure.Message });
         }
     }
 

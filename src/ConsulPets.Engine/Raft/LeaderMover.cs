@@ -157,7 +157,10 @@ internal sealed class LeaderMover(ClusterConnection cluster)
             ComparisonTimeout,
             cancellationToken
         );
-        DataComparison result = comparison.Value ?? new() { SkipReason = comparison.Failure!.Message.TrimEnd('.') };
+        if (!comparison.TryGet(out DataComparison? result, out ObservedFailure? failure))
+        {
+            result = new DataComparison { SkipReason = failure.Message.TrimEnd('.') };
+        }
         if ((result.SkipReason ?? result.WaitReason) is { } reason)
         {
             cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");

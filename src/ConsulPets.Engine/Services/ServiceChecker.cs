@@ -54,9 +54,9 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             null,
             cancellationToken
         );
-        return result.Value is null
+        return !result.TryGet(out ServiceView? fullView, out _)
             ? [await DiagnoseServersAsync(set, result.Failure, cancellationToken)]
-            : ServiceChecks.Run(result.Value);
+            : ServiceChecks.Run(fullView);
     }
 
     private static async Task<ServiceView> ReadAsync(ServiceReads reads, ServiceView view, ServiceSource? source)

@@ -41,7 +41,7 @@ internal sealed class ServiceReads(
             }
         }
 
-        return fact.Value;
+        return fact.TryGet(out T? value, out _) ? value : null;
     }
 
     public Task<T?> ReadConsulAsync<T>(

@@ -42,7 +42,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
             ReadTimeout,
             cancellationToken
         );
-        return notes.Value ?? [UnknownEffectNote];
+        return notes.TryGet(out IReadOnlyList<string>? lines, out _) ? lines : [UnknownEffectNote];
     }
 
     private string[] GetNotesWithoutPods(MeshView view)

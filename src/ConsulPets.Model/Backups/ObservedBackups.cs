@@ -41,8 +41,8 @@ internal sealed record ObservedBackups
     /// </summary>
     public string? Controller { get; init; }
 
-    /// <summary>Why the next run would get no Pod. Only a diagnosis finds this out.</summary>
-    public BackupPodRejection? PodRejection { get; init; }
+    /// <summary>Why Kubernetes rejects the Pod of the next run. It does not apply if there is no rejection.</summary>
+    public Reading<BackupPodRejection> PodRejection { get; init; } = new(ObservedFailure.NotApplicable);
 
     /// <summary>
     /// Whether the manifest that each run uploads differs from the set. Only a diagnosis finds this out.

@@ -67,7 +67,7 @@ internal static class GitOpsRules
         Reading<GitOpsController> controllerLookup,
         IReadOnlyList<string> writes
     ) =>
-        controllerLookup is { Value: null, Failure: { } failure } && writes is not [Strategy]
+        controllerLookup.Failure is { } failure && writes is not [Strategy]
             ? $"Cannot check whether Argo CD applies '{name}' and would revert {Describe(writes)}. "
                 + $"If Argo CD applies the set, pause Argo CD first. {failure.RecommendedAction}"
             : null;

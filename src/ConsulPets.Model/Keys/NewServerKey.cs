@@ -55,8 +55,7 @@ internal static class NewServerKey
                 : null;
         }
 
-        GossipKeyUse? keyUse = keys?.Value;
-        if (keyUse is null || keyUse.CanNewServerJoin)
+        if (keys is null || !keys.TryGet(out GossipKeyUse? keyUse, out _) || keyUse.CanNewServerJoin)
         {
             return null;
         }

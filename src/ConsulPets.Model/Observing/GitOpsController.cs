@@ -38,6 +38,9 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
     /// <summary>Whether another object writes the controller's own object, and so can undo a pause.</summary>
     public bool HasParent { get; init; }
 
+    /// <summary>Why the controller's own object cannot be read. Then only the applied object describes it.</summary>
+    public string? ReadError { get; init; }
+
     /// <summary>
     /// Whether the object has the <see cref="AnnotationName"/>, and nothing is known about a pause, because the
     /// controller's own object was not found.

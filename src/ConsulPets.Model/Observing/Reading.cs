@@ -2,27 +2,41 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ConsulPets.Observing;
 
-/// <summary>A value, or why it could not be read.</summary>
-internal sealed record Reading<T>(T? Value, ObservedFailure? Failure)
+/// <summary>Either a value, or the reason why there is none: the read has failed, or it does not apply.</summary>
+internal sealed record Reading<T>
     where T : class
 {
-    public Reading(T value)
-        : this(value, null) { }
+    private readonly T? content;
+    private readonly ObservedFailure? reason;
 
-    public Reading(ObservedFailure failure)
-        : this(null, failure) { }
+    public Reading(T value) => content = value ?? throw new ArgumentNullException(nameof(value));
+
+    public Reading(ObservedFailure failure) => reason = failure ?? throw new ArgumentNullException(nameof(failure));
+
+    /// <summary>Why the read has failed. Null if there is a value, or if there was nothing to read.</summary>
+    public ObservedFailure? Failure => reason is { IsNotApplicable: false } ? reason : null;
 
     /// <summary>Returns true with the value, or false with the reason why there is none.</summary>
     public bool TryGet([NotNullWhen(true)] out T? value, [NotNullWhen(false)] out ObservedFailure? failure)
     {
-        value = Value;
-        failure = Failure;
+        value = content;
+        failure = reason;
         return value is not null;
     }
+
+    /// <summary>Returns whether there is a value that meets a condition. False does not prove the opposite.</summary>
+    public bool Shows(Func<T, bool> condition) => content is not null && condition(content);
 }
 
 internal sealed record ObservedFailure(ErrorId ErrorId, string Message, Advice Advice)
 {
+    /// <summary>The reason for a read that the set does not need, or that finds no such object.</summary>
+    public static ObservedFailure NotApplicable { get; } =
+        new(default, "It does not apply.", string.Empty) { IsNotApplicable = true };
+
+    /// <summary>Whether nothing has failed. <see cref="ErrorId"/> then has no meaning.</summary>
+    public bool IsNotApplicable { get; private init; }
+
     public string RecommendedAction => Advice.ToString();
 
     /// <summary>Whether the account or the token lacks a permission. That is not a problem of the set.</summary>

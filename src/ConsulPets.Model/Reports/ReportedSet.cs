@@ -1,3 +1,4 @@
+using ConsulPets.Backups;
 using ConsulPets.Diagnostics;
 using static System.FormattableString;
 
@@ -69,13 +70,19 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
 
     public static ReportedSet FromObservation(PetSetObservation observation, PetSetSurroundings surroundings)
     {
-        ObservedCertificate[]? certificates = surroundings.Certificates.Value is { } serverCertificates
-            ? [.. serverCertificates, .. surroundings.CACertificates.Value ?? []]
-            : null;
-        ConsulPetSetState state = observation.ToState(surroundings.Backups.Value, certificates);
+        if (
+            surroundings.Certificates.TryGet(out IReadOnlyList<ObservedCertificate>? certificates, out _)
+            && surroundings.CACertificates.TryGet(out IReadOnlyList<ObservedCertificate>? caCertificates, out _)
+        )
+        {
+            certificates = [.. certificates, .. caCertificates];
+        }
+
+        _ = surroundings.Backups.TryGet(out IReadOnlyList<ObservedBackups>? backups, out _);
+        ConsulPetSetState state = observation.ToState(backups, certificates);
         return new ReportedSet(observation.Workload.FullName, PetSetChecks.Run(observation, surroundings), state)
         {
-            Nodes = surroundings.Nodes.Value ?? [],
+            Nodes = surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _) ? nodes : [],
             Claims = observation.Claims,
         };
     }

@@ -284,16 +284,16 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     {
         Reading<GitOpsController> controller =
             writes.Count == 0
-                ? new Reading<GitOpsController>(null, null)
+                ? new Reading<GitOpsController>(ObservedFailure.NotApplicable)
                 : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
         if (GitOpsRules.FindUncheckedNotice(set.Name, controller, writes) is { } remark)
         {
             AddRemark(remark);
         }
 
-        return controller.Value is null
-            ? []
-            : CheckController(set.Name, set.FullName, set.Scope, controller.Value, writes, force);
+        return controller.TryGet(out GitOpsController? knownController, out _)
+            ? CheckController(set.Name, set.FullName, set.Scope, knownController, writes, force)
+            : [];
     }
 
     /// <summary>
@@ -313,7 +313,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
 
         Reading<GitOpsController> lookup = await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken);
-        if (lookup is not { Value: { } controller })
+        if (!lookup.TryGet(out GitOpsController? controller, out _))
         {
             return [];
         }

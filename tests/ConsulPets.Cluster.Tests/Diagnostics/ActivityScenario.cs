@@ -46,7 +46,24 @@ public sealed class ActivityScenario(ITestOutputHelper output)
         set.Shell.WaitUntilStable();
         set.Shell.None("Test-ConsulPetSet consul @kube | Where-Object Result -notin Passed, Skipped");
 
-        for (int election = 0; election < 3; election++)
+        ForceElections(set, 3);
+        output.WriteLine($"{set.WaitForFirstCheck("Elections", "without a restart, because the leader lost contact")}");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
+    public void Elections_that_the_log_level_hides_do_not_pass(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Get(cluster), "quiet", "-ServerConfig @{ log_level = 'error' }");
+        ForceElections(set, 4);
+        Assert.Matches(
+            "Skipped: .*log_level",
+            $"{set.Shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Elections")}"
+        );
+    }
+
+    private static void ForceElections(BrokenSet set, int count)
+    {
+        for (int election = 0; election < count; election++)
         {
             string leader = set.Shell.Leader();
             string other = set.Servers.First(server => server != leader);
@@ -60,8 +77,6 @@ public sealed class ActivityScenario(ITestOutputHelper output)
             set.RunIptables(leader, "-F");
             set.Shell.WaitUntilStable();
         }
-
-        output.WriteLine($"{set.WaitForFirstCheck("Elections", "without a restart, because the leader lost contact")}");
     }
 
     // hashicorp/consul-k8s#2509

@@ -37,14 +37,14 @@ public class SurroundingsTests : FakeClusterTest
         PetSetSurroundings around = await ReadAsync();
 
         Assert.Equal(new ObservedUpdate("OnDelete", "consul-r1"), around.Update);
-        Assert.Equal((3, true), (around.Autopilot.Value!.MinQuorum, around.Autopilot.Value.CleanupDeadServers));
-        ObservedBudget budget = Assert.Single(around.Budgets.Value!);
+        Assert.Equal((3, true), (around.Autopilot.Require().MinQuorum, around.Autopilot.Require().CleanupDeadServers));
+        ObservedBudget budget = Assert.Single(around.Budgets.Require());
         Assert.Equal(("consul", null, "1"), (budget.Name, budget.MinAvailable, budget.MaxUnavailable));
         Assert.Equal(
             [("worker-1", true, false), ("worker-2", true, true), ("worker-3", false, false)],
-            around.Nodes.Value!.Select(static node => (node.Name, node.Ready, node.Cordoned))
+            around.Nodes.Require().Select(static node => (node.Name, node.Ready, node.Cordoned))
         );
-        Assert.Equal([new ObservedTaint("dedicated", "db", "NoSchedule")], around.Nodes.Value![1].Taints);
+        Assert.Equal([new ObservedTaint("dedicated", "db", "NoSchedule")], around.Nodes.Require()[1].Taints);
         Assert.Equal("ssd", around.Placement.NodeSelector["disk"]);
         Assert.Equal(
             [
@@ -217,7 +217,7 @@ public class SurroundingsTests : FakeClusterTest
             budget["spec"]!["selector"] = new JsonObject()
         );
         PetSetSurroundings around = await ReadAsync();
-        Assert.Equal(covers, around.Budgets.Value!.Single().Selector is not null);
+        Assert.Equal(covers, around.Budgets.Require().Single().Selector is not null);
         Assert.Equal(version != "v1", around.BudgetsAreBeta);
     }
 
@@ -225,7 +225,7 @@ public class SurroundingsTests : FakeClusterTest
     public async Task Cluster_without_the_policy_API_has_no_budgets()
     {
         Lab.Set.Cluster.Groups.Remove("policy");
-        Assert.Empty((await ReadAsync()).Budgets.Value!);
+        Assert.Empty((await ReadAsync()).Budgets.Require());
     }
 
     [Fact]

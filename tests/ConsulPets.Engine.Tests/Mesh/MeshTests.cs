@@ -78,7 +78,7 @@ public class MeshTests : RecordedMeshTest
     [InlineData(".*/v1alpha1/meshes", 403, "Passed", "Not checked: custom resources.*mesh.yaml")]
     [InlineData(".*/v1/acl/token/self", 403, "Passed", "Not checked: service instances, config entries")]
     [InlineData("/api/v1/pods", 403, "Skipped", "in this namespace")]
-    [InlineData("/api/v1/pods", 500, "Skipped", "in this namespace")]
+    [InlineData("/api/v1/pods", 500, "Unknown", "Cannot read Pods in other namespaces")]
     [InlineData(".*/v1/acl/tokens", 500, "Unknown", "Cannot read login tokens")]
     public Task Part_that_cannot_be_read_is_named(string path, int status, string result, string detail)
     {

@@ -50,10 +50,10 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
         {
             Update = null!,
             Placement = null!,
-            Nodes = new(null, null),
-            Budgets = new(null, null),
-            Autopilot = new(null, null),
-            Bootstrap = new(null, null),
+            Nodes = new(ObservedFailure.NotApplicable),
+            Budgets = new(ObservedFailure.NotApplicable),
+            Autopilot = new(ObservedFailure.NotApplicable),
+            Bootstrap = new(ObservedFailure.NotApplicable),
             Deep = new() { Mesh = faults with { View = faults.View with { Taken = now } } },
         };
         return MeshCheck.Run(new(await Lab.ObserveAsync(), surroundings));
@@ -84,6 +84,7 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
         On(".*/v1/acl/token/self", static () =>
             """{"AccessorID":"a","Policies":[{"ID":"00000000-0000-0000-0000-000000000001"}]}"""
         );
+        On(".*/connect/ca/roots", static () => """{"TrustDomain":"recorded.consul"}""");
         On(".*/v1/acl/tokens", () => ToJsonArray(Tokens));
         On(".*/v1/catalog/nodes", static () => """[{"Node":"node-virtual"}]""");
         On(".*/v1/catalog/node-services/node-virtual", () => $$"""{"Node":{},"Services":{{ToJsonArray(Instances)}}}""");

@@ -111,7 +111,10 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
             (await new DataSurveyor(Lab.Cluster, set).SurveyAsync(Token)).Failure?.RecommendedAction,
             StringComparison.Ordinal
         );
-        Assert.NotNull((await new DiscoveryReader(Lab.Cluster, set).ReadAsync(Token)).LackOfMemory);
+        Assert.Equal(
+            ErrorId.ServerLacksMemory,
+            (await new DiscoveryReader(Lab.Cluster, set).ReadAsync(Token)).DeadInstances.Failure?.ErrorId
+        );
         await FailsAsync(ErrorId.ServerLacksMemory, FindAsync);
         Assert.Empty(reads);
     }

@@ -17,7 +17,7 @@ public class ActivityTests
     [InlineData(900, 400, 2, 2, "Warning: The disk of consul-0 needs.*Move-ConsulLeader")]
     [InlineData(900, 2, 400, 400, "Warning: The disk of consul-1, consul-2 needs")]
     [InlineData(900, 2, 2, 400, "Warning: .*No disk explains")]
-    [InlineData(9, 2, 2, 2, "Passed: A write takes 900 ms.*did not confirm")]
+    [InlineData(9, 2, 2, 2, "Passed: Raft commits an entry in 900 ms.*did not confirm")]
     public void Slow_writes_need_a_second_measurement_and_name_their_cause(
         int later,
         int leader,
@@ -30,7 +30,7 @@ public class ActivityTests
             read with
             {
                 Loads = new(Loads(900)),
-                Activity = new() { LaterLoads = Loads(later) },
+                Activity = new() { LaterLoads = new(Loads(later)) },
             }
         );
 

@@ -120,7 +120,13 @@ public class AgentTokensCheckTests
         ObservedServing log = GivenLog.Of("consul-1", GivenLog.Blocked, secondsAgo);
         CheckInput input = CheckInput
             .Healthy()
-            .WithSurroundings(s => s with { Catalog = new(readsCatalog ? [] : null, null), Serving = log });
+            .WithSurroundings(s =>
+                s with
+                {
+                    Catalog = readsCatalog ? new([]) : new(ObservedFailure.NotApplicable),
+                    Serving = log,
+                }
+            );
         Assert.Equal(result, input["AgentTokens"].Result);
     }
 

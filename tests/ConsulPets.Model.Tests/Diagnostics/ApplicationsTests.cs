@@ -57,13 +57,12 @@ public sealed class ApplicationsTests
     {
         var discovery = new ObservedDiscovery
         {
-            Unavailable = [new("orders", "service:orders-a", "no such host")],
-            Sessions =
-            [
+            Unavailable = new([new("orders", "service:orders-a", "no such host")]),
+            Sessions = new([
                 new("a", "leader", "consul-0", true),
                 new("b", "vault", "consul-0", true) { EndsByItself = true },
                 new("c", "app", "agent-1", true),
-            ],
+            ]),
         };
         var deep = new ObservedDeep
         {
@@ -92,7 +91,7 @@ public sealed class ApplicationsTests
             .WithSurroundings(static around =>
                 around with
                 {
-                    Deep = new() { Applications = new(null, CheckInput.Forbidden) },
+                    Deep = new() { Applications = new(CheckInput.Forbidden) },
                 }
             );
 

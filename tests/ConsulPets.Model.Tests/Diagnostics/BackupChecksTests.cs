@@ -62,7 +62,7 @@ public class BackupChecksTests
         ["no room for the Pod"] = (
             Good with
             {
-                PodRejection = new("exceeded quota: q", CanFit: false),
+                PodRejection = new(new BackupPodRejection("exceeded quota: q", CanFit: false)),
             },
             CheckResult.Warning,
             "rejects their Pod: exceeded quota: q. Change the quota",
@@ -71,7 +71,7 @@ public class BackupChecksTests
         ["no room for the Pod of an upload"] = (
             Good with
             {
-                PodRejection = new("exceeded quota: q", CanFit: true),
+                PodRejection = new(new BackupPodRejection("exceeded quota: q", CanFit: true)),
                 Schedule = Uploading.Schedule,
             },
             CheckResult.Warning,
@@ -81,7 +81,7 @@ public class BackupChecksTests
         ["no room, and a run was missed"] = (
             Uploading with
             {
-                PodRejection = new("exceeded quota: q", CanFit: false),
+                PodRejection = new(new BackupPodRejection("exceeded quota: q", CanFit: false)),
             },
             CheckResult.Failed,
             "exceeded quota",
@@ -212,7 +212,7 @@ public class BackupChecksTests
             .WithSurroundings(static around =>
                 around with
                 {
-                    Backups = new Reading<IReadOnlyList<ObservedBackups>>(null, CheckInput.Forbidden),
+                    Backups = new Reading<IReadOnlyList<ObservedBackups>>(CheckInput.Forbidden),
                 }
             );
         Assert.Equal(CheckResult.Skipped, input[Check].Result);

@@ -21,9 +21,9 @@ public class CapacityChecksTests
             .WithSurroundings(s =>
                 s with
                 {
-                    Disks = new([], failure),
-                    Loads = new([], failure),
-                    MeshCA = new(null, failure),
+                    Disks = new([]) { Unread = [new("consul-0", failure)] },
+                    Loads = new([]) { Unread = [new("consul-0", failure)] },
+                    MeshCA = new(failure),
                 }
             );
         Assert.All(Checks, name =>

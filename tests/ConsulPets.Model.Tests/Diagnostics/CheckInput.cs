@@ -82,7 +82,7 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
             surroundings with
             {
                 Nodes = new Reading<IReadOnlyList<ObservedNode>>([
-                    .. surroundings.Nodes.Value!.Select(change).OfType<ObservedNode>(),
+                    .. surroundings.Nodes.Require().Select(change).OfType<ObservedNode>(),
                 ]),
             }
         );
@@ -91,7 +91,7 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
         WithSurroundings(static surroundings =>
             surroundings with
             {
-                Nodes = new Reading<IReadOnlyList<ObservedNode>>(null, Forbidden),
+                Nodes = new Reading<IReadOnlyList<ObservedNode>>(Forbidden),
             }
         );
 

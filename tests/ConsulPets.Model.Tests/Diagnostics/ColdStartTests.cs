@@ -201,9 +201,9 @@ public sealed class ColdStartTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .WithSurroundings(static around => around with { Nodes = new(null, null) });
+            .WithSurroundings(static around => around with { Nodes = new(CheckInput.Forbidden) });
 
-        Assert.Matches("^A trial Pod started.*nodes cannot be read", Check(Sound, input).Detail);
+        Assert.Matches("^A trial Pod started.*Not checked: whether the nodes", Check(Sound, input).Detail);
     }
 
     [Theory]

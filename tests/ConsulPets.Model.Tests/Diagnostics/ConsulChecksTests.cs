@@ -593,10 +593,7 @@ public class ConsulChecksTests
                 a.WithSurroundings(static s =>
                     s with
                     {
-                        Autopilot = s.Autopilot with
-                        {
-                            Value = s.Autopilot.Value! with { MinQuorum = 0, HasMinQuorum = false },
-                        },
+                        Autopilot = new(s.Autopilot.Require() with { MinQuorum = 0, HasMinQuorum = false }),
                     }
                 ),
             "MinQuorum",
@@ -605,7 +602,7 @@ public class ConsulChecksTests
             null
         ),
         ["unreadable MinQuorum"] = (
-            static a => a.WithSurroundings(static s => s with { Autopilot = new(null, TokenWithout("operator:read")) }),
+            static a => a.WithSurroundings(static s => s with { Autopilot = new(TokenWithout("operator:read")) }),
             "MinQuorum",
             CheckResult.Skipped,
             "operator:read",
@@ -654,7 +651,6 @@ public class ConsulChecksTests
                 s with
                 {
                     Autopilot = new Reading<AutopilotConfiguration>(
-                        null,
                         new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
                     ),
                 }
@@ -681,7 +677,6 @@ public class ConsulChecksTests
                 s with
                 {
                     Autopilot = new Reading<AutopilotConfiguration>(
-                        null,
                         new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
                     ),
                 }
@@ -703,7 +698,6 @@ public class ConsulChecksTests
                 s with
                 {
                     Autopilot = new Reading<AutopilotConfiguration>(
-                        null,
                         new ObservedFailure(
                             ErrorId.ConsulPermissionDenied,
                             "Permission denied",
@@ -752,7 +746,12 @@ public class ConsulChecksTests
         [
             .. CheckInput
                 .Healthy()
-                .WithSurroundings(static around => around with { Nodes = new(null, null) })
+                .WithSurroundings(static around =>
+                    around with
+                    {
+                        Nodes = new(new ObservedFailure(ErrorId.ConnectionLost, "It failed", "Retry")),
+                    }
+                )
                 .Budgets()
                 .WithObservation(static observation =>
                     observation.Unhealthy("consul-2") with

@@ -21,8 +21,7 @@ internal static class GivenLog
         new()
         {
             Reads = new Dictionary<string, ObservedReads> { [pod] = new(ReadResult.Answered) },
-            Logs =
-            [
+            Logs = new([
                 new(
                     pod,
                     "consul",
@@ -32,6 +31,6 @@ internal static class GivenLog
                         )
                     )
                 ),
-            ],
+            ]),
         };
 }

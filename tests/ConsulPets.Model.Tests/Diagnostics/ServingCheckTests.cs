@@ -17,7 +17,7 @@ public class ServingCheckTests
     private static readonly ObservedServing Fine = new()
     {
         Reads = new Dictionary<string, ObservedReads> { ["consul-0"] = new(ReadResult.Answered) },
-        Services = [Headless, Client],
+        Services = new([Headless, Client]),
         ClientService = Client.Name,
     };
 
@@ -64,22 +64,22 @@ public class ServingCheckTests
     [Fact]
     public void Missing_Service_of_an_own_set_is_created_again()
     {
-        ConsulPetSetCheck check = Check(Fine with { Services = [Client] });
+        ConsulPetSetCheck check = Check(Fine with { Services = new([Client]) });
         Assert.Equal((CheckResult.Failed, "New-ConsulPetSet consul"), (check.Result, check.Fix));
     }
 
     [Fact]
     public void Service_that_a_handwritten_set_names_but_does_not_join_can_be_missing() =>
-        Assert.Equal(CheckResult.Passed, Check(Fine with { Services = [], ClientService = null }).Result);
+        Assert.Equal(CheckResult.Passed, Check(Fine with { Services = new([]), ClientService = null }).Result);
 
     [Fact]
     public void Client_Service_can_be_replaced_with_another()
     {
         Assert.Equal(
             CheckResult.Passed,
-            Check(Fine with { Services = [Headless, Client with { Name = "api" }] }).Result
+            Check(Fine with { Services = new([Headless, Client with { Name = "api" }]) }).Result
         );
-        Assert.Equal(CheckResult.Warning, Check(Fine with { Services = [Headless] }).Result);
+        Assert.Equal(CheckResult.Warning, Check(Fine with { Services = new([Headless]) }).Result);
     }
 
     [Theory]
@@ -88,7 +88,12 @@ public class ServingCheckTests
     public void Service_with_a_selector_must_select_a_server(bool hasSelector, string result) =>
         Assert.Equal(
             result,
-            Check(Fine with { Services = [Headless, Client with { Servers = [], HasSelector = hasSelector }] }).Result
+            Check(
+                Fine with
+                {
+                    Services = new([Headless, Client with { Servers = [], HasSelector = hasSelector }]),
+                }
+            ).Result
         );
 
     [Fact]
@@ -101,7 +106,7 @@ public class ServingCheckTests
         Assert.Equal(CheckResult.Failed, With(new ListedPort("ui", 80, IsUdp: false, null)).Result);
 
         static ConsulPetSetCheck With(params ListedPort[] ports) =>
-            Check(Fine with { Services = [Headless, Client with { Ports = ports }] });
+            Check(Fine with { Services = new([Headless, Client with { Ports = ports }]) });
     }
 
     [Fact]
@@ -181,7 +186,12 @@ public class ServingCheckTests
     {
         IReadOnlyList<ConsulPetSetCheck> checks = Input(Fine)
             .WithObservation(static set => set with { Consul = set.Consul! with { FilteredByAcls = true } })
-            .WithSurroundings(static s => s with { Replication = new("dc1", "No path to datacenter") })
+            .WithSurroundings(static s =>
+                s with
+                {
+                    Replication = new(new ObservedReplication("dc1", "No path to datacenter")),
+                }
+            )
             .Run();
 
         Assert.Matches("^Wan: Failed: .*primary datacenter dc1", $"{checks[0]}");

@@ -1,3 +1,5 @@
+using ConsulPets.Manifests;
+
 namespace ConsulPets.Model.Tests.Diagnostics;
 
 public class SourceCheckTests
@@ -22,7 +24,7 @@ public class SourceCheckTests
             .WithSurroundings(around =>
                 around with
                 {
-                    Source = new("Helm", value is null ? [] : [value], isRead, holdsFields),
+                    Source = new(new SourceDifferences("Helm", value is null ? [] : [value], isRead, holdsFields)),
                 }
             )[Check];
         Assert.Equal((result, fix), (check.Result, check.Fix));

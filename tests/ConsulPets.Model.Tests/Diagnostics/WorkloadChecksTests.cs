@@ -475,12 +475,7 @@ public class WorkloadChecksTests
         ),
         ["unreadable budgets"] = (
             static a =>
-                a.WithSurroundings(static s =>
-                    s with
-                    {
-                        Budgets = new(null, CannotList("poddisruptionbudgets.policy")),
-                    }
-                ),
+                a.WithSurroundings(static s => s with { Budgets = new(CannotList("poddisruptionbudgets.policy")) }),
             "Budget",
             CheckResult.Skipped,
             "poddisruptionbudgets.policy",
@@ -600,7 +595,7 @@ public class WorkloadChecksTests
         ),
         ["CA certificate that a reader cannot read"] = (
             static a =>
-                a.Tls(31, 31).WithSurroundings(static s => s with { CACertificates = new(null, CheckInput.Forbidden) }),
+                a.Tls(31, 31).WithSurroundings(static s => s with { CACertificates = new(CheckInput.Forbidden) }),
             "CA",
             CheckResult.Skipped,
             "Cannot read the certificates.",

@@ -118,7 +118,6 @@ public class ServerRestartTests
         OperationObservation observation = Observe(isHealthy ? set : set.Unhealthy("consul-1")) with
         {
             GossipKeys = new Reading<GossipKeyUse>(
-                null,
                 new ObservedFailure(ErrorId.ConsulPermissionDenied, "no keyring:read", "use a token")
             ),
         };

@@ -268,7 +268,7 @@ internal sealed partial class SuggestionHistory
         return observation with
         {
             Marker = store.LeaderData.Marker is { } run ? (run, 1) : null,
-            Autopilot = CheckInput.Of(set).MinQuorum(cluster.MinQuorum).Surroundings.Autopilot.Value,
+            Autopilot = CheckInput.Of(set).MinQuorum(cluster.MinQuorum).Surroundings.Autopilot.Require(),
             Nodes =
             [
                 .. set.Consul!.Members.Select(member => new CatalogNode(

@@ -15,17 +15,17 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(10);
 
     public async Task<ObservedActivity> ReadAsync(
-        Task<Reading<IReadOnlyList<ObservedLoad>>> loads,
+        Task<ServerReadings<ObservedLoad>> loads,
         CancellationToken cancellationToken
     )
     {
-        Task<LogTail[]?> logs = ReadElectionLogsAsync(cancellationToken);
+        Task<ServerReadings<LogTail>> logs = ReadElectionLogsAsync(cancellationToken);
         var activity = new ObservedActivity
         {
             Peerings = await ReadPeeringsAsync(cancellationToken),
             ElectionLogs = await logs,
         };
-        bool isSlow = WritesCheck.IsSlow((await loads).Value ?? []);
+        bool isSlow = WritesCheck.NeedsSecondMeasurement((await loads).Items);
         if (!isSlow && !HasLostPeer(activity))
         {
             return activity;
@@ -34,10 +34,10 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         ReadAhead.DiscardPrefetchedResponses();
         cluster.OnWaiting?.Invoke(isSlow ? "measuring the writes again" : "checking the peerings again");
         await Task.Delay(Interval, cluster.Clock, cancellationToken);
-        IReadOnlyList<ObservedLoad>? laterLoads = isSlow
-            ? (await capacity.ReadLoadsAsync(cancellationToken)).Value
-            : null;
-        activity = activity with { LaterLoads = laterLoads ?? [] };
+        if (isSlow)
+        {
+            activity = activity with { LaterLoads = await capacity.ReadLoadsAsync(cancellationToken) };
+        }
         if (HasLostPeer(activity))
         {
             activity = activity with { Peerings = await ReadPeeringsAsync(cancellationToken) };
@@ -55,13 +55,13 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
     }
 
     private bool HasLostPeer(ObservedActivity activity) =>
-        activity.Peerings.Value is { } peerings && peerings.Any(peering => peering.IsDown(set));
+        activity.Peerings.Shows(peerings => peerings.Any(peering => peering.IsDown(set)));
 
     private async Task<Reading<IReadOnlyList<ObservedPeering>>> ReadPeeringsAsync(CancellationToken cancellationToken)
     {
         if (!PeeringsCheck.CanBeRead(set))
         {
-            return new Reading<IReadOnlyList<ObservedPeering>>(null, null);
+            return new Reading<IReadOnlyList<ObservedPeering>>(ObservedFailure.NotApplicable);
         }
 
         return await ClusterConnection.ReadAsync(ListPeeringsAsync, ReadTimeout, cancellationToken);
@@ -116,24 +116,19 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         }
     }
 
-    private async Task<LogTail[]?> ReadElectionLogsAsync(CancellationToken cancellationToken)
+    private async Task<ServerReadings<LogTail>> ReadElectionLogsAsync(CancellationToken cancellationToken)
     {
         if (!ElectionsCheck.CanHaveRepeatedElections(set))
         {
-            return [];
+            return new([]);
         }
 
-        IEnumerable<ObservedPod> pods = set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name));
-        LogTail?[] logs = await Task.WhenAll(
-            pods.Select(pod =>
-                cluster.ReadOptionalAsync(timeoutToken => ReadLogAsync(pod, timeoutToken), cancellationToken)
-            )
-        );
-        LogTail[] readableLogs = [.. logs.OfType<LogTail>()];
-        return readableLogs.Length > 0 ? readableLogs : null;
+        ObservedPod[] pods = [.. set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name))];
+        ServerReadings<LogTail> logs = await cluster.ReadFromPodsAsync(pods, ReadLogAsync, cancellationToken);
+        return logs.WithUnreachable(set.Pods.Except(pods));
 
-        Task<LogTail> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
-            LogStreams.ReadRecentAsync(
+        async Task<LogTail?> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
+            await LogStreams.ReadRecentAsync(
                 cluster.Api,
                 set.Workload.Namespace,
                 pod,

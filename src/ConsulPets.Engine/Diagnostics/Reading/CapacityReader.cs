@@ -21,8 +21,8 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     // A command in a throttled container is slow too.
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
 
-    private Task<Reading<IReadOnlyList<ContainerUsage>>>? usage;
-    private Task<Reading<IReadOnlyList<ObservedThrottling>>>? throttling;
+    private Task<ServerReadings<ContainerUsage>>? usage;
+    private Task<ServerReadings<ObservedThrottling>>? throttling;
 
     private ObservedPod? Leader { get; } =
         set.Pods.FirstOrDefault(pod =>
@@ -49,18 +49,15 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     /// <summary>
     /// Runs one script in each Consul container, once. It needs no leader, but the permission for <c>pods/exec</c>.
     /// </summary>
-    public Task<Reading<IReadOnlyList<ContainerUsage>>> ReadUsageAsync(CancellationToken cancellationToken) =>
-        usage ??= ReadFromPodsAsync<ContainerUsage>(
+    public Task<ServerReadings<ContainerUsage>> ReadUsageAsync(CancellationToken cancellationToken) =>
+        usage ??= cluster.ReadFromPodsAsync(
             set.Pods.Where(static pod => pod.Running),
             ReadPodUsageAsync,
             cancellationToken,
             CommandTimeout
         );
 
-    private async Task<IEnumerable<ContainerUsage>> ReadPodUsageAsync(
-        ObservedPod pod,
-        CancellationToken cancellationToken
-    )
+    private async Task<ContainerUsage?> ReadPodUsageAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
         // The request only identifies the command, so that a repeated check can start it early.
         using var request = new HttpRequestMessage(
@@ -74,42 +71,37 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             cancellationToken
         );
         string output = await response.Content.ReadAsStringAsync(cancellationToken);
-        return [new ContainerUsage(pod, output)];
+        return new ContainerUsage(pod, output);
     }
 
-    public async Task<Reading<IReadOnlyList<ObservedDisk>>> ReadDisksAsync(CancellationToken cancellationToken)
+    public async Task<ServerReadings<ObservedDisk>> ReadDisksAsync(CancellationToken cancellationToken)
     {
-        Reading<IReadOnlyList<ContainerUsage>> usages = await ReadUsageAsync(cancellationToken);
-        return new(
-            [
-                .. usages.Value!.SelectMany(static usage =>
-                    ParseDisks(usage.Pod.Name, usage.Pod.DataFolder, usage.Output)
-                ),
-            ],
-            usages.Failure
-        );
+        ServerReadings<ContainerUsage> usages = await ReadUsageAsync(cancellationToken);
+        return usages
+            .SelectMany(static usage => ParseDisks(usage.Pod.Name, usage.Pod.DataFolder, usage.Output))
+            .WithUnreachable(set.Pods.Where(static pod => !pod.Running));
     }
 
     /// <summary>Measures for two seconds how the servers that can be at their CPU limit are throttled.</summary>
-    public async Task<IReadOnlyList<ObservedThrottling>> MeasureThrottlingAsync(
+    public async Task<ServerReadings<ObservedThrottling>> MeasureThrottlingAsync(
         ObservedLimits limits,
         CancellationToken cancellationToken
     )
     {
         if (limits.CpuLimit is null)
         {
-            return [];
+            return new([]);
         }
 
-        Reading<IReadOnlyList<ContainerUsage>> usages = await ReadUsageAsync(cancellationToken);
-        if (usages.Failure is { IsDenied: true } || usages.Value is null)
+        ServerReadings<ContainerUsage> usages = await ReadUsageAsync(cancellationToken);
+        if (usages.FirstFailure is { IsDenied: true })
         {
-            return [];
+            return new([]) { Unread = usages.Unread };
         }
 
-        IEnumerable<ObservedPod> pods = set.Pods.Where(pod => CanBeThrottled(pod, usages.Value));
-        throttling ??= ReadFromPodsAsync(pods, MeasureAsync, cancellationToken, 2 * CommandTimeout);
-        return (await throttling).Value!;
+        IEnumerable<ObservedPod> pods = set.Pods.Where(pod => CanBeThrottled(pod, usages.Items));
+        throttling ??= cluster.ReadFromPodsAsync(pods, MeasureAsync, cancellationToken, 2 * CommandTimeout);
+        return await throttling;
     }
 
     private bool CanBeThrottled(ObservedPod pod, IReadOnlyList<ContainerUsage> usages)
@@ -142,11 +134,12 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             .Where(static disk => disk.Size > 0);
 
     /// <summary>Returns the metrics of the servers that responded to the observation.</summary>
-    public Task<Reading<IReadOnlyList<ObservedLoad>>> ReadLoadsAsync(CancellationToken cancellationToken) =>
-        ReadServerLoadsAsync(
-            set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name)),
-            cancellationToken
-        );
+    public async Task<ServerReadings<ObservedLoad>> ReadLoadsAsync(CancellationToken cancellationToken)
+    {
+        ObservedPod[] pods = [.. set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name))];
+        ServerReadings<ObservedLoad> loads = await ReadServerLoadsAsync(pods, cancellationToken);
+        return loads.WithUnreachable(set.Pods.Except(pods));
+    }
 
     /// <summary>
     /// Returns the warning of the check 'CatchUp' if an operation restarts servers. It takes one round trip to the
@@ -161,7 +154,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             return [];
         }
 
-        Reading<IReadOnlyList<ObservedLoad>> loads = await ReadServerLoadsAsync([Leader], cancellationToken);
+        ServerReadings<ObservedLoad> loads = await ReadServerLoadsAsync([Leader], cancellationToken);
         CheckVerdict? verdict = CapacityChecks.CheckCatchUp(set, loads);
         return verdict is { Result: CheckResult.Warning } ? [verdict.Detail] : [];
     }
@@ -169,7 +162,9 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     public async Task<Reading<ObservedMeshCA>> ReadMeshCAAsync(CancellationToken cancellationToken)
     {
         // Without a leader, Consul holds the request for 7 s.
-        Reading<ObservedMeshCA> firstAttempt = set.Consul is { HasLeader: true } ? await ReadAsync() : new(null, null);
+        Reading<ObservedMeshCA> firstAttempt = set.Consul is { HasLeader: true }
+            ? await ReadAsync()
+            : new(ObservedFailure.NotApplicable);
         if (firstAttempt.Failure is not { ErrorId: ErrorId.ConsulRequestFailed })
         {
             return firstAttempt;
@@ -188,31 +183,26 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             );
     }
 
-    private Task<Reading<IReadOnlyList<ObservedLoad>>> ReadServerLoadsAsync(
+    private Task<ServerReadings<ObservedLoad>> ReadServerLoadsAsync(
         IEnumerable<ObservedPod> pods,
         CancellationToken cancellationToken
     ) =>
-        ReadFromPodsAsync<ObservedLoad>(
+        cluster.ReadFromPodsAsync(
             pods,
-            async (pod, timeoutToken) =>
-                await cluster.Agent(set.Workload, pod).ReadLoadAsync(pod, pod == Leader, timeoutToken) is { } load
-                    ? [load]
-                    : [],
-            cancellationToken
+            (pod, timeoutToken) => cluster.Agent(set.Workload, pod).ReadLoadAsync(pod, pod == Leader, timeoutToken),
+            cancellationToken,
+            Timeout
         );
 
-    private async Task<IEnumerable<ObservedThrottling>> MeasureAsync(
-        ObservedPod pod,
-        CancellationToken cancellationToken
-    )
+    private async Task<ObservedThrottling?> MeasureAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
         const string MeasurementScript = $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true";
         string output = await cluster
             .CreatePodCommand(set.Workload, pod)
             .ReadAsync(["sh", "-c", MeasurementScript], cancellationToken);
         return new ContainerUsage(pod, output).Counters is [var first, var second]
-            ? [new(pod.Name, second.Periods - first.Periods, second.Throttled - first.Throttled)]
-            : [];
+            ? new ObservedThrottling(pod.Name, second.Periods - first.Periods, second.Throttled - first.Throttled)
+            : null;
     }
 
     private static HttpSender CreateSender(PodCommand command, string folder) =>
@@ -223,27 +213,6 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             string output = await command.ReadAsync(["sh", "-c", Script, folder], timeoutSource.Token);
             return new HttpResponseMessage { Content = new StringContent(output) };
         };
-
-    // Returns what the servers report, and the first failure.
-    private static async Task<Reading<IReadOnlyList<T>>> ReadFromPodsAsync<T>(
-        IEnumerable<ObservedPod> pods,
-        Func<ObservedPod, CancellationToken, Task<IEnumerable<T>>> read,
-        CancellationToken cancellationToken,
-        TimeSpan? timeout = null
-    )
-    {
-        Reading<IEnumerable<T>>[] results = await Task.WhenAll(
-            pods.Select(pod =>
-                ClusterConnection.ReadAsync<IEnumerable<T>>(
-                    async timeoutToken => await read(pod, timeoutToken),
-                    timeout ?? Timeout,
-                    cancellationToken
-                )
-            )
-        );
-        ObservedFailure? firstFailure = Array.Find(results, static fact => fact.Failure is not null)?.Failure;
-        return new Reading<IReadOnlyList<T>>([.. results.SelectMany(static fact => fact.Value ?? [])], firstFailure);
-    }
 
     private static long ParseBytes(Match line, string column) =>
         Math.Max(0, long.Parse(line.Groups[column].Value, CultureInfo.InvariantCulture)) * 1024;

@@ -120,8 +120,8 @@ internal sealed partial class DiagnosisReader
         return evidence with
         {
             Limits = resourceLimits,
-            Disks = (await capacity.ReadDisksAsync(cancellationToken)).Value ?? [],
-            Throttling = await capacity.MeasureThrottlingAsync(resourceLimits, cancellationToken),
+            Disks = (await capacity.ReadDisksAsync(cancellationToken)).Items,
+            Throttling = (await capacity.MeasureThrottlingAsync(resourceLimits, cancellationToken)).Items,
             CannotExpand = storageClasses.Any(storageClass =>
                 !storageClass.Is("allowVolumeExpansion")
                 && set.Claims.Any(claim => claim.StorageClass == storageClass.Name())

@@ -20,13 +20,13 @@ internal sealed partial class DiagnosisReader
         Task<Reading<IReadOnlyList<ObservedNode>>> allNodes = TryReadAsync(() =>
             nodes ??= ReadNodesAsync(null, cancellationToken)
         );
-        Task<Reading<IReadOnlyList<ObservedDisk>>> disks = capacity.ReadDisksAsync(cancellationToken);
+        Task<ServerReadings<ObservedDisk>> disks = capacity.ReadDisksAsync(cancellationToken);
         Task<ObservedServing> serving = new ServingSurvey(cluster, set, capacity).ReadAsync(
             workloadTask,
             cancellationToken
         );
-        Task<ObservedReplication?> replication = ReadReplicationAsync(cancellationToken);
-        Task<Reading<IReadOnlyList<ObservedLoad>>> loads = capacity.ReadLoadsAsync(cancellationToken);
+        Task<Reading<ObservedReplication>> replication = ReadReplicationAsync(cancellationToken);
+        Task<ServerReadings<ObservedLoad>> loads = capacity.ReadLoadsAsync(cancellationToken);
         Task<ObservedActivity> activity = new ActivityReader(cluster, set, capacity).ReadAsync(
             loads,
             cancellationToken
@@ -56,19 +56,21 @@ internal sealed partial class DiagnosisReader
             workload.Credentials.Token is not null && set.Consul is { HasLeader: true, FilteredByAcls: false };
         Task<Reading<IReadOnlyList<CatalogNode>>> catalog = canReadCatalog
             ? TryReadAsync(() => cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken))
-            : Task.FromResult(new Reading<IReadOnlyList<CatalogNode>>(null, null));
+            : Task.FromResult(new Reading<IReadOnlyList<CatalogNode>>(ObservedFailure.NotApplicable));
         Task<Reading<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(async () =>
             workload is { IsCreatedByModule: true, Credentials.GossipKey: not null }
                 ? await new RevisionReader(cluster, workload).ReadSetupsAsync(cancellationToken)
                 : []
         );
-        Task<SourceDifferences?> source = new SetSource(cluster, workload)
-        {
-            InfersFromFieldOwners = true,
-        }.CompareAsync(null, null, cancellationToken);
+        var setSource = new SetSource(cluster, workload) { InfersFromFieldOwners = true };
+        Task<Reading<SourceDifferences>> source = ClusterConnection.ReadAsync(
+            token => setSource.CompareAsync(null, null, token),
+            null,
+            cancellationToken
+        );
         Task<Reading<ObservedWan>> wan = set.Consul?.Datacenter is { } datacenter
             ? TryReadAsync(() => ReadWanAsync(cluster.Agent(set), datacenter, cancellationToken))
-            : Task.FromResult(new Reading<ObservedWan>(null, null));
+            : Task.FromResult(new Reading<ObservedWan>(ObservedFailure.NotApplicable));
         Task<ProbeAccess> probeAccess = workload.IsReadyWhenVoting
             ? new ProbePreparer(cluster, workload).CheckAccessAsync(set, cancellationToken)
             : Task.FromResult<ProbeAccess>(default);
@@ -84,8 +86,10 @@ internal sealed partial class DiagnosisReader
             workloadJson,
             cancellationToken
         );
-        Task<ConfigMapChange?> settings = cluster.TryAsync("cannot read the settings", () =>
-            gitOps.FindLastSettingsChangeAsync(workloadJson, cancellationToken)
+        Task<Reading<ConfigMapChange>> settings = ClusterConnection.ReadAsync(
+            token => gitOps.FindLastSettingsChangeAsync(workloadJson, token),
+            null,
+            cancellationToken
         );
         return new PetSetSurroundings
         {
@@ -129,13 +133,13 @@ internal sealed partial class DiagnosisReader
     }
 
     // The request needs no token, because a secondary datacenter that has never reached its primary cannot verify any.
-    private async Task<ObservedReplication?> ReadReplicationAsync(CancellationToken cancellationToken) =>
+    private async Task<Reading<ObservedReplication>> ReadReplicationAsync(CancellationToken cancellationToken) =>
         WanChecks.CanReplicate(set)
-            ? await cluster.ReadOptionalAsync(
+            ? await cluster.ReadEvidenceAsync(
                 timeoutToken => cluster.Agent(set).FindReplicationAsync(timeoutToken),
                 cancellationToken
             )
-            : null;
+            : new(ObservedFailure.NotApplicable);
 
     private async Task<(string Version, IReadOnlyList<ObservedBudget> Budgets)> ReadBudgetsAsync(
         string namespaceName,
@@ -172,7 +176,7 @@ internal sealed partial class DiagnosisReader
             "there is no leader",
             Advice.Run("To find unavailable servers", $"Get-ConsulPet")
         );
-        return new Reading<AutopilotConfiguration>(null, failure);
+        return new Reading<AutopilotConfiguration>(failure);
     }
 
     private static Task<Reading<T>> TryReadAsync<T>(Func<Task<T>> read)
@@ -198,8 +202,8 @@ internal sealed partial class DiagnosisReader
             Task<bool> isOutdated = backups.Schedule.Destination is null
                 ? Task.FromResult(false)
                 : new StoredManifest(cluster, workload).IsOutdatedAsync(cancellationToken);
-            BackupPodRejection? obstacle = backups.HasActivePod
-                ? null
+            Reading<BackupPodRejection> obstacle = backups.HasActivePod
+                ? new(ObservedFailure.NotApplicable)
                 : await new BackupAdmission(cluster, workload).FindObstacleAsync(
                     cronJobs[0],
                     backups.NewestTestedBackup?.Time,

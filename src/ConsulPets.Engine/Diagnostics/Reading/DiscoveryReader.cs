@@ -5,14 +5,18 @@ using ConsulPets.Engine.Leftovers;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>
-/// Reads what applications find in the catalog. A part that the account or the token cannot read in time, or without
-/// harm, is empty.
+/// Reads what applications find in the catalog. No failure ends the command.
 /// </summary>
 internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservation set)
 {
     private const int MaxServices = 20;
     private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(30);
+    private static readonly ObservedFailure FailedRead = new(
+        ErrorId.ConsulRequestFailed,
+        "The list cannot be read.",
+        "For the reason, use -Verbose."
+    );
 
     public async Task<ObservedDiscovery> ReadAsync(CancellationToken cancellationToken)
     {
@@ -43,14 +47,12 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             FindUnavailableServicesAsync,
             cancellationToken
         );
+        IReadOnlyList<ObservedSession>? sessions = await cluster.ReadSessionsAsync(set, cancellationToken);
         return new ObservedDiscovery
         {
-            Unavailable = unavailableServices ?? [],
-            LackOfMemory = deadInstances.Failure is { ErrorId: ErrorId.ServerLacksMemory } failure
-                ? failure.Message
-                : null,
-            DeadInstances = deadInstances.Value ?? [],
-            Sessions = await cluster.ReadSessionsAsync(set, cancellationToken) ?? [],
+            Unavailable = unavailableServices is null ? new(FailedRead) : new(unavailableServices),
+            DeadInstances = deadInstances,
+            Sessions = sessions is null ? new(FailedRead) : new(sessions),
         };
     }
 

@@ -35,7 +35,7 @@ internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservati
             SearchTimeout,
             cancellationToken
         );
-        return result.Value is { } name ? SecretPatterns.Hide(PlainText.Sanitize(name)) : null;
+        return result.TryGet(out string? name, out _) ? SecretPatterns.Hide(PlainText.Sanitize(name)) : null;
     }
 
     private async Task<string?> FindKeyAsync(long afterIndex, CancellationToken cancellationToken)

@@ -19,43 +19,39 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     public async Task<ObservedServing> ReadAsync(Task<JsonElement> workloadTask, CancellationToken cancellationToken)
     {
         Task<Dictionary<string, ObservedReads>> reads = ProbeServersAsync(cancellationToken);
-        Task<LogTail?[]> logs = Task.WhenAll(
-            set.Pods.Where(static pod => pod is { Running: true, Deleting: false })
-                .Select(pod =>
-                    cluster.ReadOptionalAsync(timeoutToken => ReadLogAsync(pod, timeoutToken), cancellationToken)
-                )
-        );
-        Task<ObservedClient[]> clients = FindLimitedClientsAsync(cancellationToken);
-        IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(
-            timeoutToken => ServiceLister.ReadAsync(cluster, workload, timeoutToken),
+        Task<ServerReadings<LogTail>> logs = cluster.ReadFromPodsAsync<LogTail>(
+            set.Pods.Where(static pod => pod is { Running: true, Deleting: false }),
+            async (pod, timeoutToken) => await ReadLogAsync(pod, timeoutToken),
             cancellationToken
         );
-        IReadOnlyList<ObservedThrottling> throttling = await capacity.MeasureThrottlingAsync(
+        Task<ObservedClient[]> clients = FindLimitedClientsAsync(cancellationToken);
+        Reading<IReadOnlyList<ListedService>> services = await cluster.ReadEvidenceAsync<IReadOnlyList<ListedService>>(
+            async timeoutToken => await ServiceLister.ReadAsync(cluster, workload, timeoutToken),
+            cancellationToken
+        );
+        ServerReadings<ObservedThrottling> throttling = await capacity.MeasureThrottlingAsync(
             capacity.GetLimits(await workloadTask),
             cancellationToken
         );
         Dictionary<string, ObservedReads> answers = await reads;
-        TemporarySelector? selector = services
-            ?.FirstOrDefault(service => service.Name == PetSetManifest.ClientServiceName(workload.Name))
-            ?.Temporary;
+        ServerReadings<ContainerUsage> usages = await capacity.ReadUsageAsync(cancellationToken);
+        string clientService = PetSetManifest.ClientServiceName(workload.Name);
+        TemporarySelector? selector = services.TryGet(out IReadOnlyList<ListedService>? listedServices, out _)
+            ? listedServices.FirstOrDefault(service => service.Name == clientService)?.Temporary
+            : null;
         var serving = new ObservedServing
         {
             Reads = answers,
             Services = services,
             Selector = selector,
             IsSelectorAbandoned = selector is not null && await IsAbandonedAsync(selector, cancellationToken),
-            ClientService = ExpectedObjects.IsFromParameters(workload)
-                ? PetSetManifest.ClientServiceName(workload.Name)
-                : null,
+            ClientService = ExpectedObjects.IsFromParameters(workload) ? clientService : null,
             LimitedClients = await clients,
-            LacksUsage = (await capacity.ReadUsageAsync(cancellationToken)).Failure is not null,
-            Throttling = throttling,
-            Logs =
-            [
-                .. (await logs)
-                    .OfType<LogTail>()
-                    .Select(log => WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)),
-            ],
+            ServersWithoutUsage = [.. usages.UnreadPods, .. throttling.UnreadPods],
+            Throttling = throttling.Items,
+            Logs = (await logs).SelectMany<LogTail>(log =>
+                [WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)]
+            ),
         };
         return serving with { Pods = await FindClientPodsAsync(serving, cancellationToken) };
     }
@@ -116,7 +112,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
 
     private async Task<ObservedClient[]> FindLimitedClientsAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<ContainerUsage> usages = (await capacity.ReadUsageAsync(cancellationToken)).Value ?? [];
+        IReadOnlyList<ContainerUsage> usages = (await capacity.ReadUsageAsync(cancellationToken)).Items;
         return [.. usages.SelectMany(static usage => usage.Clients).Where(IsAtConnectionLimit)];
     }
 
@@ -129,7 +125,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     )
     {
         IEnumerable<string?> senders = RepeatedLine
-            .FindAll(serving.Logs, set.ObservedAt)
+            .FindAll(serving.Logs.Items, set.ObservedAt)
             .Take(ServingCheck.MaxQuotations)
             .Select(static line => line.Sender);
         string[] addresses =

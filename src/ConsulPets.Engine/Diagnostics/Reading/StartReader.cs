@@ -39,6 +39,7 @@ internal static partial class StartReader
                 select new RequiredFile(file.Key.Kind, file.Key.Name, [.. file.OfType<string>().Distinct()]),
             ],
             BrokenEntries = [.. EntryChecker.Find(sources, settings, set.ObservedAt)],
+            UnreadFiles = sources.UnreadFiles,
             TemporaryData = FindTemporaryDataFolder(set, sources, files),
         };
     }

@@ -21,6 +21,9 @@ internal sealed record TemplateSources(
     IReadOnlyList<JsonElement>? Services
 )
 {
+    /// <summary>The names of the Secrets and ConfigMaps that cannot be read.</summary>
+    public IReadOnlyList<string> UnreadFiles { get; init; } = [];
+
     public JsonElement Server => ConsulContainer.Find(Workload.PodSpec());
 
     public static async Task<TemplateSources> ReadAsync(
@@ -40,7 +43,13 @@ internal sealed record TemplateSources(
                 .ConfigMaps.Select(name => FindAsync(KubernetesResource.ConfigMaps, name))
                 .Concat(references.Secrets.Select(name => FindAsync(KubernetesResource.Secrets, name)))
         );
-        return new(workload, [.. files.SelectMany(static matches => matches ?? [])], await services);
+        IEnumerable<string> unreadFiles = references
+            .ConfigMaps.Concat(references.Secrets)
+            .Where((_, index) => files[index] is null);
+        return new(workload, [.. files.SelectMany(static matches => matches ?? [])], await services)
+        {
+            UnreadFiles = [.. unreadFiles],
+        };
 
         Task<(string, JsonElement)[]?> FindAsync(KubernetesResource resource, string name) =>
             cluster.ReadOptionalAsync<(string, JsonElement)[]>(

@@ -373,7 +373,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             view.Workload,
             cancellationToken
         );
-        Controller = controller.Value;
+        Controller = controller.TryGet(out GitOpsController? knownController, out _) ? knownController : null;
         if (GitOpsRules.FindUncheckedNotice(view.Workload.Name, controller, plan.Writes) is { } remark)
         {
             cluster.OnRemark?.Invoke(remark);

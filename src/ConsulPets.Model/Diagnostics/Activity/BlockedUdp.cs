@@ -19,7 +19,7 @@ internal static partial class BlockedUdp
         ObservedServing serving = subject.Surroundings.Serving;
         (string From, string To, TimeSpan Age)[] failedProbes =
         [
-            .. from log in serving.Logs
+            .. from log in serving.Logs.Items
             from line in log.Lines
             let match = FailedProbePattern().Match(line.Text)
             where

@@ -39,10 +39,28 @@ internal static class ElectionsCheck
     public static CheckVerdict Run(CheckSubject subject)
     {
         PetSetObservation set = subject.Observation;
-        if (set.Servers.Count == 0 || subject.Surroundings.Activity.ElectionLogs is not { } logs)
+        if (set.Servers.Count == 0)
         {
-            return CheckVerdict.Skipped("Cannot read the terms or the logs of the servers.");
+            return CheckVerdict.Skipped("Cannot read the terms of the servers.");
         }
+
+        ServerReadings<LogTail> logs = subject.Surroundings.Activity.ElectionLogs;
+        CheckVerdict verdict = CountElections(subject, logs.Items);
+        if (verdict.Result != CheckResult.Passed)
+        {
+            return verdict;
+        }
+
+        var coverage = new LogCoverage(set, logs);
+        return coverage.CheckAnyShowsWarnings()
+            ?? coverage
+                .NameGaps(verdict)
+                .NameUnread("the won elections, which are below the 'log_level'", coverage.ServersWithOnlyWarnings);
+    }
+
+    private static CheckVerdict CountElections(CheckSubject subject, IReadOnlyList<LogTail> logs)
+    {
+        PetSetObservation set = subject.Observation;
 
         // A leader that was frozen need not notice the loss, and the log level 'warn' hides who has won. So the longer
         // list counts.

@@ -3,17 +3,16 @@ namespace ConsulPets.Diagnostics;
 /// <summary>The data of the checks 'Writes', 'Elections', and 'Peerings'.</summary>
 internal sealed record ObservedActivity
 {
-    /// <summary>The metrics of the next ten seconds. Only read if writes were slow.</summary>
-    public IReadOnlyList<ObservedLoad> LaterLoads { get; init; } = [];
+    /// <summary>The metrics of the next ten seconds. Only read if writes were slow or stalled.</summary>
+    public ServerReadings<ObservedLoad> LaterLoads { get; init; } = new([]);
 
     /// <summary>
-    /// The lines of the last hour that concern elections. Empty if the servers report that there were too few. Null if
-    /// no log can be read.
+    /// The lines of the last hour that concern elections. Empty if the servers report that there were too few.
     /// </summary>
-    public IReadOnlyList<LogTail>? ElectionLogs { get; init; } = [];
+    public ServerReadings<LogTail> ElectionLogs { get; init; } = new([]);
 
     /// <summary>Only read if peering is on.</summary>
-    public Reading<IReadOnlyList<ObservedPeering>> Peerings { get; init; } = new(null, null);
+    public Reading<IReadOnlyList<ObservedPeering>> Peerings { get; init; } = new(ObservedFailure.NotApplicable);
 
     /// <summary>The mesh gateways that the peerings use, if none of them is healthy.</summary>
     public IReadOnlyList<string> DeadGateways { get; init; } = [];

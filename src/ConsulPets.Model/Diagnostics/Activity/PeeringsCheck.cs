@@ -15,18 +15,24 @@ internal static class PeeringsCheck
         if (readResult.Failure is { } failure)
         {
             string detail = $"Cannot read the peerings. {Phrases.EndWithPeriod(failure.Message)}";
-            IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
+            IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Items;
             bool hasPeerings = loads.Any(static load => load.Counts.Peerings is > 0);
             return hasPeerings && failure.ErrorId == ErrorId.ConsulRequestFailed
                 ? CheckVerdict.Warning(detail, showPeerings)
                 : CheckVerdict.Skipped(detail);
         }
 
-        if (readResult.Value is not [_, ..] peerings)
+        if (!readResult.TryGet(out IReadOnlyList<ObservedPeering>? peerings, out _))
         {
+            bool wasAsked = subject.HasLeader && subject.Observation.Servers.Count > 0;
             return CheckVerdict.Skipped(
-                readResult.Value is null ? "No leader reports that peering is on." : "The cluster has no peerings."
+                wasAsked ? "No leader reports that peering is on." : "Cannot read whether peering is on."
             );
+        }
+
+        if (peerings.Count == 0)
+        {
+            return CheckVerdict.Skipped("The cluster has no peerings.");
         }
 
         ObservedPeering[] brokenPeerings = [.. peerings.Where(peering => peering.IsDown(subject.Observation))];
@@ -64,7 +70,7 @@ internal static class PeeringsCheck
         }
 
         LogLine? lastErrorLine = subject
-            .Surroundings.Serving.Logs.SelectMany(static log => log.Lines)
+            .Surroundings.Serving.Logs.Items.SelectMany(static log => log.Lines)
             .Where(logLine =>
                 logLine.Level == ConsulLogLevel.Error && logLine.Text.Contains(peering.Id, StringComparison.Ordinal)
             )

@@ -16,8 +16,8 @@ internal static class WritesCheck
     // A disk that is slow below this rate does not recover with fewer writes.
     private const double HighRate = 50;
 
-    public static bool IsSlow(IEnumerable<ObservedLoad> loads) =>
-        FindLeader(loads) is { Writes.CommitMilliseconds: >= SlowCommit };
+    public static bool NeedsSecondMeasurement(IEnumerable<ObservedLoad> loads) =>
+        FindLeader(loads) is { } leader && (IsSlow(leader) || IsStalled(leader));
 
     public static ObservedLoad? FindLeader(IEnumerable<ObservedLoad> loads) =>
         loads.FirstOrDefault(static load => load.Log is not null);
@@ -29,27 +29,66 @@ internal static class WritesCheck
 
     public static CheckVerdict Run(CheckSubject subject)
     {
-        IReadOnlyList<ObservedLoad> laterLoads = subject.Surroundings.Activity.LaterLoads;
-        if (IsSlow(laterLoads))
+        ServerReadings<ObservedLoad> loads = subject.Surroundings.Loads;
+        if (FindLeader(loads.Items) is not { } leader)
+        {
+            return CapacityChecks.SkipAsUnreadable("the Raft metrics of a leader", loads.FirstFailure);
+        }
+
+        if (NeedsSecondMeasurement(loads.Items))
+        {
+            return CheckSecondMeasurement(subject, leader);
+        }
+
+        if (leader.Writes.CommitMilliseconds is null)
+        {
+            return CheckVerdict
+                .Passed("The leader reports no commit in the last ten seconds.")
+                .NameUnread("how long a write takes", isUnread: true);
+        }
+
+        return CheckVerdict.Passed(DescribeMeasurements(subject, leader)) with
+        {
+            IsNotable = leader.Log!.WritesPerSecond >= HighRate,
+        };
+    }
+
+    private static bool IsSlow(ObservedLoad leader) => leader.Writes.CommitMilliseconds is >= SlowCommit;
+
+    private static bool IsStalled(ObservedLoad leader) => leader.Log!.WritesPerSecond > 0 && HasNoCommit(leader);
+
+    // A filter for metrics can hide the commit time, but an applied entry shows a commit too.
+    private static bool HasNoCommit(ObservedLoad leader) =>
+        leader.Writes is { CommitMilliseconds: null, TopKind: null };
+
+    private static CheckVerdict CheckSecondMeasurement(CheckSubject subject, ObservedLoad leader)
+    {
+        string stall = $"The leader {leader.Pod} has received writes, and committed none in ten seconds.";
+        string firstResult = IsStalled(leader) ? stall : DescribeMeasurements(subject, leader);
+        IReadOnlyList<ObservedLoad> laterLoads = subject.Surroundings.Activity.LaterLoads.Items;
+        if (FindLeader(laterLoads) is not { } laterLeader)
+        {
+            return CheckVerdict.Skipped($"{firstResult} Cannot read the Raft metrics again to confirm that.");
+        }
+
+        // Clients that wait for their writes send no new ones.
+        if (IsStalled(laterLeader) || (IsStalled(leader) && HasNoCommit(laterLeader)))
+        {
+            return CheckVerdict.Warning(
+                $"{stall} Check the disks of the servers, and the network between them.",
+                Suggestion.ShowWarnings(subject.Name),
+                leader.Pod
+            );
+        }
+
+        if (IsSlow(laterLeader))
         {
             return ReportSlowWrites(subject, laterLoads);
         }
 
-        IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
-        return FindLeader(loads) switch
+        return CheckVerdict.Passed($"{firstResult} The next ten seconds did not confirm that.") with
         {
-            null => CheckVerdict.Skipped("Cannot read the Raft metrics of a leader."),
-            { Writes.CommitMilliseconds: null } => CheckVerdict.Passed("Nothing was written in the last ten seconds."),
-            var leader when IsSlow(loads) => CheckVerdict.Passed(
-                $"{DescribeMeasurements(subject, leader)} The next ten seconds did not confirm that."
-            ) with
-            {
-                IsNotable = true,
-            },
-            var leader => CheckVerdict.Passed(DescribeMeasurements(subject, leader)) with
-            {
-                IsNotable = leader.Log!.WritesPerSecond >= HighRate,
-            },
+            IsNotable = true,
         };
     }
 
@@ -95,7 +134,7 @@ internal static class WritesCheck
         ObservedWrites writes = leader.Writes;
         string measurements = string.Create(
             CultureInfo.InvariantCulture,
-            $"A write takes {writes.CommitMilliseconds:0} ms ({writes.DiskMilliseconds ?? 0:0} ms on the "
+            $"Raft commits an entry in {writes.CommitMilliseconds:0} ms ({writes.DiskMilliseconds ?? 0:0} ms on the "
                 + $"leader's disk), at {leader.Log!.WritesPerSecond:0.#} a second."
         );
         if (subject.Surroundings.Deep is not { } deepObservation || !HasFrequentKind(leader))

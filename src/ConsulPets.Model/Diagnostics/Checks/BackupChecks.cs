@@ -10,7 +10,12 @@ internal static class BackupChecks
     /// </summary>
     public static CheckVerdict CheckBackups(CheckSubject subject)
     {
-        if (subject.Surroundings.Backups is { Failure: { } failure })
+        if (
+            !subject.Surroundings.Backups.TryGet(
+                out IReadOnlyList<ObservedBackups>? schedules,
+                out ObservedFailure? failure
+            )
+        )
         {
             return failure.IsDenied
                 ? subject.ReportUnreadable("the backups", failure)
@@ -20,7 +25,7 @@ internal static class BackupChecks
                 );
         }
 
-        if (subject.Surroundings.Backups.Value is not [{ } backups])
+        if (schedules is not [{ } backups])
         {
             return CheckVerdict.Skipped("Scheduled backups are not enabled. You can use Enable-ConsulBackup.");
         }
@@ -32,7 +37,7 @@ internal static class BackupChecks
         }
 
         CheckVerdict verdict = CheckLastRun(subject, backups, newestBackup);
-        if (backups.PodRejection is { } obstacle)
+        if (backups.PodRejection.TryGet(out BackupPodRejection? obstacle, out _))
         {
             verdict = WithObstacle(subject, obstacle, verdict, newestBackup);
         }
@@ -41,7 +46,8 @@ internal static class BackupChecks
         {
             verdict = WithVaultWarning(subject, backups, verdict);
         }
-        return verdict with { Detail = $"{verdict.Detail} {backups.DescribeSettings()}" };
+        verdict = verdict with { Detail = $"{verdict.Detail} {backups.DescribeSettings()}" };
+        return verdict.NameUnread("whether Kubernetes accepts the next Pod", backups.PodRejection);
     }
 
     // The obstacle can be gone before the next run, so it only warns.

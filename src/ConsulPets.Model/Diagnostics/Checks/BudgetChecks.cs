@@ -16,9 +16,14 @@ internal static class BudgetChecks
             return CheckVerdict.Skipped("A DaemonSet needs no disruption budget, because a drain ignores its Pods.");
         }
 
-        if (subject.Surroundings.Budgets.Value is not { } allBudgets)
+        if (
+            !subject.Surroundings.Budgets.TryGet(
+                out IReadOnlyList<ObservedBudget>? allBudgets,
+                out ObservedFailure? failure
+            )
+        )
         {
-            return subject.ReportUnreadable("the disruption budgets", subject.Surroundings.Budgets.Failure);
+            return subject.ReportUnreadable("the disruption budgets", failure);
         }
 
         ObservedBudget[] budgets =

@@ -20,14 +20,14 @@ internal static class CapacityChecks
 
     public static CheckVerdict CheckDisk(CheckSubject subject)
     {
-        if (subject.Surroundings.Disks.Value is not [_, ..] disks)
+        if (subject.Surroundings.Disks.Items is not [_, ..] disks)
         {
-            return SkipAsUnreadable("the free space", subject.Surroundings.Disks.Failure);
+            return SkipAsUnreadable("the free space", subject.Surroundings.Disks.FirstFailure);
         }
 
         // A tenth of a large or shared file system is still enough. A snapshot needs up to the size of the heap, and
         // the previous one stays.
-        long largestHeap = subject.Surroundings.Loads.Value?.Max(static load => (long?)load.Heap) ?? 0;
+        long largestHeap = subject.Surroundings.Loads.Items.Max(static load => (long?)load.Heap) ?? 0;
         long sufficientBytes = Math.Max(Gi, 2 * largestHeap);
         ObservedDisk[] lowDisks =
         [
@@ -41,7 +41,9 @@ internal static class CapacityChecks
             + $"free in {fullestDisk.Mount}.";
         if (lowDisks.Length == 0)
         {
-            return CheckVerdict.Passed($"All servers that report have enough space. {measurements}");
+            return CheckVerdict
+                .Passed($"All servers that report have enough space. {measurements}")
+                .NameUnread("the disk", subject.Surroundings.Disks.UnreadPods);
         }
 
         string[] servers =
@@ -83,11 +85,16 @@ internal static class CapacityChecks
 
     public static CheckVerdict CheckMemory(CheckSubject subject)
     {
-        if (subject.Surroundings.Loads.Value is not [_, ..] loads)
+        if (subject.Surroundings.Loads.Items is not [_, ..] loads)
         {
-            return SkipAsUnreadable("the metrics", subject.Surroundings.Loads.Failure);
+            return SkipAsUnreadable("the metrics", subject.Surroundings.Loads.FirstFailure);
         }
 
+        return CheckMemory(subject, loads).NameUnread("the memory", subject.Surroundings.Loads.UnreadPods);
+    }
+
+    private static CheckVerdict CheckMemory(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
+    {
         // A high peak alone can be garbage in the heap, and much reserved memory alone can be from the past.
         ObservedLoad[] serversAtRisk =
         [
@@ -246,17 +253,17 @@ internal static class CapacityChecks
     /// again (hashicorp/consul#9609). There is no command for this, because a new setting needs the restarts that are
     /// at risk.
     /// </summary>
-    public static CheckVerdict CheckCatchUp(PetSetObservation set, Reading<IReadOnlyList<ObservedLoad>> loads)
+    public static CheckVerdict CheckCatchUp(PetSetObservation set, ServerReadings<ObservedLoad> loads)
     {
         if (set.Consul?.Peers is [_])
         {
             return CheckVerdict.Skipped("There is no follower.");
         }
 
-        ObservedLoad? leader = loads.Value?.FirstOrDefault(static load => load.Log is not null);
+        ObservedLoad? leader = loads.Items.FirstOrDefault(static load => load.Log is not null);
         if (leader?.Log is not { } log)
         {
-            return SkipAsUnreadable("the Raft metrics of a leader", loads.Failure);
+            return SkipAsUnreadable("the Raft metrics of a leader", loads.FirstFailure);
         }
 
         // The age grows until the next snapshot, so only the share of the trailing entries counts. It covers more time
@@ -292,7 +299,7 @@ internal static class CapacityChecks
 
     public static CheckVerdict SkipAsUnreadable(string dataName, ObservedFailure? failure)
     {
-        if (failure is null)
+        if (failure is null or { IsNotApplicable: true })
         {
             return CheckVerdict.Skipped($"Cannot read {dataName}.");
         }

@@ -4,24 +4,32 @@ namespace ConsulPets.Diagnostics;
 
 internal static class CertificateChecks
 {
-    public static CheckVerdict CheckServerCertificates(CheckSubject subject)
+    public const string RotationPart = "whether a rotation is unfinished";
+
+    public static CheckVerdict CheckServerCertificates(CheckSubject subject) =>
+        CheckIfReadable(
+            subject,
+            subject.Surroundings.Certificates,
+            "no server completed a TLS handshake with this machine",
+            certificates => CheckServedCertificates(subject, certificates)
+        );
+
+    private static CheckVerdict CheckServedCertificates(
+        CheckSubject subject,
+        IReadOnlyList<ObservedCertificate> certificates
+    )
     {
-        Reading<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.Certificates;
-        if (
-            CheckReadable(subject, certificates, "no server completed a TLS handshake with this machine") is
-            { } unreadVerdict
-        )
-        {
-            return unreadVerdict;
-        }
-
-        CheckVerdict verdict = CheckServerCertificates(subject.Observation, certificates.Value!);
-        if (verdict.Result == CheckResult.Passed && subject.Surroundings.Rotations.Certificate)
-        {
-            return ReportUnfinishedRotation("certificate", $"Update-ConsulServerCertificate {subject.Name}");
-        }
-
-        return verdict;
+        IEnumerable<string> unreadServers = subject
+            .Observation.Pods.Select(static pod => pod.Name)
+            .Except(certificates.Select(static certificate => certificate.Owner));
+        CheckVerdict verdict = CheckServerCertificates(subject.Observation, certificates)
+            .NameUnread("the certificate", unreadServers);
+        return WithRotation(
+            verdict,
+            subject.Surroundings.Rotations.Certificate,
+            "certificate",
+            $"Update-ConsulServerCertificate {subject.Name}"
+        );
     }
 
     public static CheckVerdict CheckServerCertificates(
@@ -60,25 +68,37 @@ internal static class CertificateChecks
 
     public static CheckVerdict CheckCA(CheckSubject subject)
     {
-        Reading<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.CACertificates;
-        if (CheckReadable(subject, certificates, "no CA certificate was found") is { } unreadVerdict)
-        {
-            return unreadVerdict;
-        }
-
-        var fix = new Suggestion.Configure($"Update-ConsulCA {subject.Name}");
-        CheckVerdict verdict = CheckExpiry(
-            subject.Observation.ObservedAt,
-            certificates.Value!,
-            static _ => "The CA certificate",
-            fix
+        ShellCommand command = $"Update-ConsulCA {subject.Name}";
+        CheckVerdict verdict = CheckIfReadable(
+            subject,
+            subject.Surroundings.CACertificates,
+            "no CA certificate was found",
+            certificates =>
+                CheckExpiry(
+                    subject.Observation.ObservedAt,
+                    certificates,
+                    static _ => "The CA certificate",
+                    new Suggestion.Configure(command)
+                )
         );
-        if (verdict.Result == CheckResult.Passed && subject.Surroundings.Rotations.CA)
+        return WithRotation(verdict, subject.Surroundings.Rotations.CA, "CA", command);
+    }
+
+    private static CheckVerdict WithRotation(
+        CheckVerdict verdict,
+        Reading<ObservedRotation> rotation,
+        string credentialName,
+        ShellCommand command
+    )
+    {
+        if (verdict.Result != CheckResult.Passed)
         {
-            return ReportUnfinishedRotation("CA", $"Update-ConsulCA {subject.Name}");
+            return verdict;
         }
 
-        return verdict;
+        return rotation.Shows(static state => state.IsUnfinished)
+            ? ReportUnfinishedRotation(credentialName, command)
+            : verdict.NameUnread(RotationPart, rotation);
     }
 
     /// <summary>Returns the result for a rotation that has started.</summary>
@@ -94,22 +114,24 @@ internal static class CertificateChecks
     /// </summary>
     public static CheckVerdict? FindExpired(CheckSubject subject)
     {
-        IReadOnlyList<ObservedCertificate> serverCertificates = subject.Surroundings.Certificates.Value ?? [];
-        if (serverCertificates.Any(IsExpired))
+        if (subject.Surroundings.Certificates.Shows(certificates => certificates.Any(IsExpired)))
         {
             return CheckServerCertificates(subject);
         }
 
-        IReadOnlyList<ObservedCertificate> caCertificates = subject.Surroundings.CACertificates.Value ?? [];
-        return caCertificates.Count > 0 && caCertificates.All(IsExpired) ? CheckCA(subject) : null;
+        bool isCAExpired = subject.Surroundings.CACertificates.Shows(certificates =>
+            certificates.Count > 0 && certificates.All(IsExpired)
+        );
+        return isCAExpired ? CheckCA(subject) : null;
 
         bool IsExpired(ObservedCertificate certificate) => certificate.NotAfter <= subject.Observation.ObservedAt;
     }
 
-    private static CheckVerdict? CheckReadable(
+    private static CheckVerdict CheckIfReadable(
         CheckSubject subject,
-        Reading<IReadOnlyList<ObservedCertificate>> certificates,
-        string reasonIfEmpty
+        Reading<IReadOnlyList<ObservedCertificate>> reading,
+        string reasonIfEmpty,
+        Func<IReadOnlyList<ObservedCertificate>, CheckVerdict> check
     )
     {
         if (subject.Observation.Pods.All(static pod => pod.TlsPort is null))
@@ -117,14 +139,14 @@ internal static class CertificateChecks
             return CheckVerdict.Skipped("The servers do not use TLS.");
         }
 
-        if (certificates.Value is [_, ..])
+        if (!reading.TryGet(out IReadOnlyList<ObservedCertificate>? certificates, out ObservedFailure? failure))
         {
-            return null;
+            return subject.ReportUnreadable("the certificates", failure);
         }
 
-        return certificates.Failure is null
-            ? CheckVerdict.Warning($"The expiry date is unknown, because {reasonIfEmpty}.", null)
-            : subject.ReportUnreadable("the certificates", certificates.Failure);
+        return certificates.Count > 0
+            ? check(certificates)
+            : CheckVerdict.Warning($"The expiry date is unknown, because {reasonIfEmpty}.", null);
     }
 
     private static CheckVerdict CheckExpiry(
@@ -148,8 +170,24 @@ internal static class CertificateChecks
             return CheckVerdict.Passed($"{describe(allOwners)} is valid until {date}.");
         }
 
-        return earliestExpiry <= now
-            ? CheckVerdict.Failed($"{describe(expiringOwners)} expired on {date}.", fix, expiringOwners)
-            : CheckVerdict.Warning($"{describe(expiringOwners)} expires on {date}.", fix, expiringOwners);
+        if (earliestExpiry > now)
+        {
+            return CheckVerdict.Warning($"{describe(expiringOwners)} expires on {date}.", fix, expiringOwners);
+        }
+
+        ObservedCertificate[] validCertificates = [.. certificates.Where(certificate => certificate.NotAfter > now)];
+        string[] expiredOwners =
+        [
+            .. certificates
+                .Where(certificate => certificate.NotAfter <= now)
+                .Select(static certificate => certificate.Owner),
+        ];
+        string detail = $"{describe(expiredOwners)} expired on {date}.";
+        if (expiringOwners.Length > expiredOwners.Length)
+        {
+            detail += $" {CheckExpiry(now, validCertificates, describe, fix).Detail}";
+        }
+
+        return CheckVerdict.Failed(detail, fix, expiringOwners);
     }
 }

@@ -15,10 +15,12 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public Clues Clues { get; } =
         new(
             observation,
-            surroundings.Evidence with
-            {
-                Nodes = surroundings.Nodes.Value ?? surroundings.Evidence.Nodes,
-            }
+            surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _)
+                ? surroundings.Evidence with
+                {
+                    Nodes = nodes,
+                }
+                : surroundings.Evidence
         );
 
     public IReadOnlyList<StalePet> StaleEntries { get; } = StaleRules.Find(observation);
@@ -28,6 +30,9 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
 
     /// <summary>The servers that run, but are not connected to the others.</summary>
     public IReadOnlyList<ObservedServer> IsolatedServers { get; } = GossipRejoin.FindIsolatedServers(observation);
+
+    /// <summary>What the logs of the last minutes can show.</summary>
+    public LogCoverage RecentLogs => new(Observation, Surroundings.Serving.Logs);
 
     public ObservedWorkload Workload => Observation.Workload;
 
@@ -93,10 +98,9 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
         return new Suggestion.Resume(Workload.HasOperation || volumes == 0 ? null : volumes);
     }
 
-    public CheckVerdict ReportUnreadable(string dataName, ObservedFailure? failure) =>
-        failure?.ErrorId switch
+    public CheckVerdict ReportUnreadable(string dataName, ObservedFailure failure) =>
+        failure.ErrorId switch
         {
-            null => CheckVerdict.Unknown($"Cannot read {dataName}."),
             ErrorId.TokenSecretNotFound => CheckVerdict.Unknown(
                 $"{Phrases.EndWithPeriod(failure.Message)} {Phrases.EndWithPeriod(failure.RecommendedAction)}",
                 RetryWithToken

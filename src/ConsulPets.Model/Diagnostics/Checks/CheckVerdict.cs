@@ -17,6 +17,31 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     /// </summary>
     public bool IsMinor { get; init; }
 
+    private bool NamesUnreadPart { get; init; }
+
+    /// <summary>Names a part that was not read, so that a result without a fault does not vouch for it.</summary>
+    public CheckVerdict NameUnread(string part, bool isUnread)
+    {
+        if (!isUnread || Result is not (CheckResult.Passed or CheckResult.Skipped))
+        {
+            return this;
+        }
+
+        string detail = NamesUnreadPart ? $"{Detail[..^1]}; {part}." : $"{Detail} Not checked: {part}.";
+        return this with { Detail = detail, NamesUnreadPart = true };
+    }
+
+    /// <summary>Names a part if its read has failed.</summary>
+    public CheckVerdict NameUnread<T>(string part, Reading<T> reading)
+        where T : class => NameUnread(part, reading.Failure is not null);
+
+    /// <summary>Names the servers of which a part was not read.</summary>
+    public CheckVerdict NameUnread(string part, IEnumerable<string> servers)
+    {
+        string[] names = [.. servers.Distinct().Order(PodNameComparer.Instance)];
+        return names.Length == 0 ? this : NameUnread($"{part} of {Phrases.List(names)}", isUnread: true);
+    }
+
     public static CheckVerdict FromCause(Cause cause) => new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers);
 
     public static CheckVerdict Passed(string detail) => new(CheckResult.Passed, detail, null, []);

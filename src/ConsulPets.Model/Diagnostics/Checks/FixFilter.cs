@@ -147,7 +147,7 @@ internal sealed class FixFilter(CheckSubject subject)
     {
         ObservedWorkload workload = set.Workload;
         IReadOnlyList<string> writes = GitOpsRules.GetWrites(verdict.Fix, subject.Surroundings.Update.IsOnDelete);
-        if (subject.Surroundings.Controller.Value is not { } controller)
+        if (!subject.Surroundings.Controller.TryGet(out GitOpsController? controller, out _))
         {
             return null;
         }

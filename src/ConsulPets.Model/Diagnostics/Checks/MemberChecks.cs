@@ -113,7 +113,12 @@ internal static class MemberChecks
         string detail = $"Alive in gossip: {aliveCount} of {Phrases.Count(expectedCount, "server")}.";
         if (aliveCount >= expectedCount)
         {
-            return BlockedUdp.Find(subject) ?? CheckVerdict.Passed(detail + DescribeFailedClients(subject));
+            CheckVerdict verdict = subject.RecentLogs.NameGaps(CheckVerdict.Passed(detail));
+            return BlockedUdp.Find(subject)
+                ?? verdict with
+                {
+                    Detail = verdict.Detail + DescribeFailedClients(subject),
+                };
         }
 
         // The check 'Pods' suggests the command for servers that do not run.
@@ -167,7 +172,12 @@ internal static class MemberChecks
     public static CheckVerdict CheckNodeNames(CheckSubject subject) =>
         FindDuplicateName(subject.Observation)
         ?? subject.CheckConsulIsReadable(needsRaft: false)
-        ?? CheckVerdict.Passed("All node names are unique.");
+        ?? CheckVerdict
+            .Passed("All node names are unique.")
+            .NameUnread("the name", FindSilentServers(subject.Observation));
+
+    private static IEnumerable<string> FindSilentServers(PetSetObservation set) =>
+        set.Pods.Select(static pod => pod.Name).Except(set.Servers.Select(static server => server.Pod));
 
     /// <summary>
     /// Returns the result for servers with the same node name. Gossip accepts only one of them. Null if all names are

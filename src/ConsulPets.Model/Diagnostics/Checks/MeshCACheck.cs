@@ -5,7 +5,7 @@ internal static class MeshCACheck
 {
     public static CheckVerdict Run(CheckSubject subject)
     {
-        if (subject.Surroundings.MeshCA is not { Value: { } ca })
+        if (!subject.Surroundings.MeshCA.TryGet(out ObservedMeshCA? ca, out _))
         {
             return subject.Surroundings.MeshCA.Failure switch
             {
@@ -68,7 +68,7 @@ internal static class MeshCACheck
     private static CheckVerdict ReportMissingRoot(CheckSubject subject)
     {
         LogLine? error = subject
-            .Surroundings.Serving.Logs.SelectMany(RepeatedLine.GetCurrentWarnings)
+            .Surroundings.Serving.Logs.Items.SelectMany(RepeatedLine.GetCurrentWarnings)
             .Where(static line => line.Level >= ConsulLogLevel.Error)
             .Where(static line => line.Text.Contains("initialize Connect CA", StringComparison.OrdinalIgnoreCase))
             .MaxBy(static line => line.Time);

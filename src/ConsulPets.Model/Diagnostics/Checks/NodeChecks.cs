@@ -21,7 +21,7 @@ internal static class NodeChecks
             var defaultZoneRule = new SpreadingRule(SpreadingForm.Preferred, PlacementRules.ZoneLabel);
             placement = placement with { Rules = [.. placement.Rules.Where(rule => rule != defaultZoneRule)] };
         }
-        if (subject.Surroundings.Nodes.Value is not { } nodes)
+        if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out ObservedFailure? failure))
         {
             // Running servers prove that there are enough nodes, if the current rules placed them.
             int usedNodeCount = subject
@@ -32,8 +32,10 @@ internal static class NodeChecks
                 .Count();
 
             return usedNodeCount >= replicas && placement.Rules.All(static rule => rule.TopologyKey == Hostname)
-                ? CheckVerdict.Passed($"The servers run on {Phrases.Count(usedNodeCount, "node")}.")
-                : subject.ReportUnreadable("the nodes", subject.Surroundings.Nodes.Failure);
+                ? CheckVerdict
+                    .Passed($"The servers run on {Phrases.Count(usedNodeCount, "node")}.")
+                    .NameUnread("whether the nodes accept new Pods", isUnread: true)
+                : subject.ReportUnreadable("the nodes", failure);
         }
 
         ObservedNode[] suitableNodes = [.. nodes.Where(node => PlacementRules.MatchesNode(node, placement))];
@@ -88,13 +90,12 @@ internal static class NodeChecks
         string[] names = [.. busiestNode.Select(static pod => pod.Name)];
         if (names.Length == 1)
         {
-            return CheckVerdict.Passed($"Each server has its own node.{DescribeZoneRisk(subject)}");
+            return CheckVerdict
+                .Passed($"Each server has its own node.{DescribeZoneRisk(subject)}")
+                .NameUnread("the zones", subject.Surroundings.Nodes);
         }
 
-        ObservedNode? freeNode = subject.Surroundings.Nodes.Value?.FirstOrDefault(node =>
-            PlacementRules.CanScheduleOn(node, subject.Surroundings.Placement)
-            && !scheduledPods.Any(pod => pod.Node == node.Name)
-        );
+        ObservedNode? freeNode = FindFreeNode(subject);
         string detail =
             $"{Phrases.List(names)} run on the same node {busiestNode.Key}, "
             + $"and would fail together.{DescribeZoneRisk(subject)}";
@@ -107,13 +108,30 @@ internal static class NodeChecks
         return CheckVerdict.Warning($"{detail} {freeNode.Name} has no server.", fix, names);
     }
 
+    private static ObservedNode? FindFreeNode(CheckSubject subject)
+    {
+        if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _))
+        {
+            return null;
+        }
+
+        return nodes.FirstOrDefault(node =>
+            PlacementRules.CanScheduleOn(node, subject.Surroundings.Placement)
+            && !subject.Observation.Pods.Any(pod => pod.Node == node.Name)
+        );
+    }
+
     private static string? DescribeZoneRisk(CheckSubject subject)
     {
+        if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _))
+        {
+            return null;
+        }
         string?[] zones =
         [
             .. subject
                 .Observation.PodsWithNeighbors.Where(pod => !subject.Observation.NeedsNoVote(pod))
-                .Select(pod => PlacementRules.FindZone(pod.Node, subject.Surroundings.Nodes.Value ?? [])),
+                .Select(pod => PlacementRules.FindZone(pod.Node, nodes)),
         ];
         IGrouping<string, string>? largestZone = zones
             .OfType<string>()

@@ -49,23 +49,23 @@ internal sealed record PetSetSurroundings
     /// </summary>
     public Reading<IReadOnlyList<ServerSetup>> Setups { get; init; } = new([]);
 
-    /// <summary>Null if no other tool applies the set.</summary>
-    public SourceDifferences? Source { get; init; }
+    /// <summary>Only read if another tool applies the set.</summary>
+    public Reading<SourceDifferences> Source { get; init; } = new(ObservedFailure.NotApplicable);
 
-    /// <summary>The controller that applies the set from Git. The failure is that of reading its own object.</summary>
-    public Reading<GitOpsController> Controller { get; init; } = new(null, null);
+    /// <summary>The controller that applies the set from Git.</summary>
+    public Reading<GitOpsController> Controller { get; init; } = new(ObservedFailure.NotApplicable);
 
-    /// <summary>Null unless a controller has changed the settings of a set with the strategy OnDelete.</summary>
-    public ConfigMapChange? Settings { get; init; }
+    /// <summary>Applies only if a controller has changed the settings of a set with the strategy OnDelete.</summary>
+    public Reading<ConfigMapChange> Settings { get; init; } = new(ObservedFailure.NotApplicable);
 
     /// <summary>The other datacenters. Only read if a server responds.</summary>
-    public Reading<ObservedWan> Wan { get; init; } = new(null, null);
+    public Reading<ObservedWan> Wan { get; init; } = new(ObservedFailure.NotApplicable);
 
     /// <summary>Consul's nodes. Only read if the set has ACLs.</summary>
-    public Reading<IReadOnlyList<CatalogNode>> Catalog { get; init; } = new(null, null);
+    public Reading<IReadOnlyList<CatalogNode>> Catalog { get; init; } = new(ObservedFailure.NotApplicable);
 
-    /// <summary>Null unless the servers copy ACLs from a primary datacenter.</summary>
-    public ObservedReplication? Replication { get; init; }
+    /// <summary>Applies only if the servers copy ACLs from a primary datacenter.</summary>
+    public Reading<ObservedReplication> Replication { get; init; } = new(ObservedFailure.NotApplicable);
 
     public ObservedServing Serving { get; init; } = new();
 
@@ -76,14 +76,14 @@ internal sealed record PetSetSurroundings
 
     public ObservedLimits Limits { get; init; } = new();
 
-    /// <summary>The file systems of the servers that reported them. The failure is that of another server.</summary>
-    public Reading<IReadOnlyList<ObservedDisk>> Disks { get; init; } = new([]);
+    /// <summary>The file systems of the servers that reported them.</summary>
+    public ServerReadings<ObservedDisk> Disks { get; init; } = new([]);
 
-    /// <summary>The metrics of the servers that reported them. The failure is that of another server.</summary>
-    public Reading<IReadOnlyList<ObservedLoad>> Loads { get; init; } = new([]);
+    /// <summary>The metrics of the servers that reported them.</summary>
+    public ServerReadings<ObservedLoad> Loads { get; init; } = new([]);
 
     /// <summary>Only read if there is a leader, and if the service mesh is on.</summary>
-    public Reading<ObservedMeshCA> MeshCA { get; init; } = new(null, null);
+    public Reading<ObservedMeshCA> MeshCA { get; init; } = new(ObservedFailure.NotApplicable);
 
     public UnfinishedRotations Rotations { get; init; } = new();
 

@@ -94,7 +94,7 @@ internal static class PodChecks
     // A command compares the servers that it restarts in place. After a crash, nothing has done that.
     private static string? DescribeUnguardedRestarts(CheckSubject subject)
     {
-        IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
+        IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Items;
         string[] servers =
         [
             .. from pod in subject.Observation.Pods
@@ -158,7 +158,7 @@ internal static class PodChecks
     }
 
     private static bool IsOnFailedNode(CheckSubject subject, ObservedPod pod) =>
-        subject.Surroundings.Nodes.Value is { } nodes && nodes.Any(node => node.Name == pod.Node && !node.Ready);
+        subject.Surroundings.Nodes.Shows(nodes => nodes.Any(node => node.Name == pod.Node && !node.Ready));
 
     private static ObservedWaiting? FindImageProblem(ObservedPod pod) =>
         pod.Waiting.FirstOrDefault(static container => container.IsImageProblem);

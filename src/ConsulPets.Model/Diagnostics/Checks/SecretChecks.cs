@@ -40,12 +40,14 @@ internal static class SecretChecks
             );
         }
 
-        return CheckVerdict.Skipped(
-            IsUnsecured(subject)
-                ? "The set has no gossip encryption, TLS, or ACLs. "
-                    + "Protect-ConsulPetSet turns them on while the servers run."
-                : "No security feature is waiting to be enforced."
-        );
+        return CheckVerdict
+            .Skipped(
+                IsUnsecured(subject)
+                    ? "The set has no gossip encryption, TLS, or ACLs. "
+                        + "Protect-ConsulPetSet turns them on while the servers run."
+                    : "No security feature is waiting to be enforced."
+            )
+            .NameUnread("whether a feature was turned off", subject.Surroundings.Setups);
     }
 
     private static LostProtection[] FindLostProtections(CheckSubject subject)
@@ -57,7 +59,10 @@ internal static class SecretChecks
             return [];
         }
 
-        if (subject.Surroundings.Setups.Value is not [.., var currentSetup] setups)
+        if (
+            !subject.Surroundings.Setups.TryGet(out IReadOnlyList<ServerSetup>? setups, out _)
+            || setups is not [.., var currentSetup]
+        )
         {
             return [];
         }
@@ -98,29 +103,30 @@ internal static class SecretChecks
             null when subject.Workload.Protection is { Gossip: not ProtectionStage.Required } => CheckVerdict.Skipped(
                 "The servers require no gossip key."
             ),
-            null when subject.Observation.ConsulRefusal is not null => CheckVerdict.Skipped(
-                "Cannot read Consul's state."
-            ),
+            null when subject.Observation.Consul is null => CheckVerdict.Skipped("Cannot read Consul's state."),
             null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
             { Failure: { IsDenied: true } denial } => subject.ReportUnreadable("the gossip keys", denial),
             { Failure: { } failure } => CheckVerdict.Warning(
                 $"The gossip keys cannot be compared. {Phrases.EndWithPeriod(failure.Message)}",
                 null
             ),
-            { Value: { CanNewServerJoin: false } keys } => CheckVerdict.Failed(
-                $"New servers cannot join. {NewServerKey.DescribeMismatch(subject.Workload, keys)}",
-                keys.Pools.Count == 0 ? null : new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
-            ),
-            _ when subject.Surroundings.Rotations.GossipKey => CertificateChecks.ReportUnfinishedRotation(
-                "gossip key",
-                $"Update-ConsulGossipKey {subject.Name}"
-            ),
-            { Value.IsKeyringOutdated: true } when HasClientAgents(subject.Observation) => CheckVerdict.Warning(
-                "New client agents cannot join with the entry 'gossip-keyring' of the Secret, because it "
-                    + "lacks the gossip key in use. ConsulPets 0.5 and other tools do not update this entry.",
-                new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
-            ),
-            _ => CheckVerdict.Passed("The Secret contains the gossip key in use."),
+            var reading when reading.TryGet(out GossipKeyUse? keys, out _) && !keys.CanNewServerJoin =>
+                CheckVerdict.Failed(
+                    $"New servers cannot join. {NewServerKey.DescribeMismatch(subject.Workload, keys)}",
+                    keys.Pools.Count == 0 ? null : new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
+                ),
+            _ when subject.Surroundings.Rotations.GossipKey.Shows(static rotation => rotation.IsUnfinished) =>
+                CertificateChecks.ReportUnfinishedRotation("gossip key", $"Update-ConsulGossipKey {subject.Name}"),
+            var reading
+                when reading.Shows(static keys => keys.IsKeyringOutdated) && HasClientAgents(subject.Observation) =>
+                CheckVerdict.Warning(
+                    "New client agents cannot join with the entry 'gossip-keyring' of the Secret, because it "
+                        + "lacks the gossip key in use. ConsulPets 0.5 and other tools do not update this entry.",
+                    new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
+                ),
+            _ => CheckVerdict
+                .Passed("The Secret contains the gossip key in use.")
+                .NameUnread(CertificateChecks.RotationPart, subject.Surroundings.Rotations.GossipKey),
         };
 
     /// <summary>Without an agent token, ACLs prevent a server from completing its entry in the catalog.</summary>
@@ -133,13 +139,14 @@ internal static class SecretChecks
 
         // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from
         // before the token was lost.
-        IReadOnlyList<CatalogNode>? nodes = subject.Surroundings.Catalog.Value;
-        string[] serversWithIncompleteEntry =
-        [
-            .. CatalogRules.FindPodsWithoutAgentToken(subject.Observation, nodes ?? []).Select(static pod => pod.Name),
-        ];
+        string[] serversWithIncompleteEntry = subject.Surroundings.Catalog.TryGet(
+            out IReadOnlyList<CatalogNode>? nodes,
+            out _
+        )
+            ? [.. CatalogRules.FindPodsWithoutAgentToken(subject.Observation, nodes).Select(static pod => pod.Name)]
+            : [];
         IEnumerable<string> serversRejectedOnce =
-            from log in subject.Surroundings.Serving.Logs
+            from log in subject.Surroundings.Serving.Logs.Items
             where RepeatedLine.GetCurrentWarnings(log).Any(static line => CatalogRules.IsRejection(line.Text))
             select log.Pod;
         string[] rejectedServers =
@@ -180,19 +187,21 @@ internal static class SecretChecks
         }
 
         string[] servers = [.. serversWithIncompleteEntry.Except(startingServers)];
-        return servers.Length > 0
-            ? CheckVerdict.Skipped(
-                $"The catalog entries of these servers are not complete yet: {Phrases.List(servers)}. "
-                    + "After a restore, the servers need a few minutes to update them."
-            )
-            : CheckVerdict.Passed("All servers can update their entries in the catalog.");
+        CheckVerdict verdict =
+            servers.Length > 0
+                ? CheckVerdict.Skipped(
+                    $"The catalog entries of these servers are not complete yet: {Phrases.List(servers)}. "
+                        + "After a restore, the servers need a few minutes to update them."
+                )
+                : CheckVerdict.Passed("All servers can update their entries in the catalog.");
+        return subject.RecentLogs.CheckAnyShowsWarnings() ?? subject.RecentLogs.NameGaps(verdict);
     }
 
     // An agent repeats each update within 30 seconds. The first leader of a set creates the tokens only after its
     // election.
     private static string[] FindServersThatKeepLogging(CheckSubject subject, Func<string, bool> matches)
     {
-        return [.. subject.Surroundings.Serving.Logs.Where(KeepsLogging).Select(static log => log.Pod)];
+        return [.. subject.Surroundings.Serving.Logs.Items.Where(KeepsLogging).Select(static log => log.Pod)];
 
         bool KeepsLogging(LogTail log)
         {

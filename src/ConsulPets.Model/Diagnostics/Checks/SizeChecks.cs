@@ -49,7 +49,9 @@ internal static class SizeChecks
 
         string unit = size == workload.Replicas + subject.Observation.NeighborServers ? "server" : "voter";
         string location = subject.Observation.Neighbors.Count > 0 ? $" in {DescribeSets(subject)}" : string.Empty;
-        return CheckVerdict.Passed($"{Phrases.Count(size, unit)}{location}.");
+        return CheckVerdict
+            .Passed($"{Phrases.Count(size, unit)}{location}.")
+            .NameUnread("the number of voters in Raft", subject.Observation.Consul?.Quorum is null);
     }
 
     private static string DescribeSets(CheckSubject subject) =>
@@ -65,29 +67,28 @@ internal static class SizeChecks
     /// </summary>
     public static CheckVerdict CheckBootstrapExpect(CheckSubject subject)
     {
-        if (
-            subject.Surroundings.Bootstrap is
-            { Value: null, Failure: not { ErrorId: ErrorId.KubernetesForbidden } } failedRead
-        )
+        if (subject.Surroundings.Bootstrap.TryGet(out ObservedBootstrap? bootstrap, out ObservedFailure? failure))
         {
-            return subject.ReportUnreadable("bootstrap_expect", failedRead.Failure);
+            bool lacksEvidence = bootstrap is { Fixed: null, Configured: [] } && subject.Observation.Consul is null;
+            return CheckBootstrapExpect(subject, bootstrap).NameUnread("the value that the servers use", lacksEvidence);
         }
 
-        ObservedBootstrap bootstrap = subject.Surroundings.Bootstrap.Value ?? new([], null);
+        bool canAskServers =
+            GetReportedBootstrapExpect(subject).Any() || subject.CheckConsulIsReadable(needsRaft: false) is null;
+        return failure.ErrorId == ErrorId.KubernetesForbidden && canAskServers
+            ? CheckBootstrapExpect(subject, new ObservedBootstrap([], null))
+                .NameUnread("the value in the ConfigMaps", isUnread: true)
+            : subject.ReportUnreadable("bootstrap_expect", failure);
+    }
+
+    private static CheckVerdict CheckBootstrapExpect(CheckSubject subject, ObservedBootstrap bootstrap)
+    {
         int size = CountClusterServers(subject);
         int[] values = bootstrap.Fixed is { } fixedValue ? [fixedValue] : [.. bootstrap.Configured];
         if (values.Length == 0)
         {
             // Without a readable file, the servers report the value that they started with.
             values = [.. GetReportedBootstrapExpect(subject)];
-            if (
-                values.Length == 0
-                && subject.Surroundings.Bootstrap.Failure is { } denial
-                && subject.CheckConsulIsReadable(needsRaft: false) is not null
-            )
-            {
-                return subject.ReportUnreadable("bootstrap_expect", denial);
-            }
         }
 
         if (subject.Workload.Replicas == 0 || values.All(value => value == size))
@@ -139,10 +140,9 @@ internal static class SizeChecks
     /// </summary>
     public static CheckVerdict CheckMinQuorum(CheckSubject subject)
     {
-        if (subject.Surroundings.Autopilot is not { Value: { } autopilot })
+        if (!subject.Surroundings.Autopilot.TryGet(out AutopilotConfiguration? autopilot, out ObservedFailure? failure))
         {
-            return subject.CheckConsulIsReadable()
-                ?? subject.ReportUnreadable("Autopilot's configuration", subject.Surroundings.Autopilot.Failure);
+            return subject.CheckConsulIsReadable() ?? subject.ReportUnreadable("Autopilot's configuration", failure);
         }
 
         if (!autopilot.HasMinQuorum)

@@ -1,3 +1,5 @@
+using ConsulPets.Manifests;
+
 namespace ConsulPets.Diagnostics;
 
 internal static class UpdateChecks
@@ -14,7 +16,9 @@ internal static class UpdateChecks
         IReadOnlyList<ObservedPod> outdatedPods = FindOutdatedPods(subject.Observation);
         if (outdatedPods.Count == 0)
         {
-            return CheckPendingSettings(subject) ?? CheckFinishedRollout(subject, isOnDelete);
+            return CheckPendingSettings(subject)
+                ?? CheckFinishedRollout(subject, isOnDelete)
+                    .NameUnread("changes of the ConfigMaps", subject.Surroundings.Settings);
         }
 
         string[] names = [.. outdatedPods.Select(static pod => pod.Name)];
@@ -61,7 +65,7 @@ internal static class UpdateChecks
 
     private static CheckVerdict? CheckPendingSettings(CheckSubject subject)
     {
-        if (subject.Surroundings.Settings is not { } settings)
+        if (!subject.Surroundings.Settings.TryGet(out ConfigMapChange? settings, out _))
         {
             return null;
         }
@@ -81,15 +85,37 @@ internal static class UpdateChecks
     }
 
     // Many accounts cannot read the source, so this check is never unknown.
-    public static CheckVerdict CheckSource(CheckSubject subject) =>
-        subject.Surroundings.Source switch
+    public static CheckVerdict CheckSource(CheckSubject subject)
+    {
+        PetSetSurroundings surroundings = subject.Surroundings;
+        if (surroundings.Controller.TryGet(out GitOpsController? controller, out _))
         {
-            _ when subject.Surroundings.Controller.Value is { } controller => CheckGitOpsSource(subject, controller),
-            null when subject.Surroundings.Controller.Failure is { } failure => CheckVerdict.Skipped(
+            bool isUnread = controller.ReadError is not null || surroundings.Source.Failure is not null;
+            return CheckGitOpsSource(subject, controller).NameUnread("whether the set differs from Git", isUnread);
+        }
+
+        if (surroundings.Source.TryGet(out SourceDifferences? source, out ObservedFailure? reason))
+        {
+            return CheckDifferences(subject, source)
+                .NameUnread("whether Argo CD applies the set", surroundings.Controller);
+        }
+
+        if (!reason.IsNotApplicable)
+        {
+            return CapacityChecks.SkipAsUnreadable("the source", reason);
+        }
+
+        return surroundings.Controller.Failure is { } failure
+            ? CheckVerdict.Skipped(
                 "No label or annotation shows that another tool applies the set, "
                     + $"but Argo CD might still apply it. {failure.Message}"
-            ),
-            null => CheckVerdict.Skipped("No other tool applies the set."),
+            )
+            : CheckVerdict.Skipped("No other tool applies the set.");
+    }
+
+    private static CheckVerdict CheckDifferences(CheckSubject subject, SourceDifferences differences) =>
+        differences switch
+        {
             _ when UnfinishedOperation.Describe(subject.Workload) is not null => CheckVerdict.Skipped(
                 "The set is not compared with its source while an operation is unfinished."
             ),
@@ -104,10 +130,9 @@ internal static class UpdateChecks
                 new Suggestion.Update()
             ),
             { IsRead: true } source => CheckVerdict.Passed($"The set has the values of {source.Tool}."),
-            var source => CheckVerdict.Passed(
-                "ConsulPets has changed neither the image nor the size of the set. "
-                    + $"The values of {source.Tool} cannot be read for a comparison."
-            ),
+            var source => CheckVerdict
+                .Passed("ConsulPets has changed neither the image nor the size of the set.")
+                .NameUnread($"the values of {source.Tool}, which cannot be read", isUnread: true),
         };
 
     public static CheckVerdict CheckVersions(CheckSubject subject)
@@ -216,17 +241,17 @@ internal static class UpdateChecks
     // Both controllers take fields from other owners, and Argo CD does not record that Git has the same value.
     private static CheckVerdict CheckGitOpsSource(CheckSubject subject, GitOpsController controller)
     {
-        string? readError = subject.Surroundings.Controller.Failure?.Message;
         string mode = controller.Mode switch
         {
             SyncMode.Automatic => "It reverts changes by itself.",
             SyncMode.AtNextSync => "It reverts changes at its next sync, but not by itself.",
             SyncMode.Paused => "It is paused.",
-            _ => $"Whether it reverts changes by itself is unknown. {readError}".TrimEnd(),
+            _ => $"Whether it reverts changes by itself is unknown. {controller.ReadError}".TrimEnd(),
         };
         string detail = $"{controller.Title} applies the set. {mode}";
         if (
-            subject.Surroundings.Source is { Values: [_, ..] values }
+            subject.Surroundings.Source.TryGet(out SourceDifferences? source, out _)
+            && source.Values is [_, ..] values
             && controller is { IsSynced: false, Mode: not SyncMode.Unknown }
             && UnfinishedOperation.Describe(subject.Workload) is null
         )

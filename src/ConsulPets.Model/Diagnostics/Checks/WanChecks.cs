@@ -39,14 +39,16 @@ internal static partial class WanChecks
     public static ObservedReplication? FindReplicationStatus(CheckSubject subject)
     {
         IEnumerable<ObservedReplication> loggedFailures =
-            from line in subject.Surroundings.Serving.Logs.SelectMany(RepeatedLine.GetCurrentWarnings)
+            from line in subject.Surroundings.Serving.Logs.Items.SelectMany(RepeatedLine.GetCurrentWarnings)
             where
                 subject.Observation.ObservedAt - line.Time < LogTail.RecentWindow
                 && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
             let match = NoPathPattern().Match(line.Text)
             where match.Success
             select new ObservedReplication(match.Groups["primary"].Value, "No path to datacenter");
-        return subject.Surroundings.Replication ?? loggedFailures.FirstOrDefault();
+        return subject.Surroundings.Replication.TryGet(out ObservedReplication? replication, out _)
+            ? replication
+            : loggedFailures.FirstOrDefault();
     }
 
     public static CheckVerdict CheckWan(CheckSubject subject)
@@ -57,7 +59,7 @@ internal static partial class WanChecks
             || FindReplicationStatus(subject) is not { Error: { } error, Primary: var primary }
         )
         {
-            return gossipVerdict;
+            return gossipVerdict.NameUnread("the replication of ACLs", subject.Surroundings.Replication);
         }
 
         string reason = error.Length > 0 ? $" The error is: {LogTail.Quote(error)}" : string.Empty;
@@ -86,9 +88,14 @@ internal static partial class WanChecks
             return subject.ReportUnreadable("the WAN pool", failure);
         }
 
-        if (subject.Surroundings.Wan.Value is not { } wan || wan is { OtherDatacenters: [], JoinAddresses: [] })
+        if (
+            !subject.Surroundings.Wan.TryGet(out ObservedWan? wan, out _)
+            || wan is { OtherDatacenters: [], JoinAddresses: [] }
+        )
         {
-            return CheckVerdict.Skipped("The datacenter is not federated.");
+            return CheckVerdict
+                .Skipped("The datacenter is not federated.")
+                .NameUnread("the setting 'retry_join_wan'", wan is { Primary: null });
         }
 
         var showMembers = new Suggestion.Show($"Get-ConsulMember -Wan -PetSet {subject.Name}");

@@ -25,11 +25,10 @@ internal static class ApplicationsCheck
         }
 
         Reading<ObservedApplications> readResult = subject.Surroundings.Deep!.Applications;
-        if (readResult.Value is not { } observation)
+        if (!readResult.TryGet(out ObservedApplications? observation, out ObservedFailure? failure))
         {
-            ObservedFailure? failure = readResult.Failure;
             return CheckVerdict.Unknown(
-                $"The check did not run. {failure?.Message} {failure?.RecommendedAction}".TrimEnd()
+                $"The check did not run. {failure.Message} {failure.RecommendedAction}".TrimEnd()
             );
         }
 
@@ -75,7 +74,7 @@ internal static class ApplicationsCheck
             }
         }
 
-        return ReportSuccess(subject, observation);
+        return subject.Surroundings.Deep.Discovery.NameGaps(ReportSuccess(subject, observation));
     }
 
     private static CheckVerdict ReportMissingService(CheckSubject subject, string service)
@@ -329,8 +328,9 @@ internal static class ApplicationsCheck
     private static bool NeedsClientCertificate(CheckSubject subject, EndpointResult result) =>
         result.ClientEndpoint is { Kind: EndpointKind.Https } endpoint
         && endpoint.Port.Target == endpoint.ListeningPort
-        && subject.Surroundings.Certificates.Value is { } certificates
-        && certificates.Any(static certificate => certificate.AsksForClient);
+        && subject.Surroundings.Certificates.Shows(static certificates =>
+            certificates.Any(static certificate => certificate.AsksForClient)
+        );
 
     private static string DescribeCA(CheckSubject subject) =>
         subject.Workload.Credentials.CACertificate is { } ca

@@ -25,7 +25,10 @@ internal static class MeshCheck
         if (faults is null || !faults.View.Injectors.Any())
         {
             string? scope = faults is { View.HasAllPods: false } ? "in this namespace " : null;
-            return CheckVerdict.Skipped($"No injector of consul-k8s {scope}uses these servers.");
+            string[] unreadParts = faults is null ? [] : [.. faults.View.UnreadParts.Select(static read => read.Part)];
+            return CheckVerdict
+                .Skipped($"No injector of consul-k8s {scope}uses these servers.")
+                .NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
         }
 
         string[] notes = [.. faults.GetNotes()];
@@ -38,17 +41,17 @@ internal static class MeshCheck
 
     private static CheckVerdict? CheckUnreadableParts(CheckSubject subject, MeshView view)
     {
-        bool canHaveMesh = view.Pods.Count > 0 || subject.Workload.IsFromChart;
-        if (!canHaveMesh)
-        {
-            return null;
-        }
-
         foreach ((string part, ObservedFailure? failure) in view.UnreadParts)
         {
-            if (failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory })
+            if (failure is { IsDenied: false })
             {
-                return subject.ReportUnreadable(part, failure);
+                CheckVerdict verdict = subject.ReportUnreadable(part, failure);
+                return failure.ErrorId == ErrorId.ServerLacksMemory
+                    ? verdict with
+                    {
+                        Fix = CapacityChecks.SuggestHigherMemoryLimit(subject),
+                    }
+                    : verdict;
             }
         }
 

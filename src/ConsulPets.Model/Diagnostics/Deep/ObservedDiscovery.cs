@@ -6,27 +6,34 @@ namespace ConsulPets.Diagnostics;
 /// </summary>
 internal sealed record ObservedDiscovery
 {
-    public IReadOnlyList<UnavailableService> Unavailable { get; init; } = [];
+    public Reading<IReadOnlyList<UnavailableService>> Unavailable { get; init; } = new(ObservedFailure.NotApplicable);
 
     /// <summary>The instances whose Pods no longer exist, as Find-StalePet finds them.</summary>
-    public IReadOnlyList<StalePet> DeadInstances { get; init; } = [];
+    public Reading<IReadOnlyList<StalePet>> DeadInstances { get; init; } = new(ObservedFailure.NotApplicable);
 
-    public IReadOnlyList<ObservedSession> Sessions { get; init; } = [];
+    public Reading<IReadOnlyList<ObservedSession>> Sessions { get; init; } = new(ObservedFailure.NotApplicable);
 
-    /// <summary>Why the catalog was not read. Null if the servers had enough free memory.</summary>
-    public string? LackOfMemory { get; init; }
+    /// <summary>Names the lists that were not read.</summary>
+    public CheckVerdict NameGaps(CheckVerdict verdict) =>
+        verdict
+            .NameUnread("the health of services", Unavailable)
+            .NameUnread("instances without a Pod", DeadInstances)
+            .NameUnread("sessions", Sessions);
 
     /// <summary>Returns a few sentences for each problem.</summary>
     public IEnumerable<string> Describe(PetSetObservation set)
     {
-        if (LackOfMemory is not null)
+        if (DeadInstances.Failure is { ErrorId: ErrorId.ServerLacksMemory } failure)
         {
-            yield return $"The catalog was not searched. {LackOfMemory}";
+            yield return $"The catalog was not searched. {failure.Message}";
         }
 
-        if (Unavailable is [var firstService, ..])
+        if (
+            Unavailable.TryGet(out IReadOnlyList<UnavailableService>? services, out _)
+            && services is [var firstService, ..]
+        )
         {
-            string names = Phrases.List([.. Unavailable.Select(static service => $"'{service.Name}'")]);
+            string names = Phrases.List([.. services.Select(static service => $"'{service.Name}'")]);
             string reason =
                 firstService.Output.Length == 0 ? "is critical." : $"reports: {LogTail.Quote(firstService.Output)}";
             Advice testAdvice = Advice.Run(
@@ -37,9 +44,9 @@ internal sealed record ObservedDiscovery
                 + $"The check '{firstService.Check}' {reason} {testAdvice.Format(set.Workload.Scope)}.";
         }
 
-        if (DeadInstances.Count > 0)
+        if (DeadInstances.TryGet(out IReadOnlyList<StalePet>? instances, out _) && instances.Count > 0)
         {
-            string names = Phrases.List([.. DeadInstances.Select(static instance => $"'{instance.Name}'")]);
+            string names = Phrases.List([.. instances.Select(static instance => $"'{instance.Name}'")]);
             Advice findAdvice = Advice.Run(
                 "To list such instances",
                 $"Find-StalePet {set.Workload.Name} -Kind Service -SingleCluster"
@@ -48,10 +55,15 @@ internal sealed record ObservedDiscovery
                 + $"Test-ConsulService shows whether they receive traffic. {findAdvice.Format(set.Workload.Scope)}.";
         }
 
+        if (!Sessions.TryGet(out IReadOnlyList<ObservedSession>? sessions, out _))
+        {
+            yield break;
+        }
+
         // The check of a server's node passes as long as the server runs.
         ObservedSession[] endlessSessions =
         [
-            .. Sessions.Where(session =>
+            .. sessions.Where(session =>
                 !session.EndsByItself
                 && set.Consul!.Members.Any(member => member.IsServer && member.Name == session.Node)
             ),

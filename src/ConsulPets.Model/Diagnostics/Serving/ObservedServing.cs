@@ -1,13 +1,13 @@
 namespace ConsulPets.Diagnostics;
 
-/// <summary>What shows whether applications are served. A part that cannot be read is empty.</summary>
+/// <summary>What shows whether applications are served. </summary>
 internal sealed record ObservedServing
 {
     /// <summary>How each server responds to ordinary reads, by the name of its Pod.</summary>
     public IReadOnlyDictionary<string, ObservedReads> Reads { get; init; } = new Dictionary<string, ObservedReads>();
 
-    /// <summary>The Services of the namespace. Null if they cannot be read.</summary>
-    public IReadOnlyList<ListedService>? Services { get; init; }
+    /// <summary>The Services of the namespace.</summary>
+    public Reading<IReadOnlyList<ListedService>> Services { get; init; } = new(ObservedFailure.NotApplicable);
 
     /// <summary>The Service for applications, if the module has created one with the set.</summary>
     public string? ClientService { get; init; }
@@ -21,8 +21,8 @@ internal sealed record ObservedServing
     /// <summary>The clients that have as many connections to a server as it allows.</summary>
     public IReadOnlyList<ObservedClient> LimitedClients { get; init; } = [];
 
-    /// <summary>Whether the connections and the CPU of a server could not be read.</summary>
-    public bool LacksUsage { get; init; }
+    /// <summary>The servers whose connections or CPU could not be read.</summary>
+    public IReadOnlyList<string> ServersWithoutUsage { get; init; } = [];
 
     public IReadOnlyList<ObservedThrottling> Throttling { get; init; } = [];
 
@@ -30,7 +30,7 @@ internal sealed record ObservedServing
     public IReadOnlyDictionary<string, string> Pods { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The warnings and errors of the last minutes, with times of this machine's clock.</summary>
-    public IReadOnlyList<LogTail> Logs { get; init; } = [];
+    public ServerReadings<LogTail> Logs { get; init; } = new([]);
 }
 
 /// <param name="Servers">The servers whose Pods it selects.</param>

@@ -16,7 +16,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
 
     public CheckVerdict? FindProblem()
     {
-        if (serving.Services is not { } services)
+        if (!serving.Services.TryGet(out IReadOnlyList<ListedService>? services, out _))
         {
             return null;
         }
@@ -27,7 +27,10 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
     /// <summary>Reports the selector that a killed command has left in the client Service.</summary>
     public CheckVerdict? CheckAbandonedSelector()
     {
-        if (serving is not { IsSelectorAbandoned: true, Selector: { } selector, Services: { } services })
+        if (
+            serving is not { IsSelectorAbandoned: true, Selector: { } selector }
+            || !serving.Services.TryGet(out IReadOnlyList<ListedService>? services, out _)
+        )
         {
             return null;
         }

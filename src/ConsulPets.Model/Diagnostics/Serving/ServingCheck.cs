@@ -14,7 +14,7 @@ internal static class ServingCheck
     {
         PetSetObservation set = subject.Observation;
         ObservedServing serving = subject.Surroundings.Serving;
-        IReadOnlyList<RepeatedLine> lines = RepeatedLine.FindAll(serving.Logs, set.ObservedAt);
+        IReadOnlyList<RepeatedLine> lines = RepeatedLine.FindAll(serving.Logs.Items, set.ObservedAt);
         var routes = new RouteRules(set, serving);
         CheckVerdict?[] problems =
         [
@@ -23,13 +23,13 @@ internal static class ServingCheck
             CheckBlockedEndpoints(set, serving),
             routes.CheckAbandonedSelector(),
             routes.FindProblem(),
-            LimitRules.CheckRateLimits(set, subject.Surroundings.Loads.Value ?? []),
+            LimitRules.CheckRateLimits(set, subject.Surroundings.Loads.Items),
             LimitRules.CheckConnections(set, serving),
             CheckRepeatedErrors(set, serving, lines),
         ];
         return Array.Find(problems, static problem => problem?.Result == CheckResult.Failed)
             ?? Array.Find(problems, static problem => problem is not null)
-            ?? Summarize(serving, lines);
+            ?? NameUnreadParts(subject, Summarize(serving, lines));
     }
 
     /// <summary>Returns the servers that must answer. Other checks report those that are not healthy.</summary>
@@ -160,9 +160,9 @@ internal static class ServingCheck
 
         string verb = serving.Reads.Count == 1 ? "answers" : "answer";
         string answers = $"{Phrases.Count(serving.Reads.Count, "server")} {verb} ordinary reads.";
-        string services = serving switch
+        string? services = serving switch
         {
-            { Services: null } => "The Services cannot be read.",
+            _ when !serving.Services.TryGet(out _, out _) => null,
             { Selector: { } selector } =>
                 $"Until the operation continues, the Service '{selector.Service}' has the temporary "
                     + $"selector {selector}.",
@@ -173,12 +173,20 @@ internal static class ServingCheck
             answers,
             .. DescribeBlocks(serving),
             services,
-            serving.LacksUsage ? "The connections and the CPU inside the Pods cannot be read." : null,
             .. lines.Take(MaxQuotations).Select(line => line.Describe(serving.Pods)),
             lines.Count > MaxQuotations ? "Get-ConsulPetLog shows further lines that repeat." : null,
         ];
         return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with { IsNotable = lines.Count > 0 };
     }
+
+    private static CheckVerdict NameUnreadParts(CheckSubject subject, CheckVerdict verdict) =>
+        verdict.Result == CheckResult.Skipped
+            ? verdict
+            : subject
+                .RecentLogs.NameGaps(verdict)
+                .NameUnread("the Services", subject.Surroundings.Serving.Services)
+                .NameUnread("the refused requests", subject.Surroundings.Loads.UnreadPods)
+                .NameUnread("the connections and the CPU", subject.Surroundings.Serving.ServersWithoutUsage);
 
     private static Suggestion SuggestLogs(PetSetObservation set) => Suggestion.ShowWarnings(set.Workload.Name);
 }

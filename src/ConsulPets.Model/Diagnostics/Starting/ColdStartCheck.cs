@@ -22,6 +22,15 @@ internal static class ColdStartCheck
             return subject.Surroundings.Deep is null ? CheckVerdict.Skipped(detail) : CheckVerdict.Unknown(detail);
         }
 
+        // A role that is bound to a namespace never reads nodes.
+        return ReportSuccess(subject, start)
+            .NameUnread("whether the nodes accept all servers", subject.Surroundings.Nodes)
+            .NameUnread("the volume claims", subject.Observation.ClaimsRefusal is not null)
+            .NameUnread("the content", start.UnreadFiles);
+    }
+
+    private static CheckVerdict ReportSuccess(CheckSubject subject, ObservedStart start)
+    {
         if (start.TemporaryData is not null && AcceptsDataLoss(subject))
         {
             const string Detail =
@@ -38,12 +47,12 @@ internal static class ColdStartCheck
             };
         }
 
-        // A role that is bound to a namespace never reads nodes.
+        bool isAllRead =
+            subject.Surroundings.Nodes.Failure is null
+            && subject.Observation.ClaimsRefusal is null
+            && start.UnreadFiles.Count == 0;
         return CheckVerdict.Passed(
-            subject.Surroundings.Nodes.Value is null
-                ? "A trial Pod started, and the settings, addresses, and volumes are sound. "
-                    + "The nodes cannot be read, so they might not accept all servers."
-                : "New Pods would start, find each other, and have their data."
+            isAllRead ? "New Pods would start, find each other, and have their data." : "A trial Pod started."
         );
     }
 
@@ -122,7 +131,8 @@ internal static class ColdStartCheck
 
     private static StartProblem? CheckNodes(CheckSubject subject)
     {
-        if (subject.Surroundings is not { Nodes.Value: { } nodes, Placement: var placement })
+        ObservedPlacement placement = subject.Surroundings.Placement;
+        if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _))
         {
             return null;
         }

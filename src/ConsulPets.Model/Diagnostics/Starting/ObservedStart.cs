@@ -22,6 +22,9 @@ internal sealed record ObservedStart
     /// <summary>The entries of Secrets and ConfigMaps with which Consul does not start.</summary>
     public IReadOnlyList<BrokenEntry> BrokenEntries { get; init; } = [];
 
+    /// <summary>The names of the Secrets and ConfigMaps that cannot be read.</summary>
+    public IReadOnlyList<string> UnreadFiles { get; init; } = [];
+
     /// <summary>
     /// The data folder if it disappears with the Pod. Empty for a server that keeps its data in memory.
     /// </summary>

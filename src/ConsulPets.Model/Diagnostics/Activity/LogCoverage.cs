@@ -1,0 +1,46 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>A missing line proves something only in a log that was read, and whose level includes that line.</summary>
+internal sealed class LogCoverage(PetSetObservation set, ServerReadings<LogTail> logs)
+{
+    /// <summary>The servers whose logs were read, and have nothing below warnings.</summary>
+    public string[] ServersWithOnlyWarnings => FindServersWithLevel("WARN");
+
+    // Consul accepts both "err" and "error".
+    private string[] ServersWithOnlyErrors => FindServersWithLevel("ERR");
+
+    /// <summary>Returns Skipped if logs were asked for, and none can show a warning. Otherwise null.</summary>
+    public CheckVerdict? CheckAnyShowsWarnings()
+    {
+        string[] silentServers = ServersWithOnlyErrors;
+        if (logs.Items.Count > silentServers.Length)
+        {
+            return null;
+        }
+
+        if (silentServers.Length > 0)
+        {
+            return CheckVerdict.Skipped(
+                $"Cannot read the warnings of {Phrases.List(silentServers)}, because 'log_level' hides them."
+            );
+        }
+
+        return logs.FirstFailure is { } failure ? CapacityChecks.SkipAsUnreadable("the logs", failure) : null;
+    }
+
+    /// <summary>Names the servers whose warnings are unknown.</summary>
+    public CheckVerdict NameGaps(CheckVerdict verdict) =>
+        verdict
+            .NameUnread("the log", logs.UnreadPods)
+            .NameUnread("the warnings below the 'log_level'", ServersWithOnlyErrors);
+
+    private string[] FindServersWithLevel(string prefix) =>
+        [
+            .. from server in set.Servers
+            let level = server.Settings.GetValueOrDefault("Logging.LogLevel")
+                ?? server.Settings.GetValueOrDefault("LogLevel", string.Empty)
+            where level.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+            where logs.Items.Any(log => log.Pod == server.Pod)
+            select server.Pod,
+        ];
+}

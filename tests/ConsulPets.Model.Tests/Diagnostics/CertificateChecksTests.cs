@@ -1,0 +1,21 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+public class CertificateChecksTests
+{
+    [Fact]
+    public void Certificate_that_expires_soon_is_not_called_expired()
+    {
+        CheckVerdict verdict = CertificateChecks.CheckServerCertificates(
+            CheckInput.Healthy().Observation,
+            [new("consul-0", Given.Now.AddDays(-1)), new("consul-1", Given.Now.AddDays(5))]
+        );
+        Assert.Matches(
+            "^The certificate of consul-0 expired on 2026-11-21. .* of consul-1 expires on 2026-11-27",
+            verdict.Detail
+        );
+        Assert.Equal(["consul-0", "consul-1"], verdict.Target);
+    }
+}

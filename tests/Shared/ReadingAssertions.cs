@@ -1,0 +1,12 @@
+namespace ConsulPets.Observing;
+
+internal static class ReadingAssertions
+{
+    /// <summary>Returns the value, or fails the test with the reason why there is none.</summary>
+    public static T Require<T>(this Reading<T> reading)
+        where T : class
+    {
+        Assert.True(reading.TryGet(out T? value, out ObservedFailure? failure), failure?.Message);
+        return value;
+    }
+}
