@@ -24,7 +24,7 @@ internal sealed class FaultySet
         Set.Consul.Settings["LogLevel"] = "INFO";
         Answer(".*/log", string.Empty);
         Answer(".*/agent/metrics", CreateMetrics());
-        Answer(".*/v1/(session/list|health/state/critical)", "[]");
+        Answer(".*/v1/(session/list|query|kv/|health/state/critical)", "[]");
         Server.On("GET", ".*/exec", static call => ReportDiskAsync(call, free: 9_000_000));
     }
 
@@ -78,7 +78,7 @@ internal sealed class FaultySet
         Set.Change(static set => set["spec"]!["updateStrategy"] = Parse("""{"type":"OnDelete"}"""));
         Set.Cluster.Change(Namespace, "configmaps", "consul-server", static map =>
         {
-            map["data"]!["server.json"] = """{"bootstrap_expect":5}""";
+            map["data"]!["server.json"] = """{"bootstrap_expect":5,"acl":{"enabled":false}}""";
             map["metadata"]!["managedFields"] = JsonNode.Parse(
                 """[{"manager":"argocd","time":"2099-01-01T00:00:00Z","fieldsV1":{"f:data":{"f:server.json":{}}}}]"""
             );
@@ -148,7 +148,15 @@ internal sealed class FaultySet
 
     public void LoseLeader() => Set.Consul.Fail(1, 2);
 
-    public void Suspend() => hazards.Suspend();
+    public void InterruptRepair()
+    {
+        Set.Change(static set => set["metadata"]!["annotations"]!["consulpets.io/quorum-repair"] = "consul-0");
+        Set.Change(static set => set["spec"]!["replicas"] = 0);
+        for (int ordinal = 0; ordinal < 3; ordinal++)
+        {
+            Set.Cluster.Remove(Namespace, "pods", Set.PodName(ordinal));
+        }
+    }
 
     public void HideFaultsFromQuickChecks()
     {
@@ -166,7 +174,7 @@ internal sealed class FaultySet
             );
             return call.AnswerAsync(call.Request.IsDryRun ? pod : Set.Cluster.Put("pods", pod).DeepClone(), 201);
         });
-        Answer(".*:consul-[12]:.*/v1/config/service-defaults", """[{"Kind":"service-defaults","Name":"web"}]""");
+        Answer(".*:consul-[12]:.*/v1/config/", """[{"Kind":"service-defaults","Name":"web"}]""");
         Answer(".*/v1/acl/auth-methods", """[{"Name":"k8s","Type":"kubernetes"}]""");
         Answer(".*/v1/acl/auth-method/k8s", """{"Name":"k8s"}""");
         Answer(".*/v1/acl/tokens", "[]");

@@ -18,7 +18,7 @@ public sealed partial class UnreadEvidenceTests : IAsyncLifetime
         ["tools"] = new(static set => set.ChangeWithOtherTools(), "Backups Source Certificates"),
         ["server"] = new(static set => set.LoseServer(), "Quorum Voters Pods Image RaftPeers NodeIds NodeNames Size"),
         ["leader"] = new(static set => set.LoseLeader(), "Leader Members"),
-        ["suspended"] = new(static set => set.Suspend(), "Consul Operation"),
+        ["repair"] = new(static set => set.InterruptRepair(), "Consul Operation"),
         ["deep"] = new(static set => set.HideFaultsFromQuickChecks(), "ColdStart Data Applications Mesh", "-Deep"),
     };
 
@@ -45,6 +45,7 @@ public sealed partial class UnreadEvidenceTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait(Tier.Trait, Tier.All)]
     [MemberData(nameof(SituationNames))]
     public void Failed_read_does_not_hide_a_fault(string name)
     {

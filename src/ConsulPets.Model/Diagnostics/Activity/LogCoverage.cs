@@ -9,6 +9,12 @@ internal sealed class LogCoverage(PetSetObservation set, ServerReadings<LogTail>
     // Consul accepts both "err" and "error".
     private string[] ServersWithOnlyErrors => FindServersWithLevel("ERR");
 
+    private IEnumerable<string> ServersWithUnknownLevel =>
+        set
+            .Servers.Where(static server => server.Settings.Count == 0)
+            .Select(static server => server.Pod)
+            .Intersect(logs.Items.Select(static log => log.Pod));
+
     /// <summary>Returns Skipped if logs were asked for, and none can show a warning. Otherwise null.</summary>
     public CheckVerdict? CheckAnyShowsWarnings()
     {
@@ -32,7 +38,8 @@ internal sealed class LogCoverage(PetSetObservation set, ServerReadings<LogTail>
     public CheckVerdict NameGaps(CheckVerdict verdict) =>
         verdict
             .NameUnread("the log", logs.UnreadPods)
-            .NameUnread("the warnings below the 'log_level'", ServersWithOnlyErrors);
+            .NameUnread("the warnings below the 'log_level'", ServersWithOnlyErrors)
+            .NameUnread("the 'log_level'", ServersWithUnknownLevel);
 
     private string[] FindServersWithLevel(string prefix) =>
         [

@@ -24,9 +24,12 @@ internal static class PeeringsCheck
 
         if (!readResult.TryGet(out IReadOnlyList<ObservedPeering>? peerings, out _))
         {
-            bool wasAsked = subject.HasLeader && subject.Observation.Servers.Count > 0;
+            bool knowsSettings =
+                subject.HasLeader
+                && subject.Observation.Servers.Count > 0
+                && subject.Observation.Servers.All(static server => server.Settings.Count > 0);
             return CheckVerdict.Skipped(
-                wasAsked ? "No leader reports that peering is on." : "Cannot read whether peering is on."
+                knowsSettings ? "No leader reports that peering is on." : "Cannot read whether peering is on."
             );
         }
 

@@ -114,11 +114,8 @@ internal static class MemberChecks
         if (aliveCount >= expectedCount)
         {
             CheckVerdict verdict = subject.RecentLogs.NameGaps(CheckVerdict.Passed(detail));
-            return BlockedUdp.Find(subject)
-                ?? verdict with
-                {
-                    Detail = verdict.Detail + DescribeFailedClients(subject),
-                };
+            verdict = verdict with { Detail = verdict.Detail + DescribeFailedClients(subject) };
+            return BlockedUdp.Find(subject) ?? verdict;
         }
 
         // The check 'Pods' suggests the command for servers that do not run.
@@ -177,7 +174,9 @@ internal static class MemberChecks
             .NameUnread("the name", FindSilentServers(subject.Observation));
 
     private static IEnumerable<string> FindSilentServers(PetSetObservation set) =>
-        set.Pods.Select(static pod => pod.Name).Except(set.Servers.Select(static server => server.Pod));
+        set
+            .Pods.Select(static pod => pod.Name)
+            .Except(set.Servers.Where(static server => server.Member is not null).Select(static server => server.Pod));
 
     /// <summary>
     /// Returns the result for servers with the same node name. Gossip accepts only one of them. Null if all names are

@@ -100,7 +100,10 @@ internal static class VolumeChecks
 
         string volumeCount = Phrases.Count(claims.Length, "volume");
         string serverCount = Phrases.Count(observation.Workload.Replicas, "server");
-        return CheckVerdict.Passed($"{volumeCount} for {serverCount}. {dataAgeNote}".TrimEnd()) with
+        CheckVerdict verdict = CheckVerdict.Passed($"{volumeCount} for {serverCount}. {dataAgeNote}".TrimEnd());
+        bool hasUnjudgedClaims =
+            observation.Claims.Count > claims.Length && subject.CheckConsulIsReadable() is not null;
+        return verdict.NameUnread("whether the other volumes are still needed", hasUnjudgedClaims) with
         {
             IsNotable = dataAgeNote is not null,
         };
