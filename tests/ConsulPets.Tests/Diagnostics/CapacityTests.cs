@@ -21,7 +21,10 @@ public sealed class CapacityTests : Operations.RevisionsTest
             "GET",
             ".*/agent/metrics",
             200,
-            $$"""{ {{Gauges}}, "Counters": [{ "Name": "consul.raft.apply", "Count": 5000, "Sum": 5000 }] }"""
+            $$"""
+            { {{Gauges}}, "Counters": [{ "Name": "consul.raft.apply", "Count": 5000, "Sum": 5000 }],
+              "Samples": [{ "Name": "consul.raft.commitTime", "Count": 1, "Sum": 3 }] }
+            """
         );
     }
 
