@@ -63,6 +63,9 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     public Uri Address { get; private set; } = null!;
 
+    /// <summary>Can answer a request before any route does. It returns null for the other requests.</summary>
+    public Func<FakeCall, Task?>? Interceptor { get; set; }
+
     /// <summary>The path of a kubeconfig with valid credentials.</summary>
     public string KubeConfig { get; private set; } = null!;
 
@@ -235,6 +238,10 @@ public sealed class FakeApiServer : IAsyncDisposable
             if (!IsAuthenticated(context))
             {
                 await new FakeCall(request, Match.Empty, context).StatusAsync(401, "Unauthorized", "Unauthorized");
+            }
+            else if (Interceptor?.Invoke(new FakeCall(request, Match.Empty, context)) is { } answer)
+            {
+                await answer;
             }
             else if (!await TryAnswerAsync(faults, request, context))
             {

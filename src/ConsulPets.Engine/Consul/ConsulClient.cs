@@ -357,7 +357,10 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             FormattableString.Invariant($"Consul on '{Name}' returned status {response.Status}: {excerpt}."),
             "Check the server's log.",
             Name
-        );
+        )
+        {
+            IsBadRequest = response.Status == 400,
+        };
     }
 
     private JsonElement ParseJson(ConsulResponse response)

@@ -1,106 +1,48 @@
 using System.Text.Json;
-using ConsulPets.Engine.Mesh;
-using ConsulPets.Mesh;
 using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
 
-/// <summary>
-/// Reads what lies between a caller and the instances: upstreams, config entries, peerings, and intentions.
-/// </summary>
-internal sealed class RouteReader(ServiceReads reads, ServiceView view)
+/// <summary>Reads what lies between a caller and the instances: upstreams, config entries, and peerings.</summary>
+internal sealed class RouteReader(ServiceReads reads, ServiceCatalog catalog, bool isInMesh)
 {
-    public async Task<ServiceView> AddAsync(ServiceSource? source)
+    public async Task<ServiceRouting> ReadAsync(ObservedSource? source)
     {
-        Task<MeshResource[]> resources = ReadResourcesAsync(withIntentions: source is not null);
-        source = source is null ? null : await ReadSourceAsync(source);
-        ServiceRoute[] routes = await ReadRoutesAsync(source);
-        bool needsDefaults = view.Instances.Count == 0 || (source is { Proxies: [] } && view.IsInMesh);
-        string path = $"config/service-defaults/{Uri.EscapeDataString(view.Name)}";
-        ServiceDefaults? defaults = needsDefaults
-            ? await reads.ReadConsulAsync(null, path, "service:read", ServiceJson.ParseDefaults)
-            : null;
-        if (source is not null)
-        {
-            IEnumerable<RouteTarget> targets = routes
-                .Select(static route => route.ActiveTarget)
-                .DefaultIfEmpty(new(view.Name));
-            string[] names =
-            [
-                .. targets
-                    .Where(static target => target.Peer is null)
-                    .Select(static target => target.Service)
-                    .Distinct(),
-            ];
-
-            // Newer servers refuse this request if the mesh is off.
-            ServiceCheckName? link = view.Settings is { HasMesh: false } ? null : ServiceCheckName.Intention;
-            source = source with
-            {
-                Intentions = await reads.TryReadAsync(link, cancellationToken =>
-                    ReadIntentionsAsync(names, cancellationToken)
-                ),
-            };
-        }
-
-        return view with
-        {
-            Source = source,
-            Routes = routes,
-            Defaults = defaults ?? new(),
-            Resources = await resources,
-        };
+        CatalogInstance[]? sourceProxies = (source as LocalSource)?.Proxies.IfRead();
+        Reading<ServiceRoute[]> routes = await ReadRoutesAsync(sourceProxies ?? []);
+        bool needsDefaults = catalog.Instances.Count == 0 || (sourceProxies is [] && isInMesh);
+        Reading<ServiceDefaults> defaults = needsDefaults
+            ? await reads.ReadAsync(token => ReadDefaultsAsync(withProxyDefaults: sourceProxies is [], token))
+            : new(new ServiceDefaults());
+        return new ServiceRouting(routes, defaults);
     }
 
-    private async Task<ServiceSource> ReadSourceAsync(ServiceSource source)
+    private async Task<ServiceDefaults> ReadDefaultsAsync(bool withProxyDefaults, CancellationToken cancellationToken)
     {
-        if (source.Peer is not { } peer)
+        string path = $"config/service-defaults/{Uri.EscapeDataString(catalog.Name)}";
+        JsonElement entry = await reads.Agent.LookUpAsync(path, "service:read", cancellationToken);
+        string? mode = entry.TextOrNull("MutualTLSMode");
+        if (mode is null && withProxyDefaults)
         {
-            CatalogInstance[]? instances = await reads.FindVisibleInstancesAsync(
-                ServiceCheckName.Upstream,
-                source.Name,
-                meshOnly: false
+            JsonElement proxyDefaults = await reads.Agent.LookUpAsync(
+                "config/proxy-defaults/global",
+                "none",
+                cancellationToken
             );
-            return source with
-            {
-                Name = instances is [{ Service: { } registeredName }, ..] ? registeredName : source.Name,
-                Instances = instances,
-                Proxies = await reads.FindVisibleInstancesAsync(
-                    ServiceCheckName.Upstream,
-                    source.Name,
-                    meshOnly: true,
-                    "&merge-central-config"
-                ),
-            };
+            mode = proxyDefaults.TextOrNull("MutualTLSMode");
         }
 
-        JsonElement[]? exports = await reads.ReadConsulAsync(
-            ServiceCheckName.Upstream,
-            "config/exported-services/default",
-            "mesh:read",
-            entry =>
-                entry
-                    .Items("Services")
-                    .Where(export => export.Text("Name") == view.Name || export.Text("Name") == "*")
-                    .ToArray()
-        );
-        return source with
-        {
-            PeeringState = await ReadPeeringStateAsync(ServiceCheckName.Upstream, peer),
-            IsExported = exports?.Any(export =>
-                export.Items("Consumers").Any(consumer => consumer.Text("Peer") == peer)
-            ),
-        };
+        return new ServiceDefaults(entry.Items("Destination", "Addresses").Any(), mode == "permissive");
     }
 
-    private async Task<ServiceRoute[]> ReadRoutesAsync(ServiceSource? source)
+    private async Task<Reading<ServiceRoute[]>> ReadRoutesAsync(CatalogInstance[] sourceProxies)
     {
         RouteTarget[] upstreams =
         [
-            .. (source?.Proxies ?? [])
+            .. sourceProxies
                 .SelectMany(static instance => instance.Upstreams)
                 .Select(static upstream => upstream.Target)
-                .Where(target => target.Service == view.Name)
+                .Where(target => target.Service == catalog.Name)
                 .Distinct(),
         ];
         List<ServiceRoute> routes =
@@ -109,122 +51,93 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         ];
         if (routes.Count == 0 || routes.Count < upstreams.Length)
         {
-            // Servers without the mesh refuse this request.
-            ServiceCheckName? link = view.IsInMesh ? ServiceCheckName.Discovery : null;
-            ServiceRoute[]? chainRoutes = await reads.ReadConsulAsync(
-                link,
-                $"discovery-chain/{Uri.EscapeDataString(view.Name)}",
-                "service:read",
-                ServiceJson.ParseRoutes
-            );
-            routes.AddRange(chainRoutes ?? []);
+            Reading<ServiceRoute[]> chain = await ReadChainAsync();
+            if (!chain.TryGet(out ServiceRoute[]? chainRoutes, out _))
+            {
+                return chain;
+            }
+
+            routes.AddRange(chainRoutes);
         }
 
-        var defaultTarget = new RouteTarget(view.Name);
-        routes.RemoveAll(route => route.IsDefaultRoute && route.Target == defaultTarget && view.Instances.Count == 0);
+        var defaultTarget = new RouteTarget(catalog.Name);
+        routes.RemoveAll(route =>
+            route.IsDefaultRoute && route.Target == defaultTarget && catalog.Instances.Count == 0
+        );
         if (routes is [{ Failover: [] } onlyRoute] && onlyRoute.Target == defaultTarget)
         {
-            return [];
+            routes.Clear();
         }
 
-        return await Task.WhenAll(routes.Select(AddRouteHealthAsync));
+        return new(await Task.WhenAll(routes.Select(ReadTargetsAsync)));
     }
 
-    private async Task<ServiceRoute> AddRouteHealthAsync(ServiceRoute route)
+    // Servers without a working mesh refuse this request, which is no fault of a service outside the mesh.
+    private async Task<Reading<ServiceRoute[]>> ReadChainAsync()
     {
-        RouteTarget target = await CountInstancesAsync(route.Target);
-        if (target.HealthyCount is { } healthyCount && healthyCount > 0)
+        var noRoutes = new Reading<ServiceRoute[]>(Array.Empty<ServiceRoute>());
+        Reading<AccessSettings> settings = await reads.Settings;
+        if (!isInMesh && settings.IfRead() is { HasMesh: false })
         {
-            return new ServiceRoute(target, []);
+            return noRoutes;
         }
 
-        RouteTarget[] failoverTargets = await Task.WhenAll(route.Failover.Select(CountInstancesAsync));
+        Reading<ServiceRoute[]> chain = await reads.ReadConsulAsync(
+            $"discovery-chain/{Uri.EscapeDataString(catalog.Name)}",
+            "service:read",
+            ServiceJson.ParseRoutes
+        );
+        bool isRefused =
+            !chain.TryGet(out _, out ObservedFailure? failure) && failure.ErrorId == ErrorId.ConsulRequestFailed;
+        return isRefused && !isInMesh ? noRoutes : chain;
+    }
+
+    private async Task<ServiceRoute> ReadTargetsAsync(ServiceRoute route)
+    {
+        RouteTarget target = await ReadTargetAsync(route.Target);
+        RouteTarget[] failoverTargets = target.IsKnownHealthy
+            ? []
+            : await Task.WhenAll(route.Failover.Select(ReadTargetAsync));
         return new ServiceRoute(target, failoverTargets);
     }
 
-    private async Task<RouteTarget> CountInstancesAsync(RouteTarget target)
+    private async Task<RouteTarget> ReadTargetAsync(RouteTarget target)
     {
+        if (target.IsInOtherNamespace)
+        {
+            return target;
+        }
+
         string options =
             FormatParameter("dc", target.Datacenter)
             + FormatParameter("peer", target.Peer)
             + FormatParameter("filter", target.Filter);
-        CatalogInstance[]? instances = await reads.FindVisibleInstancesAsync(
-            ServiceCheckName.Discovery,
+        Reading<CatalogInstance[]> instances = await reads.ReadVisibleInstancesAsync(
             target.Service,
             meshOnly: true,
             options
         );
 
         // A terminating gateway applies the filter to the instances themselves.
-        bool hasSidecar = view.Proxies is not null && view.Proxies.Any(static proxy => !proxy.IsGateway);
-        if (instances is [] && !hasSidecar)
+        if (instances.IfRead() is [])
         {
-            instances = await reads.FindVisibleInstancesAsync(
-                ServiceCheckName.Discovery,
-                target.Service,
-                meshOnly: false,
-                options
-            );
+            if (!catalog.Proxies.TryGet(out CatalogInstance[]? proxies, out ObservedFailure? failure))
+            {
+                instances = new(failure);
+            }
+            else if (proxies.All(static proxy => proxy.IsGateway))
+            {
+                instances = await reads.ReadVisibleInstancesAsync(target.Service, meshOnly: false, options);
+            }
         }
 
         return target with
         {
-            HealthyCount = instances?.Count(instance =>
-                target.OmitsWarnings ? instance.IsPassing : !instance.IsCritical
-            ),
-            HasInstances = instances is [_, ..],
-            PeeringState = target.Peer is null
-                ? null
-                : await ReadPeeringStateAsync(ServiceCheckName.Discovery, target.Peer),
+            Instances = instances,
+            PeeringState = target.Peer is null ? null : await reads.ReadPeeringStateAsync(target.Peer),
         };
 
         static string? FormatParameter(string name, string? value) =>
             value is null ? null : $"&{name}={Uri.EscapeDataString(value)}";
-    }
-
-    private Task<string?> ReadPeeringStateAsync(ServiceCheckName link, string peer) =>
-        reads.ReadConsulAsync(link, $"peering/{Uri.EscapeDataString(peer)}", "peering:read", static peering =>
-            peering.Text("State")
-        );
-
-    private async Task<Dictionary<string, Intention[]>> ReadIntentionsAsync(
-        string[] names,
-        CancellationToken cancellationToken
-    )
-    {
-        var intentions = new Dictionary<string, Intention[]>();
-        foreach (string name in names)
-        {
-            string path = $"connect/intentions/match?by=destination&name={Uri.EscapeDataString(name)}";
-            JsonElement matches = await reads.Agent.LookUpAsync(path, "intention:read", cancellationToken);
-            intentions[name] = [.. matches.Items(name).Select(ServiceJson.ParseIntention)];
-        }
-
-        return intentions;
-    }
-
-    private async Task<MeshResource[]> ReadResourcesAsync(bool withIntentions)
-    {
-        IEnumerable<ResourceKind> kinds = ResourceKind.All.Where(kind =>
-            kind == ResourceKind.Intentions
-                ? withIntentions
-                : kind.Entry.StartsWith("service-", StringComparison.Ordinal)
-        );
-        if (view.Injectors.Count == 0 || !ServiceDiscoveryCheck.IsDnsLabel(view.Name))
-        {
-            return [];
-        }
-
-        IEnumerable<MeshResource>[] lists = await Task.WhenAll(kinds.Select(ListKindAsync));
-        return [.. lists.SelectMany(static list => list).Where(resource => resource.Entry == view.Name)];
-
-        // Only the resource for intentions can have another name than its service.
-        async Task<IEnumerable<MeshResource>> ListKindAsync(ResourceKind kind)
-        {
-            var resource = new KubernetesResource(ResourceKind.Group, ResourceKind.Version, kind.Plural, kind.Name);
-            string? fieldSelector = kind == ResourceKind.Intentions ? null : $"metadata.name={view.Name}";
-            IReadOnlyList<JsonElement>? items = await reads.ListAsync(null, resource, null, null, fieldSelector);
-            return (items ?? []).Select(item => MeshResourceReader.Read(kind, item));
-        }
     }
 }

@@ -1,17 +1,13 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Engine.Mesh;
 using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
 using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
 
-/// <summary>
-/// Reads what concerns one service or Pod, and runs its checks. Large reads come last, because they end
-/// <see cref="ReadAhead"/>.
-/// </summary>
+/// <summary>Reads what concerns one service or Pod, and runs its checks.</summary>
 internal sealed class ServiceChecker(ClusterConnection cluster)
 {
     /// <param name="name">The service. Null to find that of the Pod.</param>
@@ -34,198 +30,53 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             return [await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken)];
         }
 
-        var reads = new ServiceReads(cluster, set, cancellationToken);
-        ServiceView? view = pod is null ? new(set, name!) : await FindServiceOfPodAsync(reads, set, pod);
-        if (view is null)
-        {
-            CheckVerdict verdict = reads.FailedReads.TryPeek(
-                out (ServiceCheckName Link, ObservedFailure Failure) failedRead
-            )
-                ? CheckVerdict.Unknown(ServiceChecks.Describe(failedRead.Failure, set))
-                : CheckVerdict.Failed(
-                    $"The Pod {pod!.FullName} does not exist.",
-                    new Suggestion.Show($"kubectl get pods --namespace {pod.Namespace}")
-                );
-            return [ServiceChecks.CreateResult(ServiceCheckName.Pod, verdict, set)];
-        }
-
-        Reading<ServiceView> result = await ClusterConnection.ReadAsync<ServiceView>(
-            async _ => await ReadAsync(reads, view, source),
-            null,
-            cancellationToken
-        );
-        return result.Value is null
-            ? [await DiagnoseServersAsync(set, result.Failure, cancellationToken)]
-            : ServiceChecks.Run(result.Value);
+        using var reads = new ServiceReads(cluster, set, cancellationToken);
+        return pod is null
+            ? await CheckServiceAsync(reads, name!, null, source, cancellationToken)
+            : await CheckPodAsync(reads, pod, source, cancellationToken);
     }
 
-    private static async Task<ServiceView> ReadAsync(ServiceReads reads, ServiceView view, ServiceSource? source)
-    {
-        Task<AccessSettings?> settings = reads.ReadConsulAsync(
-            null,
-            "agent/self",
-            "agent:read",
-            ServiceJson.ParseSettings
-        );
-        Task<IReadOnlyList<JsonElement>?> injectors = reads.ListAsync(
-            null,
-            KubernetesResource.Pods,
-            view.Set.Workload.Namespace,
-            "component=connect-injector",
-            null
-        );
-        view = await AddInstancesAsync(reads, view);
-        view = view with
-        {
-            Settings = await settings,
-            Injectors = [.. (await injectors ?? []).Select(new MeshPodReader().Read).OfType<MeshPod>()],
-        };
-        view = await AddPodsRoutesAndLoginsAsync(reads, view, source);
-
-        // An application that registers itself can choose any name. Older versions ignore the filter.
-        if (
-            view is { IsMissing: true, RequestedPod: { IsInjected: false, Address: { } address } }
-            && view.HasMinVersion(1, 14)
-        )
-        {
-            string filter = Uri.EscapeDataString($"ServiceAddress == `{address}`");
-            string[] names = await reads.ListServiceNamesAsync($"?filter={filter}");
-            if (names.Length > 0)
-            {
-                view = await AddInstancesAsync(reads, view with { Name = names[0] });
-                view = await AddPodsRoutesAndLoginsAsync(reads, view, source);
-            }
-        }
-
-        return view with
-        {
-            CatalogNames = view is { IsMissing: true, Instances: [] } ? await reads.ListServiceNamesAsync() : [],
-            ReadFailures = [.. reads.FailedReads],
-        };
-    }
-
-    private static async Task<ServiceView> AddPodsRoutesAndLoginsAsync(
+    private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckPodAsync(
         ServiceReads reads,
-        ServiceView view,
-        ServiceSource? source
+        NamedPod podId,
+        ServiceSource? source,
+        CancellationToken cancellationToken
     )
     {
-        if (view.RequestedPod is null)
-        {
-            view = await new ServicePodFinder(reads, view).AddAsync();
-        }
-
-        view = await new RouteReader(reads, view).AddAsync(source);
-        return await new LoginReader(reads).AddAsync(view);
-    }
-
-    private static async Task<ServiceView> AddInstancesAsync(ServiceReads reads, ServiceView view)
-    {
-        Task<CatalogInstance[]?> proxies = reads.FindVisibleInstancesAsync(
-            ServiceCheckName.Health,
-            view.Name,
-            meshOnly: true
-        );
-        (CatalogInstance[] instances, bool isComplete) = await reads.ReadInstancesAsync(view.Name);
-        JsonElement[]? publicInstances = instances is [var firstInstance, ..]
-            ? await reads.TryReadAsync(ServiceCheckName.Discovery, cancellationToken =>
-                reads.Agent.ReadInstancesAnonymouslyAsync(view.Name, firstInstance.Node, cancellationToken)
-            )
-            : null;
-        await RefreshWorstCheckAsync(reads, view, instances);
-
-        // A virtual service has no instance to hide. Only the request for its proxies shows that the token cannot
-        // read it.
-        view = view with { Proxies = await proxies };
-        bool isDenied =
-            instances is []
-            && reads.FailedReads.Any(static failedRead =>
-                failedRead.Link == ServiceCheckName.Health && failedRead.Failure.IsDenied
-            );
-        return view with
-        {
-            Name = instances is [{ Service: { } registeredName }, ..] ? registeredName : view.Name,
-            Instances = instances,
-            IsComplete = isComplete && !isDenied,
-            IsPublic = publicInstances is null ? null : publicInstances.Length > 0,
-        };
-    }
-
-    // The catalog gets the output of a check minutes after the agent that runs it.
-    private static async Task RefreshWorstCheckAsync(ServiceReads reads, ServiceView view, CatalogInstance[] instances)
-    {
-        if (
-            ServiceHealthCheck.FindWorstCheck(view.FilterByRequestedPod(instances))
-            is not
-            ({ } instance, { } worstCheck)
-        )
-        {
-            return;
-        }
-
-        string? output = await ReadCheckOutputAsync(reads, view.Set, instance.Node, worstCheck.Id);
-        if (string.IsNullOrEmpty(output))
-        {
-            return;
-        }
-
-        InstanceCheck[] checks =
-        [
-            .. instance.Checks.Select(check => check == worstCheck ? check with { Output = output } : check),
-        ];
-        instances[Array.IndexOf(instances, instance)] = instance with { Checks = checks };
-    }
-
-    private static async Task<string?> ReadCheckOutputAsync(
-        ServiceReads reads,
-        PetSetObservation set,
-        string node,
-        string checkId
-    )
-    {
-        ObservedPod? server = set.Pods.FirstOrDefault(pod =>
-            pod.Ready && ServerMatcher.MatchMember(pod, set.Consul!.Members)?.Name == node
-        );
-        if (server is null)
-        {
-            return null;
-        }
-
-        return await reads.TryReadAsync(null, cancellationToken =>
-            reads.Cluster.Agent(set.Workload, server).ReadCheckOutputAsync(checkId, cancellationToken)
-        );
-    }
-
-    private static async Task<ServiceView?> FindServiceOfPodAsync(
-        ServiceReads reads,
-        PetSetObservation set,
-        NamedPod podId
-    )
-    {
-        IReadOnlyList<JsonElement>? pods = await reads.ListAsync(
-            ServiceCheckName.Pod,
+        PetSetObservation set = reads.Set;
+        Reading<IReadOnlyList<JsonElement>> podList = await reads.ListAsync(
             KubernetesResource.Pods,
             podId.Namespace,
             null,
             $"metadata.name={podId.Name}"
         );
-        if (pods is not [var json])
+        if (!podList.TryGet(out IReadOnlyList<JsonElement>? pods, out ObservedFailure? failure))
         {
-            return null;
+            return Report(CheckVerdict.Unknown(ServiceChecks.Describe(failure, set)));
         }
 
-        IReadOnlyList<JsonElement>? services = await reads.ListAsync(
-            ServiceCheckName.Pod,
+        if (pods is not [var json])
+        {
+            var listPods = new Suggestion.Show($"kubectl get pods --namespace {podId.Namespace}");
+            return Report(CheckVerdict.Failed($"The Pod {podId.FullName} does not exist.", listPods));
+        }
+
+        Reading<IReadOnlyList<JsonElement>> services = await reads.ListAsync(
             KubernetesResource.Services,
             podId.Namespace,
             null,
             null
         );
-        ServicePod pod = new ServicePodReader(set.ObservedAt).Read(json, services);
-        if (pod is { IsInjected: true, ConsulNames: [], Services: null })
+        ServicePod pod = new ServicePodReader(set.ObservedAt).Read(json, services.IfRead());
+        if (!services.TryGet(out _, out failure) && pod is { IsInjected: true, ConsulNames: [] })
         {
             // Only its Kubernetes Service has its name in Consul. A wrong guess would look like a missing service.
-            return null;
+            return Report(CheckVerdict.Unknown(ServiceChecks.Describe(failure, set)));
+        }
+
+        if (ServicePodCheck.CheckAnnotatedNames(pod) is { } nameFault)
+        {
+            return Report(nameFault);
         }
 
         string?[] names =
@@ -235,8 +86,71 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             .. pod.Services ?? [],
             .. ServicePodFinder.NameLabels.Select(label => json.TextOrNull("metadata", "labels", label)),
         ];
-        string serviceName = names.OfType<string>().FirstOrDefault(podId.Name);
-        return new ServiceView(set, serviceName) { RequestedPod = pod, Pods = [pod] };
+        string name = names.OfType<string>().FirstOrDefault(podId.Name);
+        return await CheckServiceAsync(
+            reads,
+            name,
+            ServicePods.FromRequestedPod(pod, failure),
+            source,
+            cancellationToken
+        );
+
+        ConsulPetSetCheck[] Report(CheckVerdict verdict) =>
+            [ServiceChecks.CreateResult(ServiceCheckName.Pod, verdict, set)];
+    }
+
+    /// <param name="pods">Null to search for the Pods.</param>
+    private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckServiceAsync(
+        ServiceReads reads,
+        string name,
+        ServicePods? pods,
+        ServiceSource? source,
+        CancellationToken cancellationToken
+    )
+    {
+        Task<Reading<MeshPod[]>> injectorsRead = new InjectorReader(reads).ReadPodsAsync();
+        Reading<ServiceCatalog> reading = await new ServiceCatalogReader(reads, pods?.Requested).ReadAsync(name);
+        Reading<MeshPod[]> injectors = await injectorsRead;
+        if (!reading.TryGet(out ServiceCatalog? catalog, out ObservedFailure? failure))
+        {
+            return
+            [
+                ServiceChecks.ExplainUnreadCatalog(failure, reads.Set)
+                    ?? await DiagnoseServersAsync(reads.Set, failure, cancellationToken),
+            ];
+        }
+
+        pods ??= await new ServicePodFinder(reads, catalog).FindAsync();
+        return ServiceChecks.Run(await ReadAsync(reads, catalog, pods, injectors, source));
+    }
+
+    private static async Task<ServiceReadings> ReadAsync(
+        ServiceReads reads,
+        ServiceCatalog catalog,
+        ServicePods pods,
+        Reading<MeshPod[]> injectors,
+        ServiceSource? sourceId
+    )
+    {
+        var resources = new InjectorReader(reads).ReadResourcesAsync(
+            catalog.Name,
+            injectors,
+            withIntentions: sourceId is not null
+        );
+        var sourceReader = new SourceReader(reads, catalog.Name);
+        ObservedSource? source = sourceId is null ? null : await sourceReader.ReadAsync(sourceId);
+        ServiceRouting routing = await new RouteReader(reads, catalog, catalog.IsInMesh(pods)).ReadAsync(source);
+        SourceAccess? access = source is null ? null : await sourceReader.ReadAccessAsync(source, routing);
+        var service = new ServiceState(reads.Set, catalog, pods, routing);
+
+        Reading<AccessSettings> settings = await reads.Settings;
+        bool areAclsOff = settings.IfRead() is { HasAcls: false };
+        ServiceLogs logs = await new ServiceLogReader(reads).ReadAsync(service, areAclsOff);
+        string[] names = service.IsMissing && catalog.Instances.Count == 0 ? await reads.ListServiceNamesAsync() : [];
+
+        // The logins come last, because the list of all tokens ends ReadAhead.
+        ServiceLogins logins = areAclsOff ? ServiceLogins.None : await new LoginReader(reads, service).ReadAsync(logs);
+        return new ServiceReadings(service, settings, injectors, await resources, logs, logins, access, names);
     }
 
     private async Task<ConsulPetSetCheck> DiagnoseServersAsync(

@@ -8,6 +8,10 @@ namespace ConsulPets.Engine.Services;
 /// <summary>Reads Consul's responses about a service.</summary>
 internal static class ServiceJson
 {
+    // hashicorp/consul-k8s, catalog/to-consul/resource.go
+    public const string SyncedNamespaceKey = "external-k8s-ns";
+    public const string SyncedPodKey = "external-k8s-ref-name";
+
     public static CatalogInstance ParseInstance(JsonElement entry, string? datacenter)
     {
         JsonElement service = entry.Find("Service") ?? default;
@@ -22,6 +26,10 @@ internal static class ServiceJson
             Service = service.TextOrNull("Service"),
             Pod = instance.Pod,
             KubernetesService = service.TextOrNull("Meta", "k8s-service-name"),
+            SyncOrigin = service.TextOrNull("Meta", SyncedNamespaceKey) is { } namespaceName
+                ? new SyncOrigin(namespaceName, service.TextOrNull("Meta", SyncedPodKey))
+                : null,
+            NodeAddress = entry.Text("Node", "Address"),
             UsesNodeAddress = instance.Address.Length == 0,
             Kind = service.Text("Kind"),
             SidecarOf = instance.SidecarOf,
@@ -73,8 +81,9 @@ internal static class ServiceJson
         );
     }
 
-    public static ServiceDefaults ParseDefaults(JsonElement entry) =>
-        new(entry.Items("Destination", "Addresses").Any(), entry.Text("MutualTLSMode") == "permissive");
+    /// <summary>Returns whether a field excludes the default namespace or partition of Consul Enterprise.</summary>
+    public static bool NamesOtherNamespace(JsonElement item, params string[] fields) =>
+        fields.Any(field => item.Text(field) is not ("" or "default" or "*"));
 
     /// <summary>Returns the ends of a discovery chain that receive requests.</summary>
     public static ServiceRoute[] ParseRoutes(JsonElement response)
@@ -178,6 +187,15 @@ internal static class ServiceJson
     private static RouteTarget ParseTarget(string service, string? peer, JsonElement item, string? datacenter)
     {
         bool isOtherDatacenter = peer is null && item.Text("Datacenter") != datacenter;
-        return new RouteTarget(service, isOtherDatacenter ? item.TextOrNull("Datacenter") : null, peer);
+        return new RouteTarget(service, isOtherDatacenter ? item.TextOrNull("Datacenter") : null, peer)
+        {
+            IsInOtherNamespace = NamesOtherNamespace(
+                item,
+                "Namespace",
+                "Partition",
+                "DestinationNamespace",
+                "DestinationPartition"
+            ),
+        };
     }
 }

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
+using ConsulPets.Leftovers;
 using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
@@ -7,7 +9,7 @@ namespace ConsulPets.Engine.Services;
 /// Finds the Pods of a service: by its Kubernetes Service, by their labels, and by the names and addresses in its
 /// instances.
 /// </summary>
-internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
+internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalog)
 {
     public static readonly string[] NameLabels = ["app.kubernetes.io/name", "app"];
 
@@ -16,15 +18,16 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     // The API server searches all Pods for each address.
     private const int MaxAddressLookups = 5;
 
-    private readonly ServicePodReader reader = new(view.Set.ObservedAt);
+    private readonly ServicePodReader reader = new(reads.Set.ObservedAt);
+    private readonly ConcurrentQueue<ObservedFailure> failures = new();
 
-    public async Task<ServiceView> AddAsync()
+    public async Task<ServicePods> FindAsync()
     {
         List<JsonElement> podObjects = await FindCandidatesAsync();
         ServicePod[] candidates = [.. podObjects.Select(pod => reader.Read(pod, null))];
         CatalogInstance[] unmatchedInstances =
         [
-            .. view.Instances.Where(instance => !candidates.Any(pod => IsLiveOwner(pod, instance))),
+            .. catalog.Instances.Where(instance => !candidates.Any(pod => IsLiveOwner(pod, instance))),
         ];
         CatalogInstance[] instancesByPriority =
         [
@@ -33,7 +36,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         ];
         CatalogInstance[] instancesToLookUp =
         [
-            .. instancesByPriority.Where(static instance => instance.Pod is not null).Take(MaxNameLookups),
+            .. instancesByPriority.Where(static instance => FindPodName(instance) is not null).Take(MaxNameLookups),
             .. instancesByPriority.Where(HasPodAddress).Take(MaxAddressLookups),
         ];
         var instancesWithoutPod = new List<CatalogInstance>();
@@ -41,7 +44,9 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         foreach ((CatalogInstance instance, IReadOnlyList<JsonElement>? answer) in instancesToLookUp.Zip(answers))
         {
             JsonElement[] owners = [.. (answer ?? []).Where(json => IsLiveOwner(reader.Read(json, null), instance))];
-            podObjects.AddRange(owners.Where(pod => instance.Pod is not null || !pod.Is("spec", "hostNetwork")));
+            podObjects.AddRange(
+                owners.Where(pod => FindPodName(instance) is not null || !pod.Is("spec", "hostNetwork"))
+            );
             if (answer is not null && owners.Length == 0)
             {
                 instancesWithoutPod.Add(instance);
@@ -54,12 +59,72 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
                 .GroupBy(static pod => pod.Namespace())
                 .Select(SelectRelatedPodsAsync)
         );
-        return view with
-        {
-            Pods = [.. podsByNamespace.SelectMany(static pods => pods)],
-            OrphanedInstances = instancesWithoutPod,
-        };
+        OrphanedInstance[][] orphansByNode = await Task.WhenAll(
+            instancesWithoutPod.GroupBy(FindKubernetesNode).Select(LocateOrphansAsync)
+        );
+        return new ServicePods(
+            [.. podsByNamespace.SelectMany(static pods => pods)],
+            [.. orphansByNode.SelectMany(static orphans => orphans)],
+            [.. failures]
+        );
     }
+
+    private static NamedPod? FindPodName(CatalogInstance instance) =>
+        instance.SyncOrigin is { PodName: { } name } origin ? new NamedPod(origin.Namespace, name, null) : instance.Pod;
+
+    // The injector registers on a virtual node, or on a client agent with the name of its Kubernetes node.
+    private static string? FindKubernetesNode(CatalogInstance instance) =>
+        instance.Pod is null ? null : RemoveSuffix(instance.Node, VirtualNode.Suffix);
+
+    private static string RemoveSuffix(string name, string suffix) =>
+        name.EndsWith(suffix, StringComparison.Ordinal) ? name[..^suffix.Length] : name;
+
+    private async Task<OrphanedInstance[]> LocateOrphansAsync(IGrouping<string?, CatalogInstance> nodeInstances)
+    {
+        bool isFromThisCluster = nodeInstances.Key is { } node && await HasNodeAsync(node);
+        return [.. nodeInstances.Select(instance => new OrphanedInstance(instance, isFromThisCluster))];
+    }
+
+    private async Task<bool> HasNodeAsync(string node)
+    {
+        if (reads.Set.Pods.Any(server => server.Node == node))
+        {
+            return true;
+        }
+
+        // The role for the mesh cannot read nodes, but a Pod also shows that its node is in this cluster.
+        Reading<IReadOnlyList<JsonElement>> nodes = await reads.ListAsync(
+            KubernetesResource.Nodes,
+            null,
+            null,
+            $"metadata.name={node}"
+        );
+        IReadOnlyList<JsonElement>? matches = nodes.IfRead()
+            ?? await SearchAsync(KubernetesResource.Pods, null, null, $"spec.nodeName={node}");
+        return matches is [_, ..];
+    }
+
+    /// <summary>Returns null if the read fails, and adds the failure to the result.</summary>
+    private async Task<IReadOnlyList<JsonElement>?> SearchAsync(
+        KubernetesResource kind,
+        string? namespaceName,
+        string? labels,
+        string? fields
+    )
+    {
+        Reading<IReadOnlyList<JsonElement>> list = await reads.ListAsync(kind, namespaceName, labels, fields);
+        if (!list.TryGet(out IReadOnlyList<JsonElement>? items, out ObservedFailure? failure))
+        {
+            failures.Enqueue(failure);
+        }
+
+        return items;
+    }
+
+    private (string? Namespace, string Name) GetKubernetesService(CatalogInstance instance) =>
+        instance.SyncOrigin is { } origin
+            ? (origin.Namespace, RemoveSuffix(catalog.Name, $"-{origin.Namespace}"))
+            : (instance.Pod?.Namespace, instance.KubernetesService ?? catalog.Name);
 
     private static bool IsLiveOwner(ServicePod pod, CatalogInstance instance) => !pod.HasEnded && pod.Owns(instance);
 
@@ -69,8 +134,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         ServicePod[] pods = [.. namespacePods.Select(pod => reader.Read(pod, null))];
         if (pods.Any(pod => pod.IsInjected && !(pod.IsReady && IsRegistered(pod))))
         {
-            IReadOnlyList<JsonElement>? services = await reads.ListAsync(
-                ServiceCheckName.Pod,
+            IReadOnlyList<JsonElement>? services = await SearchAsync(
                 KubernetesResource.Services,
                 namespacePods.Key,
                 null,
@@ -79,7 +143,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
             pods = [.. namespacePods.Select(pod => reader.Read(pod, services))];
         }
 
-        bool isRelated = view.Instances.Count == 0 || pods.Any(IsRegistered);
+        bool isRelated = catalog.Instances.Count == 0 || pods.Any(IsRegistered);
         return [.. pods.Where(BelongsToService)];
 
         bool BelongsToService(ServicePod pod)
@@ -93,35 +157,35 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         }
     }
 
-    private bool IsRegistered(ServicePod pod) => view.Instances.Any(pod.Owns);
+    private bool IsRegistered(ServicePod pod) => catalog.Instances.Any(pod.Owns);
 
     private bool JoinsService(ServicePod pod)
     {
-        if (view.UsesOtherServers(pod))
+        if (pod.IsInOtherConsulNamespace || pod.UsesOtherServers(reads.Set))
         {
             return false;
         }
 
         if (pod.ConsulNames.Count > 0)
         {
-            return view.Instances.Count == 0 || pod.ConsulNames.Contains(view.Name);
+            return catalog.Instances.Count == 0 || pod.ConsulNames.Contains(catalog.Name);
         }
 
-        return pod.Services is null or [] || pod.Services.Contains(view.Name);
+        return pod.Services is null or [] || pod.Services.Contains(catalog.Name);
     }
 
     private async Task<List<JsonElement>> FindCandidatesAsync()
     {
         (string? Namespace, string Name)[] services =
         [
-            .. view
-                .Instances.Where(static instance => instance.Pod is not null)
-                .Select(instance => (instance.Pod?.Namespace, instance.KubernetesService ?? view.Name))
+            .. catalog
+                .Instances.Select(GetKubernetesService)
+                .Where(static service => service.Namespace is not null)
                 .Distinct(),
         ];
         if (services.Length == 0)
         {
-            services = [(view.Name == "consul" ? view.Set.Workload.Namespace : null, view.Name)];
+            services = [(catalog.Name == "consul" ? reads.Set.Workload.Namespace : null, catalog.Name)];
         }
 
         JsonElement[][] lists = await Task.WhenAll(
@@ -134,8 +198,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
 
     private async Task<JsonElement[]> FindSelectedPodsAsync(string? namespaceName, string name)
     {
-        IReadOnlyList<JsonElement>? services = await reads.ListAsync(
-            ServiceCheckName.Pod,
+        IReadOnlyList<JsonElement>? services = await SearchAsync(
             KubernetesResource.Services,
             namespaceName,
             null,
@@ -143,7 +206,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         );
         if (services is null && namespaceName is null)
         {
-            return await FindSelectedPodsAsync(view.Set.Workload.Namespace, name);
+            return await FindSelectedPodsAsync(reads.Set.Workload.Namespace, name);
         }
 
         var selectors = new List<(string? Namespace, string Labels)>();
@@ -169,37 +232,21 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     {
         IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(
             selectors.Select(selector =>
-                reads.ListAsync(
-                    ServiceCheckName.Pod,
-                    KubernetesResource.Pods,
-                    selector.Namespace,
-                    selector.Labels,
-                    null
-                )
+                SearchAsync(KubernetesResource.Pods, selector.Namespace, selector.Labels, null)
             )
         );
         return [.. lists.SelectMany(static list => list ?? [])];
     }
 
     private Task<IReadOnlyList<JsonElement>?> FindOwnersAsync(CatalogInstance instance) =>
-        instance.Pod is { } pod
-            ? reads.ListAsync(
-                ServiceCheckName.Pod,
-                KubernetesResource.Pods,
-                pod.Namespace,
-                null,
-                $"metadata.name={pod.Name}"
-            )
-            : reads.ListAsync(
-                ServiceCheckName.Pod,
-                KubernetesResource.Pods,
-                null,
-                null,
-                $"status.podIP={instance.Address}"
-            );
+        FindPodName(instance) is { } pod
+            ? SearchAsync(KubernetesResource.Pods, pod.Namespace, null, $"metadata.name={pod.Name}")
+            : SearchAsync(KubernetesResource.Pods, null, null, $"status.podIP={instance.Address}");
 
+    // Machines can share the network of the Pods. Their instances have the address of their own node.
     private bool HasPodAddress(CatalogInstance instance) =>
-        instance is { Pod: null, UsesNodeAddress: false }
+        instance is { Pod: null, SyncOrigin: null }
+        && instance.Address != instance.NodeAddress
         && NetworkAddress.Parse(instance.Address) is { } address
-        && view.Set.Pods.Any(server => address.IsInSameNetwork(NetworkAddress.Parse(server.PodIP)));
+        && reads.Set.Pods.Any(server => address.IsInSameNetwork(NetworkAddress.Parse(server.PodIP)));
 }

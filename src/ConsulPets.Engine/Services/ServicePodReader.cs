@@ -40,6 +40,9 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             ConsulNames = names?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
                 ?? [],
             Services = services?.Where(RegistersPod).Select(static service => service.Name()).ToArray(),
+            SyncNames = [.. (services ?? []).Where(RegistersPod).Select(GetSyncName)],
+            IsInOtherConsulNamespace =
+                annotations.GetValueOrDefault($"{Prefix}consul-namespace") is not (null or "" or "default"),
             Ports = [.. containers.Where(IsApplication).SelectMany(GetPorts)],
             Created = pod.Created(),
             IsReady = FindCondition(pod, "Ready").Text("status") == "True",
@@ -107,6 +110,10 @@ internal sealed class ServicePodReader(DateTimeOffset now)
         bool isOverdue = startTime is not null && now - startTime.Value > MaxInitDuration;
         return blocksStart && isOverdue ? "has not finished after a minute" : null;
     }
+
+    private static string GetSyncName(JsonElement service) =>
+        service.TextOrNull("metadata", "annotations", $"{Prefix}service-name")?.Trim()
+        ?? $"{service.Name()}-{service.Namespace()}";
 
     private static bool IsApplication(JsonElement container) =>
         !container.Text("name").StartsWith("consul", StringComparison.Ordinal);

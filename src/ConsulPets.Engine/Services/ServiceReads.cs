@@ -1,156 +1,235 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
-using ConsulPets.Diagnostics;
 using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
 
-/// <summary>Sends the requests for one service, and remembers for which checks a request has failed.</summary>
-internal sealed class ServiceReads(
-    ClusterConnection cluster,
-    PetSetObservation set,
-    CancellationToken cancellationToken
-)
+/// <summary>Sends the requests of the readers, and returns each response as a reading. It knows no service.</summary>
+internal sealed class ServiceReads : IDisposable
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
 
-    private Task<bool>? reportsAclFiltering;
+    private readonly SemaphoreSlim largeReadLock = new(1);
+    private readonly ObservedPod server;
+    private readonly CancellationToken stopToken;
+    private readonly Lazy<Task<bool>> canReadDirectly;
+    private readonly Lazy<Task<bool>> reportsAclFiltering;
 
-    public ClusterConnection Cluster => cluster;
-
-    public ConsulClient Agent { get; } = cluster.Agent(set.Workload, ReadOrder.PreferFollower(set));
-
-    public ConcurrentQueue<(ServiceCheckName Link, ObservedFailure Failure)> FailedReads { get; } = new();
-
-    /// <summary>Returns null if the read fails.</summary>
-    /// <param name="link">The check that then reports the failure. Null if the read only adds evidence.</param>
-    public async Task<T?> TryReadAsync<T>(ServiceCheckName? link, Func<CancellationToken, Task<T>> read)
-        where T : class
+    public ServiceReads(ClusterConnection cluster, PetSetObservation set, CancellationToken cancellationToken)
     {
-        Reading<T> fact = await ClusterConnection.ReadAsync<T>(
-            async timeoutToken => await read(timeoutToken),
-            ReadTimeout,
-            cancellationToken
+        Cluster = cluster;
+        Set = set;
+        stopToken = cancellationToken;
+        server = ReadOrder.PreferFollower(set);
+        Agent = cluster.Agent(set.Workload, server);
+        Settings = ReadConsulAsync("agent/self", "agent:read", ServiceJson.ParseSettings);
+        reportsAclFiltering = new(CanDetectFilteringAsync);
+        canReadDirectly = new(() =>
+            new LargeReader(cluster, set).CanReadDirectlyAsync(server, static sizes => sizes.Catalog, stopToken)
         );
-        if (fact.Failure is { } failure)
-        {
-            cluster.OnDetail?.Invoke($"cannot read all evidence: {failure.Message}");
-            if (link is not null)
-            {
-                FailedReads.Enqueue((link.Value, failure));
-            }
-        }
-
-        return fact.Value;
     }
 
-    public Task<T?> ReadConsulAsync<T>(
-        ServiceCheckName? link,
-        string path,
-        string permission,
-        Func<JsonElement, T> read
-    )
-        where T : class =>
-        TryReadAsync(link, async timeoutToken => read(await Agent.LookUpAsync(path, permission, timeoutToken)));
+    public ClusterConnection Cluster { get; }
 
-    public Task<IReadOnlyList<JsonElement>?> ListAsync(
-        ServiceCheckName? link,
+    public PetSetObservation Set { get; }
+
+    public ConsulClient Agent { get; }
+
+    public Task<Reading<AccessSettings>> Settings { get; }
+
+    public bool HasMinVersion(int major, int minor)
+    {
+        Version? oldestVersion = Set.Consul!.Members.Where(static member => member.IsServer)
+            .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
+        return oldestVersion is not null && oldestVersion >= new Version(major, minor);
+    }
+
+    public async Task<Reading<T>> ReadAsync<T>(Func<CancellationToken, Task<T>> read)
+        where T : class
+    {
+        Reading<T> reading = await ClusterConnection.ReadAsync<T>(
+            async timeoutToken => await read(timeoutToken),
+            ReadTimeout,
+            stopToken
+        );
+        if (!reading.TryGet(out _, out ObservedFailure? failure))
+        {
+            Cluster.OnDetail?.Invoke($"cannot read all evidence: {failure.Message}");
+        }
+
+        return reading;
+    }
+
+    public Task<Reading<T>> ReadConsulAsync<T>(string path, string permission, Func<JsonElement, T> parse)
+        where T : class =>
+        ReadAsync(async timeoutToken => parse(await Agent.LookUpAsync(path, permission, timeoutToken)));
+
+    public Task<Reading<IReadOnlyList<JsonElement>>> ListAsync(
         KubernetesResource kind,
         string? namespaceName,
         string? labels,
         string? fields
-    ) => TryReadAsync(link, timeoutToken => cluster.Api.ListAsync(kind, namespaceName, labels, fields, timeoutToken));
+    ) => ReadAsync(timeoutToken => Cluster.Api.ListAsync(kind, namespaceName, labels, fields, timeoutToken));
 
-    /// <returns>The instances, and whether ACLs are known to hide none.</returns>
-    public async Task<(CatalogInstance[] Instances, bool IsComplete)> ReadInstancesAsync(
-        string service,
-        bool meshOnly = false,
-        string options = ""
+    /// <summary>Reads a list that grows with the instances of a service.</summary>
+    /// <param name="pod">The server to ask, if only that one has the list.</param>
+    public Task<Reading<T>> ReadLargeAsync<T>(
+        Func<ConsulClient, CancellationToken, Task<T>> read,
+        ObservedPod? pod = null
     )
-    {
-        reportsAclFiltering ??= Agent.CanDetectFilteringAsync(set.Consul!.Members, cancellationToken);
-        (JsonElement list, bool isFiltered) = await Agent.ReadInstancesAsync(
-            service,
-            meshOnly,
-            options,
-            cancellationToken
+        where T : class =>
+        ReadAsync(timeoutToken =>
+            SendLargeAsync(
+                pod ?? server,
+                agent => read(agent, timeoutToken),
+                static sizes => sizes.Service,
+                waitsForMemory: false,
+                timeoutToken
+            )
         );
 
-        // A token that sees no member sees no node, and does not show the version of the servers.
-        bool isComplete = await reportsAclFiltering && !isFiltered && set.Consul!.Members.Count > 0;
-        return (
-            [.. list.Items().Select(entry => ServiceJson.ParseInstance(entry, set.Consul!.Datacenter))],
-            isComplete
+    /// <summary>Returns the instances without which no link can run, so it waits for memory.</summary>
+    public Task<Reading<InstanceList>> ReadInstancesAsync(string service) =>
+        ClusterConnection.ReadAsync<InstanceList>(
+            async token =>
+                await RequestInstancesAsync(service, meshOnly: false, string.Empty, waitsForMemory: true, token),
+            null,
+            stopToken
         );
-    }
 
-    /// <summary>Returns null if the read fails, or if ACLs can be why there are no instances.</summary>
-    public async Task<CatalogInstance[]?> FindVisibleInstancesAsync(
-        ServiceCheckName? link,
+    /// <summary>Returns a failure also if ACLs can be why there are no instances.</summary>
+    public async Task<Reading<CatalogInstance[]>> ReadVisibleInstancesAsync(
         string service,
         bool meshOnly,
         string options = ""
     )
     {
-        Tuple<CatalogInstance[], bool>? result = await TryReadAsync(link, async _ =>
-            (await ReadInstancesAsync(service, meshOnly, options)).ToTuple()
+        Reading<InstanceList> reading = await ReadAsync(timeoutToken =>
+            RequestInstancesAsync(service, meshOnly, options, waitsForMemory: false, timeoutToken)
         );
-        if (result is null)
+        if (!reading.TryGet(out InstanceList? list, out ObservedFailure? failure))
         {
-            return null;
+            return new(failure);
         }
 
-        (CatalogInstance[] instances, bool isComplete) = result;
-        return instances.Length > 0 || isComplete ? instances : null;
+        if (list.Items.Length > 0 || list.IsComplete)
+        {
+            return new(list.Items);
+        }
+
+        string noun = meshOnly ? "proxies" : "instances";
+        return new(
+            new ObservedFailure(
+                ErrorId.ConsulPermissionDenied,
+                $"ACLs can hide the {noun} of '{service}'.",
+                "The token needs service:read and node:read."
+            )
+        );
     }
 
-    /// <summary>Returns the names in the catalog, if the server has the memory for that.</summary>
+    /// <summary>Returns an empty text if the peering does not exist.</summary>
+    public Task<Reading<string>> ReadPeeringStateAsync(string peer) =>
+        ReadConsulAsync($"peering/{Uri.EscapeDataString(peer)}", "peering:read", static peering =>
+            peering.Text("State")
+        );
+
+    /// <summary>Returns the names in the catalog, or none if they cannot be read.</summary>
     public async Task<string[]> ListServiceNamesAsync(string query = "")
     {
-        string[]? names = await new LargeReader(cluster, set).ReadOptionalAsync(
-            "names of the services",
-            static sizes => sizes.Catalog / 4,
-            ReadCatalogAsync,
-            cancellationToken
+        Reading<string[]> names = await ReadAsync(timeoutToken =>
+            SendLargeAsync(
+                server,
+                agent => ReadNamesAsync(agent, timeoutToken),
+                static sizes => sizes.Catalog / 4,
+                waitsForMemory: false,
+                timeoutToken
+            )
         );
-        return names ?? [];
+        return names.IfRead() ?? [];
 
-        async Task<string[]> ReadCatalogAsync(ConsulClient agent, CancellationToken timeoutToken)
+        async Task<string[]> ReadNamesAsync(ConsulClient agent, CancellationToken timeoutToken)
         {
             JsonElement services = await agent.LookUpAsync($"catalog/services{query}", "service:read", timeoutToken);
             return [.. services.Map().Keys];
         }
     }
 
-    /// <summary>Returns the end of the last hour of a log.</summary>
-    public async Task<List<(DateTimeOffset Time, string Text)>> ReadLogAsync(
-        ServiceCheckName? link,
-        string namespaceName,
-        string pod,
-        string container
+    public void Dispose() => largeReadLock.Dispose();
+
+    private async Task<InstanceList> RequestInstancesAsync(
+        string service,
+        bool meshOnly,
+        string options,
+        bool waitsForMemory,
+        CancellationToken cancellationToken
     )
     {
-        return await TryReadAsync(link, ReadLinesAsync) ?? [];
-
-        async Task<List<(DateTimeOffset, string)>> ReadLinesAsync(CancellationToken cancellationToken)
+        Task<bool> canDetectFiltering = reportsAclFiltering.Value;
+        try
         {
-            var lines = new List<(DateTimeOffset, string)>();
-            (string, string?)[] options =
+            (JsonElement list, bool isFiltered) = await SendLargeAsync(
+                server,
+                agent => agent.ReadInstancesAsync(service, meshOnly, options, cancellationToken),
+                static sizes => sizes.Service,
+                waitsForMemory,
+                cancellationToken
+            );
+            CatalogInstance[] instances =
             [
-                ("container", container),
-                ("timestamps", "true"),
-                ("sinceSeconds", "3600"),
-                ("tailLines", "2000"),
+                .. list.Items().Select(entry => ServiceJson.ParseInstance(entry, Set.Consul!.Datacenter)),
             ];
-            await foreach (string line in cluster.Api.ReadLogAsync(namespaceName, pod, options, cancellationToken))
-            {
-                if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
-                {
-                    lines.Add((time, text));
-                }
-            }
-
-            return lines;
+            return new InstanceList(instances, IsComplete: await canDetectFiltering && !isFiltered);
+        }
+        catch (ConsulPetsException exception) when (exception.IsBadRequest)
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"Consul rejects the request for the service '{Uri.EscapeDataString(service)}' as "
+                    + "invalid (status 400).",
+                "Check the name for invisible characters.",
+                service,
+                exception
+            );
         }
     }
+
+    private async Task<T> SendLargeAsync<T>(
+        ObservedPod pod,
+        Func<ConsulClient, Task<T>> read,
+        Func<DataSizes, long> estimateBytes,
+        bool waitsForMemory,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await canReadDirectly.Value)
+        {
+            return await read(Cluster.Agent(Set.Workload, pod));
+        }
+
+        await largeReadLock.WaitAsync(cancellationToken);
+        try
+        {
+            var reader = new LargeReader(Cluster, Set) { WaitsForMemory = waitsForMemory };
+            return await reader.ReadAsync(pod, estimateBytes, read, cancellationToken);
+        }
+        finally
+        {
+            largeReadLock.Release();
+        }
+    }
+
+    private async Task<bool> CanDetectFilteringAsync()
+    {
+        // Without ACLs, a server logs a request for the token as an error.
+        Reading<AccessSettings> settings = await Settings;
+        if (settings.IfRead() is { HasAcls: false })
+        {
+            return true;
+        }
+
+        // A token that sees no member sees no node, and does not show the version of the servers.
+        return Set.Consul!.Members.Count > 0 && await Agent.CanDetectFilteringAsync(Set.Consul.Members, stopToken);
+    }
 }
+
+/// <param name="IsComplete">Whether ACLs are known to hide no instance.</param>
+internal sealed record InstanceList(CatalogInstance[] Items, bool IsComplete);

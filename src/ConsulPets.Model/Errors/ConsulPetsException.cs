@@ -51,5 +51,8 @@ public sealed class ConsulPetsException(
     /// <summary>What the other program has reported, without the sentence around it.</summary>
     internal string? RemoteMessage { get; init; }
 
+    /// <summary>Whether Consul has responded with status 400, which says nothing about its health.</summary>
+    internal bool IsBadRequest { get; init; }
+
     internal Advice Advice { get; } = recommendedAction;
 }

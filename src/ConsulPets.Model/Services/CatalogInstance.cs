@@ -16,6 +16,12 @@ internal sealed record CatalogInstance(string Id, string Node, string Address, i
     /// <summary>The Kubernetes Service for which the injector has registered it.</summary>
     public string? KubernetesService { get; init; }
 
+    /// <summary>Null unless catalog sync has registered it.</summary>
+    public SyncOrigin? SyncOrigin { get; init; }
+
+    public string? NodeAddress { get; init; }
+
+    /// <summary>Whether it was registered without an address.</summary>
     public bool UsesNodeAddress { get; init; }
 
     /// <summary>Empty for an application.</summary>
@@ -34,7 +40,17 @@ internal sealed record CatalogInstance(string Id, string Node, string Address, i
     public bool IsCritical => Checks.Any(static check => check.IsCritical);
 
     public bool IsPassing => Checks.All(static check => check.IsPassing);
+
+    /// <summary>Returns whether this proxy only learns of a service from the intentions that allow it.</summary>
+    public bool DialsTransparently(string service) =>
+        IsTransparent && !Upstreams.Any(upstream => upstream.Target.Service == service);
 }
+
+/// <summary>
+/// What catalog sync has copied. The address of its instance can be that of a node or a load balancer.
+/// </summary>
+/// <param name="PodName">Null if the instance stands for all Pods of a Kubernetes Service.</param>
+internal sealed record SyncOrigin(string Namespace, string? PodName);
 
 internal sealed record InstanceCheck(
     string Id,

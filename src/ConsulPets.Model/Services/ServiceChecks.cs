@@ -22,37 +22,55 @@ internal static class ServiceChecks
     private static readonly string[] ResultOrder = [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning];
 
     /// <summary>Returns a result for each check, starting with the earliest check that fails.</summary>
-    public static IReadOnlyList<ConsulPetSetCheck> Run(ServiceView view)
+    public static IReadOnlyList<ConsulPetSetCheck> Run(ServiceReadings readings)
     {
-        List<(ServiceCheckName Link, CheckVerdict Verdict)> checks =
-        [
-            (ServiceCheckName.Servers, CheckServers(view.Set)),
-            (ServiceCheckName.Pod, ServicePodCheck.Run(view)),
-            (ServiceCheckName.Login, ServiceLoginCheck.Run(view)),
-            (ServiceCheckName.Registration, ServiceRegistrationCheck.Run(view)),
-            (ServiceCheckName.Health, ServiceHealthCheck.Run(view)),
-            (ServiceCheckName.Discovery, ServiceDiscoveryCheck.Run(view)),
-        ];
-        if (view.Source is { } source)
+        List<(ServiceCheckName Link, CheckVerdict Verdict)> checks = [];
+        Add(ServiceCheckName.Servers, static view => CheckServers(view.Set));
+        Add(ServiceCheckName.Pod, ServicePodCheck.Run);
+        Add(ServiceCheckName.Login, ServiceLoginCheck.Run);
+        Add(ServiceCheckName.Registration, ServiceRegistrationCheck.Run);
+        Add(ServiceCheckName.Health, ServiceHealthCheck.Run);
+        Add(ServiceCheckName.Discovery, ServiceDiscoveryCheck.Run);
+        if (readings.Access is not null)
         {
-            checks.Add((ServiceCheckName.Intention, SourceServiceChecks.CheckIntentions(view, source)));
-            checks.Add((ServiceCheckName.Upstream, SourceServiceChecks.CheckUpstream(view, source)));
+            Add(ServiceCheckName.Intention, static view => SourceServiceChecks.CheckIntentions(view, view.Source!));
+            Add(ServiceCheckName.Upstream, static view => SourceServiceChecks.CheckUpstream(view, view.Source!));
         }
 
         if (checks.All(static check => check.Verdict.Result != CheckResult.Failed))
         {
-            checks.Add((ServiceCheckName.Traffic, SkipTraffic(view)));
+            Add(ServiceCheckName.Traffic, SkipTraffic);
         }
 
         return
         [
             .. checks
-                .Select(check => (check.Link, Verdict: ApplyReadFailures(view, check.Link, check.Verdict)))
                 .OrderBy(static check => GetResultRank(check.Verdict.Result))
                 .ThenBy(static check => GetPosition(check.Link, check.Verdict))
-                .Select(check => CreateResult(check.Link, check.Verdict, view.Set)),
+                .Select(check => CreateResult(check.Link, check.Verdict, readings.Service.Set)),
         ];
+
+        void Add(ServiceCheckName name, Func<ServiceView, CheckVerdict> link) =>
+            checks.Add((name, ServiceView.Evaluate(readings, link)));
     }
+
+    /// <summary>Returns the only result if the instances cannot be read. Null if the servers are the cause.</summary>
+    public static ConsulPetSetCheck? ExplainUnreadCatalog(ObservedFailure failure, PetSetObservation set)
+    {
+        CheckVerdict? verdict = failure.ErrorId switch
+        {
+            ErrorId.ServerLacksMemory => CheckVerdict.Unknown(Describe(failure, set)),
+            ErrorId.InvalidArgument => CheckVerdict.Failed(Describe(failure, set), null),
+            _ => null,
+        };
+        return verdict is null ? null : CreateResult(ServiceCheckName.Registration, verdict, set);
+    }
+
+    public static CheckVerdict DescribeOtherNamespace(string subject) =>
+        CheckVerdict.Unknown(
+            $"{subject} can be in another namespace or partition of Consul Enterprise, "
+                + "which this command does not read."
+        );
 
     /// <summary>Returns the first failure, or else the first other fault. Null if there is no fault.</summary>
     public static CheckVerdict? FindMostSevere(IEnumerable<CheckVerdict?> verdicts)
@@ -80,7 +98,14 @@ internal static class ServiceChecks
             ? $"{failure.Message} For the roles, see the help of Test-ConsulService."
             : $"{failure.Message} {failure.Advice.Format(set.Workload.Scope)}";
 
-    public static string Quote(string text) => LogTail.Quote(SecretPatterns.Hide(text.Trim().Split('\n')[0]));
+    /// <summary>Returns the start of a text on one line.</summary>
+    public static string Quote(string text)
+    {
+        string[] lines = SecretPatterns
+            .Hide(text)
+            .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return LogTail.Quote(string.Join(' ', lines));
+    }
 
     private static int GetResultRank(string result)
     {
@@ -107,28 +132,4 @@ internal static class ServiceChecks
                 ? "Not seen: the network and Envoy. For Envoy, use 'consul-k8s troubleshoot'."
                 : "Not seen: the network, the DNS forwarding of the cluster, and the tokens of callers."
         );
-
-    // A missing permission is not a fault of the service. Any other error leaves the answer open.
-    private static CheckVerdict ApplyReadFailures(ServiceView view, ServiceCheckName checkName, CheckVerdict verdict)
-    {
-        ObservedFailure[] failures =
-        [
-            .. view.ReadFailures.Where(read => read.Link == checkName).Select(static read => read.Failure),
-        ];
-        ObservedFailure? failure = failures.FirstOrDefault(static failure => !failure.IsDenied)
-            ?? failures.FirstOrDefault();
-        if (failure is null || verdict.Result == CheckResult.Failed)
-        {
-            return verdict;
-        }
-
-        string reason = Describe(failure, view.Set);
-        if (!failure.IsDenied)
-        {
-            return CheckVerdict.Unknown(reason);
-        }
-
-        string result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
-        return verdict with { Result = result, Detail = $"{verdict.Detail} {reason}" };
-    }
 }

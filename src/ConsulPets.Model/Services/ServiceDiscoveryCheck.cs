@@ -8,6 +8,11 @@ internal static class ServiceDiscoveryCheck
 {
     public static CheckVerdict Run(ServiceView view)
     {
+        if (view.RequestedPod is { IsInOtherConsulNamespace: true })
+        {
+            return ServiceChecks.DescribeOtherNamespace($"'{view.Name}'");
+        }
+
         ServiceRoute? brokenRoute = view.Routes.FirstOrDefault(static route =>
             route.AllTargets.All(static target => target.HealthyCount == 0)
         );
@@ -16,21 +21,17 @@ internal static class ServiceDiscoveryCheck
             return DescribeBrokenRoute(view, brokenRoute.Target);
         }
 
-        IEnumerable<MeshResource> routingResources = view.Resources.Where(static resource =>
-            resource.Kind != ResourceKind.Intentions
-        );
-        if (CheckResourceSync(routingResources) is { } syncFault)
+        if (CheckResourceSync(view.RoutingResources) is { } syncFault)
         {
             return syncFault;
         }
 
-        RouteTarget? inactiveTarget = view
-            .Routes.Select(static route => route.Target)
-            .FirstOrDefault(static target => target.PeeringState is not (null or "ACTIVE"));
-        if (inactiveTarget is not null)
+        foreach (RouteTarget target in view.Routes.Select(static route => route.Target))
         {
-            CheckVerdict peeringFault = CheckPeering(view, inactiveTarget.Peer!, inactiveTarget.PeeringState)!;
-            return peeringFault with { Result = CheckResult.Warning };
+            if (target.Peer is not null && CheckPeering(view, target.Peer, view.FindPeeringState(target)) is { } fault)
+            {
+                return fault with { Result = CheckResult.Warning };
+            }
         }
 
         List<string> activeTargets = [];
@@ -39,9 +40,9 @@ internal static class ServiceDiscoveryCheck
             RouteTarget? healthyTarget = route.AllTargets.FirstOrDefault(static target => target.IsKnownHealthy);
             if (healthyTarget is null)
             {
-                return CheckVerdict.Unknown(
-                    $"Cannot read the instances of {route.Target}. That needs service:read and node:read."
-                );
+                return route.AllTargets.Any(static target => target.IsInOtherNamespace)
+                    ? ServiceChecks.DescribeOtherNamespace($"The instances of {route.Target}")
+                    : CheckVerdict.Unknown($"Cannot read the instances of {route.Target}.");
             }
 
             activeTargets.Add(healthyTarget.ToString());
@@ -99,7 +100,7 @@ internal static class ServiceDiscoveryCheck
         Suggestion showChain = view.SuggestApiCall($"discovery-chain/{Uri.EscapeDataString(view.Name)}");
         return target switch
         {
-            { Peer: { } peer, HasInstances: false } => CheckPeering(view, peer, target.PeeringState)
+            { Peer: { } peer, HasInstances: false } => CheckPeering(view, peer, view.FindPeeringState(target))
                 ?? CheckVerdict.Failed(
                     $"{detail} On the peer, register the service, and add it to 'exported-services'.",
                     view.SuggestApiCall("peerings")
@@ -143,7 +144,7 @@ internal static class ServiceDiscoveryCheck
         }
 
         bool hasPassingInstance = view.Instances.Any(static instance => instance.IsPassing);
-        if (view.Settings is { DnsOmitsWarnings: true } && !hasPassingInstance)
+        if (!hasPassingInstance && view.Settings is { DnsOmitsWarnings: true })
         {
             return CheckVerdict.Failed(
                 "DNS returns no instance, because 'dns_config.only_passing' also omits those with a warning. "

@@ -26,6 +26,11 @@ internal static class ServiceHealthCheck
             return fault;
         }
 
+        if (view.Proxies is null)
+        {
+            return CheckVerdict.Skipped("No check of an instance fails, but the proxies were not read.");
+        }
+
         return CheckVerdict.Passed(
             hasChecks
                 ? "All checks pass."
@@ -77,7 +82,7 @@ internal static class ServiceHealthCheck
                 $" The agent '{instance.Node}' runs this check, so the address must work from there.",
             _ => null,
         };
-        ServicePod? unreadyPod = view.Pods.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance));
+        ServicePod? unreadyPod = view.FindUnreadyPod(instance);
         Suggestion fix = unreadyPod?.SuggestDescribe()
             ?? view.SuggestApiCall($"health/node/{Uri.EscapeDataString(instance.Node)}");
         string[] affectedIds =

@@ -7,11 +7,9 @@ namespace ConsulPets.Services;
 /// <summary>Answers whether the Pods get a token, and whether that token is for this service.</summary>
 internal static class ServiceLoginCheck
 {
-    private static readonly TimeSpan MaxDenialAge = TimeSpan.FromMinutes(2);
-
     public static CheckVerdict Run(ServiceView view)
     {
-        if (view.Settings is { HasAcls: false })
+        if (view.AreAclsOff)
         {
             return CheckVerdict.Skipped("ACLs are off.");
         }
@@ -32,74 +30,25 @@ internal static class ServiceLoginCheck
             : CheckVerdict.Skipped("No login and no denied request was found.");
     }
 
-    /// <summary>Returns the part of the mesh that consists of the Pods of this service.</summary>
-    public static MeshView CreateMeshView(ServiceView view) =>
-        new(view.Set.ObservedAt, view.Set.Consul!.Datacenter)
-        {
-            Pods =
-            [
-                .. view.Pods.Where(static pod => !pod.IsTerminating).Select(static pod => pod.Mesh).OfType<MeshPod>(),
-            ],
-        };
-
-    public static IEnumerable<LoginToken> GetTokens(ServiceView view, ServicePod pod) =>
-        (view.Logins.Tokens ?? []).Where(token => pod.Mesh is not null && pod.Mesh.CanHold(token));
-
-    /// <summary>
-    /// Returns the newest denial that still matters. A denied registration no longer does when the instance exists.
-    /// </summary>
-    public static (Denial? Denial, bool IsCause) FindDenial(ServiceView view)
-    {
-        HashSet<string> unregisteredAddresses =
-        [
-            .. view.UnregisteredPods.Select(static pod => pod.Address).OfType<string>(),
-        ];
-        HashSet<string> podAddresses =
-        [
-            .. view
-                .Pods.Select(static pod => pod.Address)
-                .Except(view.Set.Pods.Select(static pod => pod.PodIP))
-                .OfType<string>(),
-        ];
-        Denial? cause = view.Logins.Denials.FirstOrDefault(denial =>
-            BlocksRegistration(denial) || IsFrom(denial, unregisteredAddresses)
-        );
-        if (cause is not null)
-        {
-            return (cause, IsCause: true);
-        }
-
-        Denial? recentDenial = view.Logins.Denials.FirstOrDefault(IsRecentRequestOfPod);
-        return (recentDenial, IsCause: false);
-
-        bool BlocksRegistration(Denial denial)
-        {
-            bool namesService = denial.Resource == view.Name || denial.Resource == $"{view.Name}-sidecar-proxy";
-            return view.IsMissing && denial.IsRegistration && namesService;
-        }
-
-        bool IsRecentRequestOfPod(Denial denial) =>
-            !denial.IsRegistration
-            && !denial.IsLogin
-            && IsFrom(denial, podAddresses)
-            && view.Set.ObservedAt - denial.Time < MaxDenialAge;
-
-        static bool IsFrom(Denial denial, HashSet<string> addresses) =>
-            denial.Sender is not null && addresses.Contains(denial.Sender);
-    }
+    private static IEnumerable<LoginToken> GetTokens(ServiceView view, ServicePod pod) =>
+        (view.Tokens ?? []).Where(token => pod.Mesh is not null && pod.Mesh.CanHold(token));
 
     private static CheckVerdict? CheckPod(ServiceView view, ServicePod pod) =>
         pod.Mesh is null ? CheckPodOutsideMesh(view, pod) : CheckMeshPod(view, pod, pod.Mesh);
 
     private static CheckVerdict? CheckPodOutsideMesh(ServiceView view, ServicePod pod)
     {
-        if (view.Logins.Methods.Count == 0 || !view.UnregisteredPods.Contains(pod))
+        if (
+            view.IsSynced
+            || !view.UnregisteredPods.Contains(pod)
+            || view.LoginMethods is not { Names.Count: > 0 } methods
+        )
         {
             return null;
         }
 
-        CheckVerdict? fault = CheckBindingRules(view, pod, view.Logins.Methods);
-        bool hasDeniedLogin = view.Logins.Denials.Any(denial =>
+        CheckVerdict? fault = CheckBindingRules(view, pod, methods.Names);
+        bool hasDeniedLogin = view.Denials.Any(denial =>
             denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address
         );
         if (fault is null || pod.HasLoginCommand || hasDeniedLogin)
@@ -109,7 +58,7 @@ internal static class ServiceLoginCheck
 
         // Nothing shows that the Pod logs in. A failed login is still the best explanation for a Pod that the user has
         // named, unless there is an injector or a denial.
-        bool isLikely = view is { RequestedPod: not null, Instances: [], Injectors: [] } && !FindDenial(view).IsCause;
+        bool isLikely = view is { RequestedPod: not null, Instances: [], Injectors: [] } && !view.FindDenial().IsCause;
         return fault with
         {
             Result = isLikely ? CheckResult.Failed : CheckResult.Warning,
@@ -122,14 +71,21 @@ internal static class ServiceLoginCheck
         var podView = new MeshView(view.Set.ObservedAt, view.Set.Consul!.Datacenter)
         {
             Pods = [mesh],
-            Tokens = view.Logins.Tokens,
+            Tokens = view.Tokens,
         };
         if (!podView.LogsInHere(mesh) || podView.Tokens is null)
         {
             return null;
         }
 
-        if (view.Logins.BrokenMethods.Contains(mesh.AuthMethod))
+        // A Pod that is ready has logged in, and its token is in the namespace of its service.
+        bool canHaveUnreadToken = pod.IsInOtherConsulNamespace || (view.CanBeInOtherNamespace && pod.IsReady);
+        if (canHaveUnreadToken && !GetTokens(view, pod).Any())
+        {
+            return ServiceChecks.DescribeOtherNamespace($"The token of {pod}");
+        }
+
+        if (view.LoginMethods is { } methods && methods.BrokenNames.Contains(mesh.AuthMethod))
         {
             string detail =
                 $"Pods cannot log in, because the auth method '{mesh.AuthMethod}' is missing or from "
@@ -137,10 +93,7 @@ internal static class ServiceLoginCheck
             return CheckVerdict.Failed(detail, view.SuggestMeshTest(), $"{pod}");
         }
 
-        TokenGrants?[] grants =
-        [
-            .. GetTokens(view, pod).Select(token => view.Logins.Grants.GetValueOrDefault(token.AccessorId)),
-        ];
+        TokenGrants?[] grants = [.. GetTokens(view, pod).Select(token => view.FindGrants(token.AccessorId))];
         if (grants.Length > 0)
         {
             bool isForOtherService = grants.All(grant =>
@@ -155,7 +108,7 @@ internal static class ServiceLoginCheck
             return bindingFault;
         }
 
-        MeshView viewWithInjectors = podView with { Pods = [mesh, .. view.Injectors] };
+        MeshView viewWithInjectors = podView with { Pods = [mesh, .. view.Injectors ?? []] };
         MeshFaults faults = MeshFaults.Evaluate(podView) with { View = viewWithInjectors };
         return CheckLostToken(pod, faults);
     }
@@ -182,12 +135,12 @@ internal static class ServiceLoginCheck
     private static CheckVerdict? CheckBindingRules(ServiceView view, ServicePod pod, IReadOnlyList<string> methods)
     {
         // A Pod with several services logs in with a ServiceAccount for each.
-        if (view.Logins.Rules is null || pod.ConsulNames.Count > 1)
+        if (view.LoginMethods is null || pod.ConsulNames.Count > 1)
         {
             return null;
         }
 
-        BindingRule[] rules = [.. view.Logins.Rules.Where(rule => methods.Contains(rule.Method))];
+        BindingRule[] rules = [.. view.LoginMethods.Rules.Where(rule => methods.Contains(rule.Method))];
         BindingRule[] matchingRules = [.. rules.Where(rule => rule.Matches(pod) is true or null)];
         if (matchingRules.Length == 0)
         {
@@ -223,7 +176,7 @@ internal static class ServiceLoginCheck
 
     private static CheckVerdict? CheckDenials(ServiceView view)
     {
-        if (FindDenial(view) is not ({ } denial, bool isCause))
+        if (view.FindDenial() is not ({ } denial, bool isCause))
         {
             return null;
         }
@@ -260,7 +213,7 @@ internal static class ServiceLoginCheck
             ? $"Give the application its own token with the service identity '{service}'."
             : "Give the application a token whose policy allows this request.";
         string token = $"The token with the accessor ID {denial.Accessor}";
-        TokenGrants? grants = view.Logins.Grants.GetValueOrDefault(denial.Accessor ?? string.Empty);
+        TokenGrants? grants = view.FindGrants(denial.Accessor ?? string.Empty);
         return (denial, grants) switch
         {
             ({ IsLogin: true }, _) => "Check the name of the auth method, and its binding rules.",

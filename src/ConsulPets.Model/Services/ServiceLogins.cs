@@ -3,26 +3,28 @@ using ConsulPets.Leftovers;
 
 namespace ConsulPets.Services;
 
-/// <summary>
-/// How the Pods of a service get their tokens, and what Consul has denied them. A part that is null was not read.
-/// </summary>
-internal sealed record ServiceLogins
+/// <summary>How the Pods of a service get their tokens. Each part is empty if no Pod needs it.</summary>
+/// <param name="Grants">The tokens that can explain a fault, by their accessor IDs.</param>
+internal sealed record ServiceLogins(
+    Reading<LoginMethods> Methods,
+    Reading<LoginToken[]> Tokens,
+    IReadOnlyDictionary<string, Reading<TokenGrants>> Grants
+)
 {
-    /// <summary>The auth methods of the type kubernetes.</summary>
-    public IReadOnlyList<string> Methods { get; init; } = [];
-
-    public IReadOnlyList<string> BrokenMethods { get; init; } = [];
-
-    public IReadOnlyList<BindingRule>? Rules { get; init; }
-
-    public IReadOnlyList<LoginToken>? Tokens { get; init; }
-
-    /// <summary>The newest first.</summary>
-    public IReadOnlyList<Denial> Denials { get; init; } = [];
-
-    /// <summary>The tokens that can explain a fault, by their accessor IDs.</summary>
-    public IReadOnlyDictionary<string, TokenGrants> Grants { get; init; } = new Dictionary<string, TokenGrants>();
+    public static ServiceLogins None { get; } =
+        new(
+            new(new LoginMethods([], [], [])),
+            new(Array.Empty<LoginToken>()),
+            new Dictionary<string, Reading<TokenGrants>>()
+        );
 }
+
+/// <summary>The auth methods of the type kubernetes.</summary>
+internal sealed record LoginMethods(
+    IReadOnlyList<string> Names,
+    IReadOnlyList<string> BrokenNames,
+    IReadOnlyList<BindingRule> Rules
+);
 
 /// <param name="PoliciesAndRoles">The names of the policies and roles.</param>
 internal sealed record TokenGrants(

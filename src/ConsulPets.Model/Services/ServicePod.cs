@@ -42,8 +42,15 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
     /// <summary>The container with the problem, else the first one.</summary>
     public string Container { get; init; } = string.Empty;
 
-    /// <summary>The last error in the log of that container.</summary>
-    public string? LastError { get; init; }
+    /// <summary>The names that catalog sync gives its Kubernetes Services.</summary>
+    public IReadOnlyList<string> SyncNames { get; init; } = [];
+
+    /// <summary>Whether the injector registers it outside the default namespace of Consul Enterprise.</summary>
+    public bool IsInOtherConsulNamespace { get; init; }
+
+    /// <summary>Returns whether it looks for its servers in another Kubernetes namespace.</summary>
+    public bool UsesOtherServers(PetSetObservation set) =>
+        Mesh?.Servers.Split('.') is [_, var namespaceName, "svc", ..] && namespaceName != set.Workload.Namespace;
 
     public bool Owns(CatalogInstance instance)
     {
@@ -51,6 +58,11 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
         {
             bool matchesUid = registeredPod.Uid is null || registeredPod.Uid == Id.Uid;
             return registeredPod.FullName == Id.FullName && matchesUid;
+        }
+
+        if (instance.SyncOrigin is { } origin)
+        {
+            return origin.Namespace == Id.Namespace && (origin.PodName is null || origin.PodName == Id.Name);
         }
 
         return instance.Address == Address || instance.Address.Split('.')[0] == Id.Name;

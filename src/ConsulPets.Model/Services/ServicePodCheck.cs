@@ -1,3 +1,4 @@
+using System.Globalization;
 using ConsulPets.Diagnostics;
 using ConsulPets.Mesh;
 
@@ -33,14 +34,56 @@ internal static class ServicePodCheck
         int readyCount = pods.Count(static pod => pod.IsReady);
         foreach (ServicePod pod in pods)
         {
-            if (CheckRunning(pod, isAnyPodReady: readyCount > 0) is { } fault)
+            if (CheckRunning(pod, view.FindLastError(pod), isAnyPodReady: readyCount > 0) is { } fault)
             {
                 return fault;
             }
         }
 
+        if (readyCount == 0)
+        {
+            return DescribeUnreadyPods(view, pods);
+        }
+
         string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
         return CheckVerdict.Passed($"{readyCount} of {Phrases.Count(pods.Length, "Pod")} ready: {names}.");
+    }
+
+    /// <summary>Returns a failure if the Pod names a service for which Consul rejects every request.</summary>
+    public static CheckVerdict? CheckAnnotatedNames(ServicePod pod)
+    {
+        foreach (char character in string.Concat(pod.ConsulNames))
+        {
+            bool isUnusualSpace = char.IsWhiteSpace(character) && character != ' ';
+            if (
+                isUnusualSpace
+                || char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format
+            )
+            {
+                return CreateFailure(
+                    pod,
+                    $"has the invisible character U+{(int)character:X4} in the annotation that names its "
+                        + "service, usually 'connect-service'. Remove the character from the Pod template."
+                );
+            }
+        }
+
+        return null;
+    }
+
+    private static CheckVerdict DescribeUnreadyPods(ServiceView view, ServicePod[] pods)
+    {
+        bool isServedElsewhere = view.FilterByRequestedPod(view.Instances)
+            .Any(instance => !instance.IsCritical && !pods.Any(pod => pod.Owns(instance)));
+        string? otherPods = pods.Length > 1 ? ", and neither are the other Pods" : null;
+        return CreateFailure(
+            pods[0],
+            $"is not ready{otherPods}. It is still starting, or its readiness probe fails."
+        ) with
+        {
+            Result = isServedElsewhere ? CheckResult.Warning : CheckResult.Failed,
+            IsMinor = true,
+        };
     }
 
     private static CheckVerdict? CheckUninjectedPod(ServiceView view, ServicePod pod)
@@ -50,13 +93,13 @@ internal static class ServicePodCheck
             return CreateFailure(pod, $"asks for a sidecar, but is not injected. {ExplainMissingSidecar(view, pod)}");
         }
 
-        if (view.Injectors.Count == 0 || pod.Mesh is not null)
+        if (pod.Mesh is not null || view.IsSynced || view.CanBeInOtherNamespace)
         {
             return null;
         }
 
         bool needsInjection = view.UnregisteredPods.Contains(pod) && (view.IsMissing || view.IsInMesh);
-        if (!needsInjection)
+        if (!needsInjection || view.Injectors is null or [])
         {
             return null;
         }
@@ -73,6 +116,11 @@ internal static class ServicePodCheck
     {
         const string Settings =
             "'namespaceSelector', 'k8sAllowNamespaces', and 'k8sDenyNamespaces' in the chart's 'connectInject'";
+        if (view.Injectors is null)
+        {
+            return $"Check the injector, and {Settings}.";
+        }
+
         if (!view.Injectors.Any(static injector => injector.IsReady))
         {
             return $"No injector is ready in the namespace '{view.Set.Workload.Namespace}'. "
@@ -91,8 +139,13 @@ internal static class ServicePodCheck
 
     private static CheckVerdict? CheckInjectedPod(ServiceView view, ServicePod pod)
     {
+        if (CheckAnnotatedNames(pod) is { } nameFault)
+        {
+            return nameFault;
+        }
+
         bool isUnregistered = view.UnregisteredPods.Contains(pod);
-        if (isUnregistered && view.UsesOtherServers(pod))
+        if (isUnregistered && pod.UsesOtherServers(view.Set))
         {
             return CreateFailure(
                 pod,
@@ -131,8 +184,8 @@ internal static class ServicePodCheck
             );
         }
 
-        bool isInjectorDown = view.Injectors.Count > 0 && !view.Injectors.Any(static injector => injector.IsReady);
-        if (isUnregistered && pod.Mesh is { Role: MeshRole.Sidecar } && isInjectorDown)
+        bool needsInjector = isUnregistered && pod.Mesh is { Role: MeshRole.Sidecar };
+        if (needsInjector && view.Injectors is [_, ..] && !view.Injectors.Any(static injector => injector.IsReady))
         {
             return CheckVerdict.Failed(
                 $"The injector {view.Injectors[0].Workload} is not ready, so nothing registers {pod}.",
@@ -144,7 +197,7 @@ internal static class ServicePodCheck
         return null;
     }
 
-    private static CheckVerdict? CheckRunning(ServicePod pod, bool isAnyPodReady)
+    private static CheckVerdict? CheckRunning(ServicePod pod, string? lastError, bool isAnyPodReady)
     {
         if (pod.Problem is null)
         {
@@ -156,14 +209,14 @@ internal static class ServicePodCheck
             Result = isAnyPodReady ? CheckResult.Warning : CheckResult.Failed,
             IsMinor = true,
         };
-        if (pod.LastError is null)
+        if (lastError is null)
         {
             return verdict;
         }
 
         return verdict with
         {
-            Detail = $"{verdict.Detail} The log says: {ServiceChecks.Quote(pod.LastError)}",
+            Detail = $"{verdict.Detail} The log says: {ServiceChecks.Quote(lastError)}",
             Fix = new Suggestion.Show(
                 $"kubectl logs {pod.Id.Name} --container {pod.Container} --namespace {pod.Id.Namespace}"
             ),

@@ -24,6 +24,11 @@ internal static class ServiceRegistrationCheck
             );
         }
 
+        if (view.CanBeInOtherNamespace)
+        {
+            return ServiceChecks.DescribeOtherNamespace($"'{view.Name}' was not found. It");
+        }
+
         if (view.Instances.Count == 0)
         {
             return DescribeMissingService(view);
@@ -46,18 +51,25 @@ internal static class ServiceRegistrationCheck
 
         string[] endpoints = [.. instances.Select(static instance => $"{instance.Address}:{instance.Port}")];
         string summary = $"{Phrases.Count(instances.Length, "instance")}: {Phrases.List(endpoints)}.";
-        return CheckVerdict.Passed(view.IsComplete ? summary : $"{summary} ACLs can hide more. {PermissionAdvice}");
+        return view.IsComplete
+            ? CheckVerdict.Passed(summary)
+            : CheckVerdict.Skipped($"{summary} ACLs can hide more. {PermissionAdvice}");
     }
 
     private static CheckVerdict DescribeMissingService(ServiceView view)
     {
         string? podSuffix = view.RequestedPod is null ? null : $" for {view.RequestedPod}";
         string detail = $"The catalog has no service '{view.Name}'{podSuffix}.";
-        if (view.Set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true }))
+        if (view.RequestedPod is null && !view.IsRoutingKnown)
         {
-            return CheckVerdict.Unknown(
-                $"{detail} It can be in another namespace or partition of Consul Enterprise, "
-                    + "which this command does not read."
+            return CheckVerdict.Unknown($"{detail} A config entry can send its requests elsewhere.");
+        }
+
+        if (view.SyncedName is { } syncedName && !view.IsInMesh)
+        {
+            return CheckVerdict.Failed(
+                $"{detail} Did you mean '{syncedName}'? Catalog sync appends the namespace to the name.",
+                view.SuggestServiceTest(syncedName)
             );
         }
 
@@ -70,7 +82,7 @@ internal static class ServiceRegistrationCheck
             !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal)
         );
         string spellingHint = Spelling.DidYouMean(view.Name, serviceNames);
-        Denial? denial = view.Logins.Denials.FirstOrDefault(static denial =>
+        Denial? denial = view.Denials.FirstOrDefault(static denial =>
             denial is { IsRegistration: true, Permission: null }
         );
         string advice = denial is not null
@@ -96,7 +108,14 @@ internal static class ServiceRegistrationCheck
 
     private static CheckVerdict? CheckOrphans(ServiceView view)
     {
-        CatalogInstance[] orphans = [.. view.OrphanedInstances.OrderBy(GetReportOrder)];
+        bool isFromThisCluster = view.Orphans.Any(static orphan => orphan.IsFromThisCluster);
+        CatalogInstance[] orphans =
+        [
+            .. view
+                .Orphans.Where(orphan => orphan.IsFromThisCluster == isFromThisCluster)
+                .Select(static orphan => orphan.Instance)
+                .OrderBy(GetReportOrder),
+        ];
         if (orphans.Length == 0)
         {
             return null;
@@ -106,6 +125,17 @@ internal static class ServiceRegistrationCheck
         string[] ids = [.. orphans.Select(static instance => instance.Id)];
         string effect = orphan.IsCritical ? "is still in the catalog" : "still receives traffic";
         string? othersNote = ids.Length > 1 ? $" The same applies to {Phrases.List(ids[1..])}." : null;
+        if (orphan.SyncOrigin is { } origin)
+        {
+            return CheckVerdict.Warning(
+                $"The instance '{orphan.Id}' {effect}, "
+                    + $"but this cluster has no Pod {origin.Namespace}/{origin.PodName}.{othersNote} Unless it runs "
+                    + "in another Kubernetes cluster, check the log of catalog sync.",
+                view.SuggestListInstances(),
+                ids
+            );
+        }
+
         if (orphan.Pod is null)
         {
             return CheckVerdict.Warning(
@@ -116,12 +146,23 @@ internal static class ServiceRegistrationCheck
             );
         }
 
+        if (!isFromThisCluster)
+        {
+            return CheckVerdict.Warning(
+                $"The instance '{orphan.Id}' {effect}, but neither its Pod {orphan.Pod.FullName} nor its node "
+                    + $"was found.{othersNote} Unless it runs in another Kubernetes cluster, "
+                    + "pipe the results of Find-StalePet to Remove-StalePet.",
+                new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service -SingleCluster"),
+                ids
+            );
+        }
+
         bool isHarmless = orphan.IsCritical && view.Instances.Count > orphans.Length;
         return new CheckVerdict(
             isHarmless ? CheckResult.Warning : CheckResult.Failed,
-            $"The instance '{orphan.Id}' {effect}, but its Pod {orphan.Pod.FullName} is gone.{othersNote} If no other "
-                + "Kubernetes cluster uses these servers, pipe the results of Find-StalePet to Remove-StalePet.",
-            new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service -SingleCluster"),
+            $"The instance '{orphan.Id}' {effect}, but its Pod {orphan.Pod.FullName} is gone.{othersNote} Pipe "
+                + "the results of Find-StalePet to Remove-StalePet.",
+            new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service"),
             ids
         );
     }
@@ -135,6 +176,13 @@ internal static class ServiceRegistrationCheck
         }
 
         ServicePod? pod = view.Pods.FirstOrDefault(candidate => !candidate.IsTerminating && candidate.Owns(instance));
+        bool hasPodAddress = pod is not null && pod.Address == instance.Address;
+        if (instance.SyncOrigin is not null && !hasPodAddress)
+        {
+            // The address and the port are those of a node or a load balancer.
+            return null;
+        }
+
         bool mayHaveProxy = view.Proxies is null || view.Proxies.Any(proxy => proxy.SidecarOf == instance.Id);
         bool isLocal =
             instance.Address is "localhost" or "0.0.0.0"
@@ -225,6 +273,15 @@ internal static class ServiceRegistrationCheck
         if (pods[0].IsInjected)
         {
             return CheckVerdict.Failed($"{detail} The injector must register each Pod.", view.SuggestMeshTest(), names);
+        }
+
+        if (view.IsSynced)
+        {
+            return CheckVerdict.Failed(
+                $"{detail} Catalog sync must register each ready Pod. Check its log.",
+                view.SuggestListInstances(),
+                names
+            );
         }
 
         // These are the default IDs of Consul and of Spring Cloud.

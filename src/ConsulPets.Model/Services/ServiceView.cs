@@ -1,79 +1,148 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
 
 namespace ConsulPets.Services;
 
 /// <summary>
-/// What Kubernetes and Consul have for one service. A part that is null was not read, and proves nothing.
+/// The only access of a link to the readings. If a link asks for a value that could not be read, it gets null or the
+/// part that was read, and can no longer pass.
 /// </summary>
-internal sealed record ServiceView(PetSetObservation Set, string Name)
+internal sealed class ServiceView
 {
-    /// <summary>The Pod that the user has asked about. It is then the only one in <see cref="Pods"/>.</summary>
-    public ServicePod? RequestedPod { get; init; }
+    private readonly LinkEvidence evidence = new();
+    private readonly ServiceReadings readings;
+    private readonly ServiceState service;
 
-    public IReadOnlyList<ServicePod> Pods { get; init; } = [];
+    private ServiceView(ServiceReadings readings)
+    {
+        this.readings = readings;
+        service = readings.Service;
+    }
 
-    /// <summary>The Pods of the injector in the namespace of the servers.</summary>
-    public IReadOnlyList<MeshPod> Injectors { get; init; } = [];
+    public PetSetObservation Set => service.Set;
 
-    public IReadOnlyList<CatalogInstance> Instances { get; init; } = [];
+    public string Name => service.Name;
 
-    /// <summary>
-    /// What accepts the connections of the mesh: sidecars, terminating gateways, and native instances.
-    /// </summary>
-    public IReadOnlyList<CatalogInstance>? Proxies { get; init; } = [];
+    public IReadOnlyList<CatalogInstance> Instances => service.Catalog.Instances;
 
     /// <summary>Whether ACLs are known to hide no instance.</summary>
-    public bool IsComplete { get; init; } = true;
+    public bool IsComplete => service.Catalog.IsComplete;
 
-    /// <summary>The instances for which Kubernetes has answered that it has no Pod.</summary>
-    public IReadOnlyList<CatalogInstance> OrphanedInstances { get; init; } = [];
-
-    /// <summary>The names in the catalog. Only read if the service is missing.</summary>
-    public IReadOnlyList<string> CatalogNames { get; init; } = [];
-
-    public AccessSettings? Settings { get; init; }
-
-    public ServiceLogins Logins { get; init; } = new();
+    public IReadOnlyList<CatalogInstance>? Proxies => evidence.Require(service.Catalog.Proxies);
 
     /// <summary>Whether a request without a token finds an instance.</summary>
-    public bool? IsPublic { get; init; }
+    public bool? IsPublic => evidence.Require(service.Catalog.PublicIds) is { } ids ? ids.Length > 0 : null;
+
+    public ServicePod? RequestedPod => service.Pods.Requested;
+
+    public IReadOnlyList<ServicePod> Pods => RequirePods().Pods.Found;
+
+    public IReadOnlyList<OrphanedInstance> Orphans => RequirePods().Pods.Orphans;
+
+    public IEnumerable<ServicePod> UnregisteredPods => RequirePods().UnregisteredPods;
+
+    public IReadOnlyList<MeshPod>? Injectors => evidence.RequireOrSkip(readings.Injectors);
+
+    public AccessSettings? Settings => evidence.RequireOrSkip(readings.Settings);
+
+    public LoginMethods? LoginMethods => evidence.Require(readings.Logins.Methods);
+
+    public IReadOnlyList<LoginToken>? Tokens => evidence.Require(readings.Logins.Tokens);
+
+    public IEnumerable<Denial> Denials => RequireLogs().Denials;
+
+    public bool IsPermissive => evidence.Require(service.Routing.Defaults) is { IsPermissive: true };
+
+    /// <summary>Null without -From.</summary>
+    public SourceView? Source => readings.Access is null ? null : new SourceView(readings.Access, evidence);
+
+    public IReadOnlyList<ServiceRoute> Routes
+    {
+        get
+        {
+            ServiceRoute[] routes = evidence.Require(service.Routing.Routes) ?? [];
+            foreach (RouteTarget target in routes.SelectMany(static route => route.AllTargets))
+            {
+                if (target.Instances is not null)
+                {
+                    evidence.Require(target.Instances);
+                }
+            }
+
+            return routes;
+        }
+    }
+
+    public IReadOnlyList<MeshResource> RoutingResources =>
+        [
+            .. readings
+                .Resources.Where(static pair => pair.Key != ResourceKind.Intentions)
+                .SelectMany(pair => evidence.RequireOrSkip(pair.Value) ?? []),
+        ];
+
+    /// <summary>Whether all config entries were read that can send requests elsewhere.</summary>
+    public bool IsRoutingKnown =>
+        evidence.Require(service.Routing.Routes) is not null && evidence.Require(service.Routing.Defaults) is not null;
+
+    public bool IsInMesh => service.Catalog.IsInMesh(service.Pods);
+
+    public bool IsVirtual => service.IsVirtual;
+
+    public bool IsMissing => service.IsMissing;
+
+    public bool IsEnterprise =>
+        Set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true });
 
     /// <summary>
-    /// Where config entries or the upstream of the source send requests. Empty if they simply go to the instances.
+    /// Whether the service can be in a namespace or partition of Consul Enterprise that was not read.
     /// </summary>
-    public IReadOnlyList<ServiceRoute> Routes { get; init; } = [];
+    public bool CanBeInOtherNamespace =>
+        RequestedPod is { IsInOtherConsulNamespace: true } || (IsEnterprise && Instances.Count == 0 && !IsVirtual);
 
-    /// <summary>The custom resources for this service.</summary>
-    public IReadOnlyList<MeshResource> Resources { get; init; } = [];
+    /// <summary>The name that catalog sync has given a Kubernetes Service with the requested name.</summary>
+    public string? SyncedName =>
+        service.Pods.Found.Select(pod => $"{Name}-{pod.Id.Namespace}").FirstOrDefault(CatalogNames.Contains);
 
-    /// <summary>Only read if the service has no instance, or the source has no proxy.</summary>
-    public ServiceDefaults Defaults { get; init; } = new();
+    /// <summary>Whether catalog sync registers the Pods, so that they need neither a sidecar nor a token.</summary>
+    public bool IsSynced => SyncedName is not null || Instances.Any(static instance => instance.SyncOrigin is not null);
 
-    public ServiceSource? Source { get; init; }
+    public IReadOnlyList<string> CatalogNames => readings.CatalogNames;
 
-    public IReadOnlyList<(ServiceCheckName Link, ObservedFailure Failure)> ReadFailures { get; init; } = [];
-
-    public bool IsInMesh =>
-        Proxies is [_, ..]
-        || Pods.Any(static pod => pod.IsInjected)
-        || Instances.Any(static instance => instance.IsGateway);
+    /// <summary>False if the settings were not read, so that the link checks everything.</summary>
+    public bool AreAclsOff => readings.Settings.IfRead() is { HasAcls: false };
 
     /// <summary>
-    /// Whether the name only leads to other services, datacenters, or peers, or to an address outside the mesh.
+    /// What applies if no intention matches. Null if it was not read, which only matters in that case.
     /// </summary>
-    public bool IsVirtual =>
-        RequestedPod is null
-        && Instances.Count == 0
-        && (
-            Defaults.HasDestination
-            || Routes.Any(route => route.ActiveTarget.Service != Name || route.ActiveTarget.IsRemote)
-        );
+    public bool? AllowsByDefault => readings.Settings.IfRead()?.AllowsConnections;
 
-    public bool IsMissing => IsComplete && !IsVirtual && !FilterByRequestedPod(Instances).Any();
+    /// <summary>These only explain a result, because Consul applies its own intentions.</summary>
+    public IReadOnlyList<MeshResource> IntentionResources =>
+        readings.Resources.GetValueOrDefault(ResourceKind.Intentions)?.IfRead() ?? [];
 
-    /// <summary>The Pods that should have an instance and have none.</summary>
-    public IEnumerable<ServicePod> UnregisteredPods =>
-        Pods.Where(pod => IsComplete && !IsVirtual && !pod.IsTerminating && !Instances.Any(pod.Owns));
+    /// <summary>Runs one link, and returns the verdict that its readings support.</summary>
+    public static CheckVerdict Evaluate(ServiceReadings readings, Func<ServiceView, CheckVerdict> link)
+    {
+        var view = new ServiceView(readings);
+        CheckVerdict verdict = link(view);
+        return view.evidence.Limit(verdict, view.Set);
+    }
+
+    public (Denial? Denial, bool IsCause) FindDenial() => RequireLogs().FindDenial(service);
+
+    public TokenGrants? FindGrants(string accessorId) =>
+        readings.Logins.Grants.TryGetValue(accessorId, out Reading<TokenGrants>? grants)
+            ? evidence.RequireOrSkip(grants)
+            : null;
+
+    public string? FindPeeringState(RouteTarget target) =>
+        target.PeeringState is null ? null : evidence.Require(target.PeeringState);
+
+    public string? FindLastError(ServicePod pod) => readings.Logs.LastErrors.GetValueOrDefault(pod.Id);
+
+    public ServicePod? FindUnreadyPod(CatalogInstance instance) =>
+        service.Pods.Found.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance));
 
     /// <summary>Returns the instances that the user has asked about.</summary>
     public IEnumerable<CatalogInstance> FilterByRequestedPod(IEnumerable<CatalogInstance> instances) =>
@@ -81,17 +150,6 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
 
     public bool IsOnServer(CatalogInstance instance) =>
         Set.Consul!.Members.Any(member => member.IsServer && member.Name == instance.Node);
-
-    public bool HasMinVersion(int major, int minor)
-    {
-        Version? oldestVersion = Set.Consul!.Members.Where(static member => member.IsServer)
-            .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
-        return oldestVersion is not null && oldestVersion >= new Version(major, minor);
-    }
-
-    /// <summary>Returns whether a Pod looks for its servers in another namespace.</summary>
-    public bool UsesOtherServers(ServicePod pod) =>
-        pod.Mesh?.Servers.Split('.') is [_, var namespaceName, "svc", ..] && namespaceName != Set.Workload.Namespace;
 
     public Suggestion SuggestApiCall(string path) =>
         new Suggestion.Show($"Invoke-ConsulApi {path} {Set.Workload.Name}");
@@ -102,107 +160,50 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
         new Suggestion.Show($"Test-ConsulService {name} -PetSet {Set.Workload.Name}");
 
     public Suggestion SuggestMeshTest() => new Suggestion.Show($"Test-ConsulPetSet {Set.Workload.Name} -Deep");
-}
 
-/// <param name="AllowsConnections">What applies if no intention matches.</param>
-/// <param name="DnsOmitsWarnings">The setting <c>dns_config.only_passing</c>.</param>
-internal sealed record AccessSettings(
-    bool HasAcls,
-    bool AllowsConnections,
-    bool DnsOmitsWarnings = false,
-    bool HasMesh = true
-);
-
-/// <param name="HasDestination">Whether the name stands for addresses that a terminating gateway reaches.</param>
-/// <param name="IsPermissive">Whether the proxies also accept connections without mutual TLS.</param>
-internal sealed record ServiceDefaults(bool HasDestination = false, bool IsPermissive = false);
-
-/// <param name="HealthyCount">The number of healthy instances. Null if it is unknown.</param>
-internal sealed record RouteTarget(
-    string Service,
-    string? Datacenter = null,
-    string? Peer = null,
-    int? HealthyCount = null
-)
-{
-    public string? Subset { get; init; }
-
-    /// <summary>The expression that selects the instances of the subset.</summary>
-    public string? Filter { get; init; }
-
-    public bool OmitsWarnings { get; init; }
-
-    public bool HasInstances { get; init; }
-
-    /// <summary>Empty if the peering does not exist, and null if it was not read.</summary>
-    public string? PeeringState { get; init; }
-
-    public bool IsRemote => Datacenter is not null || Peer is not null;
-
-    public bool IsKnownHealthy => HealthyCount is > 0;
-
-    public override string ToString()
+    private ServiceState RequirePods()
     {
-        string? subset = Subset is null ? null : $"the subset '{Subset}' of ";
-        string? peer = Peer is null ? null : $" of the peer '{Peer}'";
-        string? datacenter = Datacenter is null ? null : $" in the datacenter '{Datacenter}'";
-        return $"{subset}'{Service}'{peer}{datacenter}";
+        foreach (ObservedFailure failure in service.Pods.Failures)
+        {
+            evidence.AddFailure(failure);
+        }
+
+        return service;
+    }
+
+    private ServiceLogs RequireLogs()
+    {
+        foreach (Reading<Denial[]> log in readings.Logs.ServerDenials)
+        {
+            evidence.RequireOrSkip(log);
+        }
+
+        return readings.Logs;
     }
 }
 
-/// <param name="IsDefaultRoute">Whether it gets only the requests that no rule of a router matches.</param>
-internal sealed record ServiceRoute(
-    RouteTarget Target,
-    IReadOnlyList<RouteTarget> Failover,
-    bool IsDefaultRoute = false
-)
+/// <summary>The part of a <see cref="ServiceView"/> for the service of -From.</summary>
+internal sealed class SourceView(SourceAccess access, LinkEvidence evidence)
 {
-    /// <summary>The target that gets the requests now.</summary>
-    public RouteTarget ActiveTarget =>
-        Target.HealthyCount == 0 ? Failover.FirstOrDefault(static target => target.IsKnownHealthy, Target) : Target;
+    public string Name => access.Source.Id.Name;
 
-    /// <summary>The target and its failover targets, in the order in which the mesh tries them.</summary>
-    public IEnumerable<RouteTarget> AllTargets => Failover.Prepend(Target);
-}
+    public string? Peer => access.Source.Id.Peer;
 
-/// <summary>The service of -From.</summary>
-internal sealed record ServiceSource(string Name, string? Peer = null)
-{
-    public IReadOnlyList<CatalogInstance>? Instances { get; init; }
+    public IReadOnlyList<CatalogInstance>? Instances =>
+        access.Source is LocalSource source ? evidence.Require(source.Instances) : null;
 
-    public IReadOnlyList<CatalogInstance>? Proxies { get; init; }
+    public IReadOnlyList<CatalogInstance>? Proxies =>
+        access.Source is LocalSource source ? evidence.Require(source.Proxies) : null;
 
-    /// <summary>
-    /// The intentions for each service to which the routes lead in this datacenter, with the highest precedence first.
-    /// </summary>
-    public IReadOnlyDictionary<string, Intention[]>? Intentions { get; init; }
+    public string? PeeringState => access.Source is PeerSource source ? evidence.Require(source.PeeringState) : null;
 
-    /// <inheritdoc cref="RouteTarget.PeeringState"/>
-    public string? PeeringState { get; init; }
+    public bool? IsExported =>
+        access.Source is PeerSource source ? evidence.Require(source.Consumers)?.Contains(Peer) : null;
 
-    /// <summary>Whether the destination is exported to the peer.</summary>
-    public bool? IsExported { get; init; }
+    public bool HasIntentions => access.Intentions is not null;
 
-    public override string ToString() => Peer is null ? Name : $"{Peer}/{Name}";
-}
+    public IReadOnlyDictionary<string, Intention[]>? Intentions =>
+        access.Intentions is null ? null : evidence.Require(access.Intentions);
 
-/// <param name="Permissions">The rules for HTTP requests, which replace the action.</param>
-internal sealed record Intention(
-    string Source,
-    string? Peer,
-    string Destination,
-    bool Allows,
-    IReadOnlyList<(bool Allows, string Requests)> Permissions
-)
-{
-    public IReadOnlyList<string> JwtProviders { get; init; } = [];
-
-    /// <summary>Null if the default decides. No request gets past a rule for all paths.</summary>
-    public bool? AllowsAnyRequest =>
-        Permissions
-            .Where(static permission => permission.Allows || permission.Requests is "/*" or ".*" or "/.*")
-            .Select(static permission => (bool?)permission.Allows)
-            .FirstOrDefault();
-
-    public override string ToString() => $"'{Source} => {Destination}'";
+    public override string ToString() => access.Source.Id.ToString();
 }

@@ -6,14 +6,19 @@ namespace ConsulPets.Services;
 /// <summary>Answers whether the service of -From is allowed to connect, and knows where to.</summary>
 internal static class SourceServiceChecks
 {
-    public static CheckVerdict CheckIntentions(ServiceView view, ServiceSource source)
+    public static CheckVerdict CheckIntentions(ServiceView view, SourceView source)
     {
-        if (source.Intentions is null && view.Settings is { HasMesh: false })
+        if (!source.HasIntentions)
         {
             return CheckVerdict.Skipped("The service mesh is off, so no intention applies.");
         }
 
-        if (source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] } && view.Defaults.IsPermissive)
+        if (CheckNamespaces(view, source) is { } namespaceVerdict)
+        {
+            return namespaceVerdict;
+        }
+
+        if (source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] } && view.IsPermissive)
         {
             return CheckVerdict.Skipped("No intention applies to a connection without mutual TLS.");
         }
@@ -23,19 +28,25 @@ internal static class SourceServiceChecks
             return CheckVerdict.Unknown("Cannot read the intentions.");
         }
 
+        string[] destinations = ServiceRouting.GetDestinations(view.Name, view.Routes);
         CheckVerdict[] verdicts =
         [
-            .. source.Intentions.Select(pair => CheckDestination(view, source, pair.Key, pair.Value)),
+            .. destinations.Select(name => CheckDestination(view, source, name, source.Intentions[name])),
         ];
         CheckVerdict verdict =
             verdicts.Length == 0
                 ? CheckVerdict.Skipped("The intentions of the peer decide. Test the service there.")
                 : verdicts.FirstOrDefault(static verdict => verdict.Result != CheckResult.Passed, verdicts[0]);
+        if (
+            verdict.Result != CheckResult.Failed
+            && !destinations.Contains(view.Name)
+            && source.Intentions.TryGetValue(view.Name, out Intention[]? intentions)
+        )
+        {
+            verdict = CheckDialedName(view, source, intentions) ?? verdict;
+        }
 
-        IEnumerable<MeshResource> resources = view.Resources.Where(static resource =>
-            resource.Kind == ResourceKind.Intentions
-        );
-        CheckVerdict? syncFault = ServiceDiscoveryCheck.CheckResourceSync(resources);
+        CheckVerdict? syncFault = ServiceDiscoveryCheck.CheckResourceSync(view.IntentionResources);
         if (syncFault is null)
         {
             return verdict;
@@ -48,8 +59,13 @@ internal static class SourceServiceChecks
         };
     }
 
-    public static CheckVerdict CheckUpstream(ServiceView view, ServiceSource source)
+    public static CheckVerdict CheckUpstream(ServiceView view, SourceView source)
     {
+        if (CheckNamespaces(view, source) is { } namespaceVerdict)
+        {
+            return namespaceVerdict;
+        }
+
         if (source.Peer is { } peer)
         {
             return ServiceDiscoveryCheck.CheckPeering(view, peer, source.PeeringState) ?? CheckExport(view, source);
@@ -58,9 +74,7 @@ internal static class SourceServiceChecks
         Suggestion testSource = view.SuggestServiceTest(source.Name);
         return source switch
         {
-            { Instances: null } or { Proxies: null } => CheckVerdict.Unknown(
-                $"Cannot read '{source}'. That needs service:read and node:read."
-            ),
+            { Instances: null } or { Proxies: null } => CheckVerdict.Unknown($"Cannot read '{source}'."),
             { Instances: [], Proxies: [] } => CheckVerdict.Failed(
                 $"The catalog has no service '{source}'.",
                 testSource
@@ -71,7 +85,7 @@ internal static class SourceServiceChecks
             { Proxies: [] } when !view.IsInMesh && !view.IsVirtual => CheckVerdict.Skipped(
                 "Neither service has a proxy."
             ),
-            { Proxies: [] } when view.Defaults.IsPermissive => CheckVerdict.Passed(
+            { Proxies: [] } when view.IsPermissive => CheckVerdict.Passed(
                 $"'{source}' has no sidecar, but the mutual TLS of '{view.Name}' is permissive."
             ),
             { Proxies: [] } => CheckVerdict.Failed(
@@ -82,7 +96,45 @@ internal static class SourceServiceChecks
         };
     }
 
-    private static CheckVerdict CheckExport(ServiceView view, ServiceSource source) =>
+    private static CheckVerdict? CheckNamespaces(ServiceView view, SourceView source)
+    {
+        if (!view.IsEnterprise)
+        {
+            return null;
+        }
+
+        if (view.CanBeInOtherNamespace || view.Routes.Any(static route => route.ActiveTarget.IsInOtherNamespace))
+        {
+            return ServiceChecks.DescribeOtherNamespace($"'{view.Name}'");
+        }
+
+        return source is { Instances: [], Proxies: [] } ? ServiceChecks.DescribeOtherNamespace($"'{source}'") : null;
+    }
+
+    // Consul gives a transparent proxy only the upstreams that intentions allow. Any rule for HTTP requests counts as
+    // allowed (hashicorp/consul, intentionTopologyTxn).
+    private static CheckVerdict? CheckDialedName(ServiceView view, SourceView source, Intention[] intentions)
+    {
+        if (FindRule(source, intentions) is { Permissions.Count: > 0 })
+        {
+            return null;
+        }
+
+        CheckVerdict verdict = CheckDestination(view, source, view.Name, intentions);
+        return verdict.Result == CheckResult.Passed
+            ? null
+            : verdict with
+            {
+                Detail = $"A transparent proxy also needs access to the name that it dials. {verdict.Detail}",
+            };
+    }
+
+    private static Intention? FindRule(SourceView source, Intention[] intentions) =>
+        intentions.FirstOrDefault(intention =>
+            intention.Peer == source.Peer && (intention.Source == source.Name || intention.Source == "*")
+        );
+
+    private static CheckVerdict CheckExport(ServiceView view, SourceView source) =>
         source.IsExported switch
         {
             null => CheckVerdict.Unknown("Cannot read the exported services."),
@@ -96,7 +148,7 @@ internal static class SourceServiceChecks
 
     private static CheckVerdict CheckProxies(
         ServiceView view,
-        ServiceSource source,
+        SourceView source,
         IReadOnlyList<CatalogInstance> proxies
     )
     {
@@ -146,15 +198,13 @@ internal static class SourceServiceChecks
 
     private static CheckVerdict CheckDestination(
         ServiceView view,
-        ServiceSource source,
+        SourceView source,
         string destination,
         Intention[] intentions
     )
     {
-        Intention? rule = intentions.FirstOrDefault(intention =>
-            intention.Peer == source.Peer && (intention.Source == source.Name || intention.Source == "*")
-        );
-        bool? allowsByDefault = view.Settings?.AllowsConnections;
+        Intention? rule = FindRule(source, intentions);
+        bool? allowsByDefault = view.AllowsByDefault;
         bool isOutsideMesh =
             source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] }
             && view is { IsInMesh: false, IsVirtual: false };

@@ -12,7 +12,7 @@ public sealed class ServiceScenario(ITestOutputHelper output)
     public void First_result_is_the_cause(ClusterKind cluster)
     {
         using var mesh = new MeshSet(TestCluster.Get(cluster), "service");
-        mesh.Register("web-old", null, node: "node-9");
+        mesh.Register("web-old", null);
         First(
             mesh,
             "web",
@@ -63,6 +63,15 @@ public sealed class ServiceScenario(ITestOutputHelper output)
         );
         Register(mesh, "store", address: mesh.Api.Get("pods", "shop-1").At("status.podIP").ToString());
         First(mesh, "-Pod shop-1", "Discovery: Warning: ACLs hide 'store'");
+        Put(
+            mesh,
+            "catalog/register",
+            $$"""
+            { "Node": "k8s-sync", "Address": "127.0.0.1", "Service": { "Service": "synced", "Address": "192.0.2.9",
+              "Meta": { "external-k8s-ns": "{{mesh.Namespace.Name}}", "external-k8s-ref-name": "shop-2" } } }
+            """
+        );
+        First(mesh, "-Pod shop-2", "Discovery: Warning: ACLs hide 'synced'");
         Register(mesh, "shop", address: mesh.Api.Get("pods", "shop-1").At("status.podIP").ToString());
         First(mesh, "shop", "Registration: Failed: .*shop-2.*overwrite each other");
 
@@ -120,7 +129,23 @@ public sealed class ServiceScenario(ITestOutputHelper output)
         First(mesh, "far -From web", "Discovery: Failed: The peering 'east' does not exist");
 
         Put(mesh, "config", """{"Kind":"service-resolver","Name":"sql","Redirect":{"Service":"db"}}""");
+        First(mesh, "sql -From web", "Intention: Failed: .*transparent proxy.*intentions of 'sql'");
+        Put(
+            mesh,
+            "config",
+            """{"Kind":"service-intentions","Name":"sql","Sources":[{"Name":"web","Action":"allow"}]}"""
+        );
         First(mesh, "sql -From web", "Servers: Passed");
+
+        Register(mesh, "legacy");
+        First(mesh, "db -From legacy", "Upstream: Failed: .*no sidecar");
+        Put(mesh, "config", """{"Kind":"mesh","AllowEnablingPermissiveMutualTLS":true}""");
+        Put(
+            mesh,
+            "config",
+            """{"Kind":"proxy-defaults","Name":"global","Mode":"transparent","MutualTLSMode":"permissive","Config":{"protocol":"http"}}"""
+        );
+        First(mesh, "db -From legacy", "Servers: Passed");
         Put(
             mesh,
             "config",

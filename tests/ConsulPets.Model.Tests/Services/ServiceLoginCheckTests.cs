@@ -1,3 +1,4 @@
+using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Services;
@@ -22,13 +23,25 @@ public class ServiceLoginCheckTests
             Started = Given.Now,
             IsReady = true,
         };
-        var view = new ServiceView(Given.Healthy(), "web")
-        {
-            Pods = [new(sidecar.Id, "web", null) { Mesh = sidecar }],
-            Injectors = hasInjector ? [sidecar with { Role = MeshRole.Injector }] : [],
-            Logins = new() { Tokens = [] },
-        };
+        var catalog = new ServiceCatalog("web", [], IsComplete: true, Read<CatalogInstance>(), Read<string>());
+        var pods = new ServicePods([new(sidecar.Id, "web", null) { Mesh = sidecar }], [], []);
+        var methods = new LoginMethods(["k8s"], [], [new BindingRule("k8s", string.Empty, "service", "web")]);
+        var readings = new ServiceReadings(
+            new ServiceState(Given.Healthy(), catalog, pods, new(Read<ServiceRoute>(), new(new ServiceDefaults()))),
+            new(new AccessSettings(HasAcls: true, AllowsConnections: false)),
+            hasInjector ? Read(sidecar with { Role = MeshRole.Injector }) : Read<MeshPod>(),
+            new Dictionary<ResourceKind, Reading<MeshResource[]>>(),
+            new ServiceLogs([], [], new Dictionary<NamedPod, string>()),
+            ServiceLogins.None with
+            {
+                Methods = new(methods),
+            },
+            Access: null,
+            CatalogNames: []
+        );
 
-        Assert.Equal(fix, $"{ServiceLoginCheck.Run(view).Fix?.ToCommand("consul")}");
+        Assert.Equal(fix, $"{ServiceView.Evaluate(readings, ServiceLoginCheck.Run).Fix?.ToCommand("consul")}");
+
+        static Reading<T[]> Read<T>(params T[] items) => new(items);
     }
 }

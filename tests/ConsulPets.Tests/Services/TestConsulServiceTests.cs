@@ -4,7 +4,7 @@ using ConsulPets.Fakes;
 namespace ConsulPets.Tests.Services;
 
 /// <summary>Each test breaks a healthy service of the mesh.</summary>
-public sealed class TestConsulServiceTests : FakeShellTest
+public sealed partial class TestConsulServiceTests : FakeShellTest
 {
     private const string Pod = """
         { "metadata": { "name": "web-1", "namespace": "shop", "labels": { "app": "web", "consul.hashicorp.com/connect-inject-status": "injected" },
@@ -149,13 +149,39 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [Fact]
     public void Token_for_another_service_is_named()
     {
-        Server.On("GET", ".*/acl/tokens", static call =>
-            call.AnswerAsync(200, IsByName($"{call.Request}") ? "[]" : Tokens)
-        );
-        Answer("acl/token/a", """{"ServiceIdentities":[{"ServiceName":"api"}]}""");
+        IssueTokenForAnotherService();
         First("Login: Failed: .*for the service 'api', not for 'web'");
+    }
 
-        static bool IsByName(string request) => request.Contains("servicename", StringComparison.Ordinal);
+    [Fact]
+    public void Pod_that_is_not_ready_fails()
+    {
+        ChangePod(pod => pod["status"]!["conditions"]![0]!["status"] = "False");
+        First("Pod: Failed: The Pod shop/web-1 is not ready");
+    }
+
+    [Fact]
+    public void Rejected_name_does_not_blame_the_servers()
+    {
+        Server.On("GET", ".*/v1/health/.*", call => call.TextAsync(400, string.Empty));
+        First("Registration: Failed: Consul rejects .*'web'");
+        ChangePod(pod => pod["metadata"]!["annotations"]!["consul.hashicorp.com/connect-service"] = "we\u0007b");
+        Assert.Matches(@"^Pod: Failed: .*U\+0007.*'connect-service'", Results("-Pod shop/web-1"));
+    }
+
+    [Fact]
+    public void Servers_without_ACLs_and_mesh_get_no_request_that_they_log_as_an_error()
+    {
+        Answer("agent/self", """{"DebugConfig":{"ConnectEnabled":false}}""");
+        Results("db");
+        Assert.DoesNotMatch("/acl/|discovery-chain", string.Join(' ', Server.Requests));
+    }
+
+    [Fact]
+    public void First_lines_of_the_output_of_a_check_are_joined()
+    {
+        ChangeInstances("service", "\"passing\"", """ "critical", "Output": "503 {\r\n  db: down\n}" """);
+        First("Health: Failed: .*503 { db: down }");
     }
 
     [Fact]
@@ -164,7 +190,10 @@ public sealed class TestConsulServiceTests : FakeShellTest
         Server.On("GET", ".*/shop/pods", static call =>
             call.StatusAsync(403, "Forbidden", "pods is forbidden: User \"u\" cannot list resource \"pods\"")
         );
-        Assert.Matches("^Servers: Passed.*Pod: Skipped: .*list.*pods.*Registration: Passed", Results("web"));
+        Assert.Matches(
+            "^Servers: Passed.*Pod: Skipped: .*list.*pods.*Registration: Skipped: 1 instance",
+            Results("web")
+        );
         Assert.Matches("^Pod: Unknown: .*list.*pods", Results("-Pod shop/web-1"));
     }
 
@@ -329,6 +358,29 @@ public sealed class TestConsulServiceTests : FakeShellTest
         Assert.Matches(expected, Results("web -From api"));
     }
 
+    [Theory]
+    [InlineData("", "Upstream: Passed")]
+    [InlineData("strict", "Upstream: Failed")]
+    public void Mutual_TLS_of_a_service_overrides_the_proxy_defaults(string mode, string expected)
+    {
+        Answer("config/proxy-defaults/global", """{"MutualTLSMode":"permissive"}""");
+        Source_without_a_sidecar_needs_permissive_mutual_TLS(mode, expected);
+    }
+
+    [Theory]
+    [InlineData("other", "Intention: Failed: .*intentions of 'sql'")]
+    [InlineData("sql", "Intention: Passed")]
+    public void Dialed_name_needs_an_intention_unless_its_upstream_is_explicit(string upstream, string expected)
+    {
+        Answer("discovery-chain/sql", RedirectToDb);
+        Answer("connect/intentions/match", """{"db":[{"SourceName":"web","Action":"allow"}]}""");
+        Answer(
+            "health/connect/web",
+            $$"""[{"Service":{"Proxy":{"Mode":"transparent","Upstreams":[{"DestinationName":"{{upstream}}"}]} } }]"""
+        );
+        Assert.Matches(expected, Results("sql -From web"));
+    }
+
     [Fact]
     public void Servers_without_a_mesh_have_no_intentions()
     {
@@ -383,11 +435,7 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [InlineData("2021", "excluded the namespace")]
     public void Age_of_a_Pod_shows_why_it_is_not_injected(string year, string expected)
     {
-        JsonObject injector = JsonNode.Parse(Pod)!.AsObject();
-        injector["metadata"] = JsonNode.Parse(
-            """{"name":"injector","namespace":"default","labels":{"component":"connect-injector"}}"""
-        );
-        Set.Cluster.Put("pods", injector);
+        AddInjector();
         ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
         ChangePod(pod => pod["metadata"]!["creationTimestamp"] = $"{year}-01-01T00:00:00Z");
         First($"Pod: Failed: .*{expected}");
@@ -439,6 +487,18 @@ public sealed class TestConsulServiceTests : FakeShellTest
         );
 
     private void ChangePod(Action<JsonObject> change) => Set.Cluster.Change("shop", "pods", "web-1", change);
+
+    private void ChangeInstances(string endpoint, string oldText, string newText) =>
+        Answer($"health/{endpoint}/web", Instances.Replace(oldText, newText, StringComparison.Ordinal));
+
+    private void AddInjector()
+    {
+        JsonObject injector = JsonNode.Parse(Pod)!.AsObject();
+        injector["metadata"] = JsonNode.Parse(
+            """{"name":"injector","namespace":"default","labels":{"component":"connect-injector"}}"""
+        );
+        Set.Cluster.Put("pods", injector);
+    }
 
     private void StopInInit()
     {

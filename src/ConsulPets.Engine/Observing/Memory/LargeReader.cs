@@ -125,6 +125,36 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         return [.. results];
     }
 
+    /// <summary>
+    /// Returns whether a caller can read parts of a list at the same time and with <see cref="ReadAhead"/>, because the
+    /// whole list is small and fits, or because no read would be refused.
+    /// </summary>
+    public async Task<bool> CanReadDirectlyAsync(
+        ObservedPod pod,
+        Func<DataSizes, long> estimateBytes,
+        CancellationToken cancellationToken
+    )
+    {
+        if (watch.FailedPod is not null)
+        {
+            return false;
+        }
+
+        if (pod.MemoryLimit is null)
+        {
+            return true;
+        }
+
+        bool isMeasured = await watch.MeasureAsync(cluster, set.Workload, [pod], set.ObservedAt, cancellationToken);
+        if (watch.Sizes is not { } sizes)
+        {
+            return isMeasured;
+        }
+
+        var size = new ReadSize(estimateBytes(sizes));
+        return size.Bytes <= ReadSize.BatchBytes && size.Memory <= GetFreeMemory(pod);
+    }
+
     /// <summary>Returns the estimated sizes of the lists. Null if the servers report no metrics.</summary>
     public async Task<DataSizes?> EstimateSizesAsync(ObservedPod[] pods, CancellationToken cancellationToken)
     {

@@ -33,6 +33,9 @@ internal sealed record DataSizes(long Heap, DataCounts Counts)
     /// <summary>The instances of a node that has twice as many as the average.</summary>
     public long Node => Math.Min(Catalog, 2 * Catalog / Math.Max(Counts.Nodes ?? 10, 1));
 
+    /// <summary>The instances of a large service.</summary>
+    public long Service => Catalog / 20;
+
     public long Entries => EstimateUnbatchedList(Counts.Entries, usualItemBytes: 1000, largeItemBytes: 50_000);
 
     public long KeyNames => EstimateUnbatchedList(Counts.Keys, usualItemBytes: 100, largeItemBytes: 2000);

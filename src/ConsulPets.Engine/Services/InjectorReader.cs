@@ -1,0 +1,65 @@
+using System.Text.Json;
+using ConsulPets.Engine.Mesh;
+using ConsulPets.Mesh;
+using ConsulPets.Services;
+
+namespace ConsulPets.Engine.Services;
+
+/// <summary>Reads the Pods of the injector, and the custom resources that it copies to Consul.</summary>
+internal sealed class InjectorReader(ServiceReads reads)
+{
+    public async Task<Reading<MeshPod[]>> ReadPodsAsync()
+    {
+        Reading<IReadOnlyList<JsonElement>> list = await reads.ListAsync(
+            KubernetesResource.Pods,
+            reads.Set.Workload.Namespace,
+            "component=connect-injector",
+            null
+        );
+        return list.TryGet(out IReadOnlyList<JsonElement>? pods, out ObservedFailure? failure)
+            ? new(pods.Select(new MeshPodReader().Read).OfType<MeshPod>().ToArray())
+            : new(failure);
+    }
+
+    public async Task<Dictionary<ResourceKind, Reading<MeshResource[]>>> ReadResourcesAsync(
+        string service,
+        Reading<MeshPod[]> injectors,
+        bool withIntentions
+    )
+    {
+        if (injectors.IfRead() is [] || !ServiceDiscoveryCheck.IsDnsLabel(service))
+        {
+            return [];
+        }
+
+        ResourceKind[] kinds =
+        [
+            .. ResourceKind.All.Where(kind =>
+                kind == ResourceKind.Intentions
+                    ? withIntentions
+                    : kind.Entry.StartsWith("service-", StringComparison.Ordinal)
+            ),
+        ];
+        Reading<MeshResource[]>[] lists = await Task.WhenAll(kinds.Select(kind => ListKindAsync(kind, service)));
+        return kinds.Zip(lists).ToDictionary();
+    }
+
+    // Only the resource for intentions can have another name than its service.
+    private async Task<Reading<MeshResource[]>> ListKindAsync(ResourceKind kind, string service)
+    {
+        var resource = new KubernetesResource(ResourceKind.Group, ResourceKind.Version, kind.Plural, kind.Name);
+        string? fieldSelector = kind == ResourceKind.Intentions ? null : $"metadata.name={service}";
+        Reading<IReadOnlyList<JsonElement>> list = await reads.ListAsync(resource, null, null, fieldSelector);
+        if (!list.TryGet(out IReadOnlyList<JsonElement>? items, out ObservedFailure? failure))
+        {
+            bool isKindUnknown = failure.ErrorId == ErrorId.KubernetesNotFound;
+            return isKindUnknown ? new(Array.Empty<MeshResource>()) : new(failure);
+        }
+
+        MeshResource[] resources =
+        [
+            .. items.Select(item => MeshResourceReader.Read(kind, item)).Where(item => item.Entry == service),
+        ];
+        return new(resources);
+    }
+}

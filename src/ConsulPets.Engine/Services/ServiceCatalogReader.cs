@@ -1,0 +1,112 @@
+using System.Text.Json;
+using ConsulPets.Services;
+
+namespace ConsulPets.Engine.Services;
+
+/// <summary>Reads the instances and proxies of a service.</summary>
+/// <param name="pod">The Pod that the user has asked about.</param>
+internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
+{
+    /// <param name="name">For a Pod without a sidecar, only the first name to try.</param>
+    public async Task<Reading<ServiceCatalog>> ReadAsync(string name)
+    {
+        Reading<ServiceCatalog> catalog = await ReadByNameAsync(name);
+        if (pod is null || pod.IsInjected || !LacksPod(catalog))
+        {
+            return catalog;
+        }
+
+        foreach (string otherName in await FindOtherNamesAsync(pod))
+        {
+            Reading<ServiceCatalog> otherCatalog = await ReadByNameAsync(otherName);
+            if (!LacksPod(otherCatalog))
+            {
+                return otherCatalog;
+            }
+        }
+
+        return catalog;
+    }
+
+    private bool LacksPod(Reading<ServiceCatalog> reading) =>
+        reading.IfRead() is { IsComplete: true } catalog && !catalog.GetInstances(pod).Any();
+
+    // An application that registers itself can choose any name, and catalog sync can add a prefix.
+    private async Task<IEnumerable<string>> FindOtherNamesAsync(ServicePod owner)
+    {
+        // Older versions ignore the filter.
+        if (owner.Address is null || !reads.HasMinVersion(1, 14))
+        {
+            return owner.SyncNames;
+        }
+
+        string filter =
+            $"ServiceAddress == `{owner.Address}` or (ServiceMeta[`{ServiceJson.SyncedPodKey}`] == "
+            + $"`{owner.Id.Name}` and ServiceMeta[`{ServiceJson.SyncedNamespaceKey}`] == `{owner.Id.Namespace}`)";
+        string[] names = await reads.ListServiceNamesAsync($"?filter={Uri.EscapeDataString(filter)}");
+        return names.Take(1).Union(owner.SyncNames);
+    }
+
+    private async Task<Reading<ServiceCatalog>> ReadByNameAsync(string name)
+    {
+        Task<Reading<InstanceList>> instancesRead = reads.ReadInstancesAsync(name);
+        Reading<CatalogInstance[]> proxies = await reads.ReadVisibleInstancesAsync(name, meshOnly: true);
+        Reading<InstanceList> reading = await instancesRead;
+        if (!reading.TryGet(out InstanceList? list, out ObservedFailure? failure))
+        {
+            return new(failure);
+        }
+
+        if (list.Items is not [var firstInstance, ..])
+        {
+            // A virtual service has no instance to hide. Only the request for its proxies shows that the token cannot
+            // read it.
+            bool isDenied = !proxies.TryGet(out _, out failure) && failure.IsDenied;
+            return new(new ServiceCatalog(name, [], list.IsComplete && !isDenied, proxies, new(Array.Empty<string>())));
+        }
+
+        Reading<string[]> publicIds = await ReadPublicIdsAsync(name, firstInstance.Node);
+        await RefreshWorstCheckAsync(list.Items);
+        return new(new ServiceCatalog(firstInstance.Service ?? name, list.Items, list.IsComplete, proxies, publicIds));
+    }
+
+    private Task<Reading<string[]>> ReadPublicIdsAsync(string name, string node) =>
+        reads.ReadLargeAsync(
+            async (agent, cancellationToken) =>
+            {
+                JsonElement[] instances = await agent.ReadInstancesAnonymouslyAsync(name, node, cancellationToken);
+                return instances.Select(static instance => instance.Text("ServiceID")).ToArray();
+            }
+        );
+
+    // The catalog gets the output of a check minutes after the agent that runs it.
+    private async Task RefreshWorstCheckAsync(CatalogInstance[] instances)
+    {
+        IEnumerable<CatalogInstance> requestedInstances = pod is null ? instances : instances.Where(pod.Owns);
+        if (ServiceHealthCheck.FindWorstCheck(requestedInstances) is not ({ } instance, { } worstCheck))
+        {
+            return;
+        }
+
+        ObservedPod? server = reads.Set.Pods.FirstOrDefault(candidate =>
+            candidate.Ready && ServerMatcher.MatchMember(candidate, reads.Set.Consul!.Members)?.Name == instance.Node
+        );
+        if (server is null)
+        {
+            return;
+        }
+
+        Reading<string> reading = await reads.ReadLargeAsync(
+            (agent, cancellationToken) => agent.ReadCheckOutputAsync(worstCheck.Id, cancellationToken),
+            server
+        );
+        if (reading.IfRead() is { Length: > 0 } output)
+        {
+            InstanceCheck[] checks =
+            [
+                .. instance.Checks.Select(check => check == worstCheck ? check with { Output = output } : check),
+            ];
+            instances[Array.IndexOf(instances, instance)] = instance with { Checks = checks };
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Leftovers;
+using ConsulPets.Services;
+
+namespace ConsulPets.Engine.Services;
+
+/// <summary>Reads the end of the last hour of the logs of the servers, and of a few Pods with a problem.</summary>
+internal sealed class ServiceLogReader(ServiceReads reads)
+{
+    private const int MaxPods = 3;
+
+    public async Task<ServiceLogs> ReadAsync(ServiceState service, bool areAclsOff)
+    {
+        IEnumerable<ObservedPod> servers = reads.Set.Pods.Where(pod => pod.Running && pod.Ready && !areAclsOff);
+        Task<Reading<Denial[]>[]> serverDenials = Task.WhenAll(servers.Select(ReadDenialsAsync));
+        ServicePod[] pods =
+        [
+            .. service
+                .Pods.Found.Where(static pod => pod is { Problem: not null, IsTerminating: false })
+                .Union(service.UnregisteredPods)
+                .Take(MaxPods),
+        ];
+        Reading<List<Line>>[] logs = await Task.WhenAll(
+            pods.Select(pod =>
+                reads.ReadAsync(token => ReadLinesAsync(pod.Id.Namespace, pod.Id.Name, pod.Container, token))
+            )
+        );
+        var podDenials = new List<Denial>();
+        var lastErrors = new Dictionary<NamedPod, string>();
+        foreach ((ServicePod pod, Reading<List<Line>> log) in pods.Zip(logs))
+        {
+            if (log.IfRead() is not { Count: > 0 } lines)
+            {
+                continue;
+            }
+
+            Line? error = lines.FindLast(static line =>
+                line.Text.Contains("error", StringComparison.OrdinalIgnoreCase)
+            );
+            lastErrors[pod.Id] = (error ?? lines[^1]).Text;
+
+            // The servers do not log what a client agent denies. In an application's log, "Permission denied" alone can
+            // be about a file.
+            IEnumerable<Denial> denials = ParseDenials(lines)
+                .Where(denial => !pod.IsInjected && (denial.Permission is not null || denial.IsTokenUnknown));
+            podDenials.AddRange(denials.Select(denial => denial with { Sender = pod.Address }));
+        }
+
+        return new ServiceLogs(await serverDenials, podDenials, lastErrors);
+    }
+
+    private static Denial[] ParseDenials(List<Line> lines) =>
+        [.. lines.Select(static line => Denial.Parse(line.Text, line.Time)).OfType<Denial>()];
+
+    private Task<Reading<Denial[]>> ReadDenialsAsync(ObservedPod server) =>
+        reads.ReadAsync(async token =>
+            ParseDenials(await ReadLinesAsync(reads.Set.Workload.Namespace, server.Name, server.Container, token))
+        );
+
+    private async Task<List<Line>> ReadLinesAsync(
+        string namespaceName,
+        string pod,
+        string container,
+        CancellationToken cancellationToken
+    )
+    {
+        var lines = new List<Line>();
+        (string, string?)[] options =
+        [
+            ("container", container),
+            ("timestamps", "true"),
+            ("sinceSeconds", "3600"),
+            ("tailLines", "2000"),
+        ];
+        await foreach (string line in reads.Cluster.Api.ReadLogAsync(namespaceName, pod, options, cancellationToken))
+        {
+            if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
+            {
+                lines.Add(new Line(time, text));
+            }
+        }
+
+        return lines;
+    }
+
+    private sealed record Line(DateTimeOffset Time, string Text);
+}

@@ -1,0 +1,70 @@
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Services;
+
+/// <summary>Records which failed readings one link has asked for, and keeps that link from passing.</summary>
+internal sealed class LinkEvidence
+{
+    private ObservedFailure? skipReason;
+    private ObservedFailure? unknownReason;
+
+    /// <summary>
+    /// Returns null if the read has failed. The link is then Unknown, or Skipped if only a permission is missing.
+    /// </summary>
+    public T? Require<T>(Reading<T> reading)
+        where T : class
+    {
+        if (!reading.TryGet(out T? value, out ObservedFailure? failure))
+        {
+            AddFailure(failure);
+        }
+
+        return value;
+    }
+
+    /// <summary>
+    /// Returns null if the read has failed. The link is then Skipped, which suits a read that always fails in some
+    /// healthy clusters.
+    /// </summary>
+    public T? RequireOrSkip<T>(Reading<T> reading)
+        where T : class
+    {
+        if (!reading.TryGet(out T? value, out ObservedFailure? failure))
+        {
+            skipReason ??= failure;
+        }
+
+        return value;
+    }
+
+    public void AddFailure(ObservedFailure failure)
+    {
+        if (failure.IsDenied)
+        {
+            skipReason ??= failure;
+        }
+        else
+        {
+            unknownReason ??= failure;
+        }
+    }
+
+    /// <summary>Returns the verdict that the readings support. A failure stays, because the link has seen it.</summary>
+    public CheckVerdict Limit(CheckVerdict verdict, PetSetObservation set)
+    {
+        ObservedFailure? failure = unknownReason ?? skipReason;
+        if (failure is null || verdict.Result == CheckResult.Failed)
+        {
+            return verdict;
+        }
+
+        string reason = ServiceChecks.Describe(failure, set);
+        if (unknownReason is not null)
+        {
+            return CheckVerdict.Unknown(reason);
+        }
+
+        string result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
+        return verdict with { Result = result, Detail = $"{verdict.Detail} {reason}" };
+    }
+}

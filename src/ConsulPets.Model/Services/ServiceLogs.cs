@@ -1,0 +1,64 @@
+using ConsulPets.Leftovers;
+
+namespace ConsulPets.Services;
+
+/// <summary>What the logs of the servers and of the Pods with a problem say about a service.</summary>
+/// <param name="ServerDenials">One reading for each server.</param>
+/// <param name="LastErrors">The last error of each Pod whose log was read.</param>
+internal sealed record ServiceLogs(
+    IReadOnlyList<Reading<Denial[]>> ServerDenials,
+    IReadOnlyList<Denial> PodDenials,
+    IReadOnlyDictionary<NamedPod, string> LastErrors
+)
+{
+    private static readonly TimeSpan MaxDenialAge = TimeSpan.FromMinutes(2);
+
+    /// <summary>The denials in the logs that were read, with the newest first.</summary>
+    public IEnumerable<Denial> Denials =>
+        ServerDenials
+            .SelectMany(static log => log.IfRead() ?? [])
+            .Concat(PodDenials)
+            .OrderByDescending(static denial => denial.Time);
+
+    /// <summary>
+    /// Returns the newest denial that still matters. A denied registration no longer does when the instance exists.
+    /// </summary>
+    public (Denial? Denial, bool IsCause) FindDenial(ServiceState service)
+    {
+        HashSet<string> unregisteredAddresses =
+        [
+            .. service.UnregisteredPods.Select(static pod => pod.Address).OfType<string>(),
+        ];
+        HashSet<string> podAddresses =
+        [
+            .. service
+                .Pods.Found.Select(static pod => pod.Address)
+                .Except(service.Set.Pods.Select(static pod => pod.PodIP))
+                .OfType<string>(),
+        ];
+        Denial? cause = Denials.FirstOrDefault(denial =>
+            BlocksRegistration(denial) || IsFrom(denial, unregisteredAddresses)
+        );
+        if (cause is not null)
+        {
+            return (cause, IsCause: true);
+        }
+
+        return (Denials.FirstOrDefault(IsRecentRequestOfPod), IsCause: false);
+
+        bool BlocksRegistration(Denial denial)
+        {
+            bool namesService = denial.Resource == service.Name || denial.Resource == $"{service.Name}-sidecar-proxy";
+            return service.IsMissing && denial.IsRegistration && namesService;
+        }
+
+        bool IsRecentRequestOfPod(Denial denial) =>
+            !denial.IsRegistration
+            && !denial.IsLogin
+            && IsFrom(denial, podAddresses)
+            && service.Set.ObservedAt - denial.Time < MaxDenialAge;
+
+        static bool IsFrom(Denial denial, HashSet<string> addresses) =>
+            denial.Sender is not null && addresses.Contains(denial.Sender);
+    }
+}

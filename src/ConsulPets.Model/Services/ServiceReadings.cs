@@ -1,0 +1,30 @@
+using ConsulPets.Mesh;
+
+namespace ConsulPets.Services;
+
+/// <summary>
+/// The results of all readers for one service. The links see them through a <see cref="ServiceView"/>.
+/// </summary>
+/// <param name="Injectors">The Pods of the injector in the namespace of the servers.</param>
+/// <param name="Resources">The custom resources for this service.</param>
+/// <param name="Access">Null without -From.</param>
+/// <param name="CatalogNames">The names to suggest for a missing service. An empty list proves nothing.</param>
+internal sealed record ServiceReadings(
+    ServiceState Service,
+    Reading<AccessSettings> Settings,
+    Reading<MeshPod[]> Injectors,
+    IReadOnlyDictionary<ResourceKind, Reading<MeshResource[]>> Resources,
+    ServiceLogs Logs,
+    ServiceLogins Logins,
+    SourceAccess? Access,
+    IReadOnlyList<string> CatalogNames
+);
+
+internal static class OptionalReadings
+{
+    /// <summary>
+    /// Returns null if the read has failed. Use it to choose the next read or to explain a fault, never to pass.
+    /// </summary>
+    public static T? IfRead<T>(this Reading<T> reading)
+        where T : class => reading.TryGet(out T? value, out _) ? value : null;
+}

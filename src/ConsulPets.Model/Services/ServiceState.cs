@@ -1,0 +1,84 @@
+using ConsulPets.Mesh;
+
+namespace ConsulPets.Services;
+
+/// <summary>The instances, Pods, and routes of a service, which together show what is missing.</summary>
+internal sealed record ServiceState(
+    PetSetObservation Set,
+    ServiceCatalog Catalog,
+    ServicePods Pods,
+    ServiceRouting Routing
+)
+{
+    public string Name => Catalog.Name;
+
+    /// <summary>
+    /// Whether the name only leads to other services, datacenters, or peers, or to an address outside the mesh.
+    /// </summary>
+    public bool IsVirtual => Pods.Requested is null && Catalog.Instances.Count == 0 && Routing.LeadsAwayFrom(Name);
+
+    public bool IsMissing => Catalog.IsComplete && !IsVirtual && !Catalog.GetInstances(Pods.Requested).Any();
+
+    /// <summary>The Pods that should have an instance and have none.</summary>
+    public IEnumerable<ServicePod> UnregisteredPods =>
+        Catalog.IsComplete && !IsVirtual ? Pods.Found.Where(LacksInstance) : [];
+
+    /// <summary>Returns the part of the mesh that consists of the Pods of this service.</summary>
+    public MeshView CreateMeshView() =>
+        new(Set.ObservedAt, Set.Consul!.Datacenter)
+        {
+            Pods =
+            [
+                .. Pods.Found.Where(static pod => !pod.IsTerminating).Select(static pod => pod.Mesh).OfType<MeshPod>(),
+            ],
+        };
+
+    private bool LacksInstance(ServicePod pod) =>
+        !pod.IsTerminating && !pod.IsInOtherConsulNamespace && !Catalog.Instances.Any(pod.Owns);
+}
+
+/// <summary>What the catalog has under one name.</summary>
+/// <param name="IsComplete">Whether ACLs are known to hide no instance.</param>
+/// <param name="Proxies">
+/// What accepts the connections of the mesh: sidecars, terminating gateways, and native instances.
+/// </param>
+/// <param name="PublicIds">The instances on one node that a request without a token finds.</param>
+internal sealed record ServiceCatalog(
+    string Name,
+    IReadOnlyList<CatalogInstance> Instances,
+    bool IsComplete,
+    Reading<CatalogInstance[]> Proxies,
+    Reading<string[]> PublicIds
+)
+{
+    /// <param name="pod">Null for the instances of all Pods.</param>
+    public IEnumerable<CatalogInstance> GetInstances(ServicePod? pod) =>
+        pod is null ? Instances : Instances.Where(pod.Owns);
+
+    public bool IsInMesh(ServicePods pods) =>
+        Proxies.IfRead() is [_, ..]
+        || pods.Found.Any(static pod => pod.IsInjected)
+        || Instances.Any(static instance => instance.IsGateway);
+}
+
+/// <summary>The Pods of a service. An account can be allowed to search only some namespaces.</summary>
+/// <param name="Failures">Why there can be more Pods and orphans.</param>
+internal sealed record ServicePods(
+    IReadOnlyList<ServicePod> Found,
+    IReadOnlyList<OrphanedInstance> Orphans,
+    IReadOnlyList<ObservedFailure> Failures
+)
+{
+    /// <summary>The Pod that the user has asked about. It is then the only one.</summary>
+    public ServicePod? Requested { get; private init; }
+
+    /// <param name="failure">Why its Kubernetes Services were not read.</param>
+    public static ServicePods FromRequestedPod(ServicePod pod, ObservedFailure? failure) =>
+        new([pod], [], failure is null ? [] : [failure]) { Requested = pod };
+}
+
+/// <summary>An instance for which Kubernetes has answered that it has no Pod.</summary>
+/// <param name="IsFromThisCluster">
+/// Whether its node is known to be in this cluster. Otherwise, its Pod can run in another one.
+/// </param>
+internal sealed record OrphanedInstance(CatalogInstance Instance, bool IsFromThisCluster);
