@@ -116,14 +116,7 @@ internal sealed class ServiceReads : IDisposable
             return new(list.Items);
         }
 
-        string noun = meshOnly ? "proxies" : "instances";
-        return new(
-            new ObservedFailure(
-                ErrorId.ConsulPermissionDenied,
-                $"ACLs can hide the {noun} of '{service}'.",
-                "The token needs service:read and node:read."
-            )
-        );
+        return new(ServiceCatalog.DescribeHidden(meshOnly ? "proxies" : "instances", service));
     }
 
     /// <summary>Returns an empty text if the peering does not exist.</summary>

@@ -117,14 +117,22 @@ internal static class ServiceChecks
     private static (ServiceCheckName Check, int Offset) GetPosition(ServiceCheckName checkName, CheckVerdict verdict) =>
         verdict.IsMinor ? (ServiceCheckName.Login, 1) : (checkName, 0);
 
-    private static CheckVerdict CheckServers(PetSetObservation set) =>
-        set.Consul!.Quorum is { } quorum && quorum.HealthyVoters < quorum.Voters
+    private static CheckVerdict CheckServers(PetSetObservation set)
+    {
+        string detail = $"{set.Workload.FullName} has a leader.";
+        if (set.Consul!.Quorum is not { } quorum)
+        {
+            return CheckVerdict.Skipped($"{detail} The health of its voters was not read. That needs operator:read.");
+        }
+
+        return quorum.HealthyVoters < quorum.Voters
             ? CheckVerdict.Warning(
                 $"Only {quorum.HealthyVoters} of {quorum.Voters} voters are healthy, "
                     + "so clients of the other servers can fail.",
                 new Suggestion.Show($"Test-ConsulPetSet {set.Workload.Name}")
             )
-            : CheckVerdict.Passed($"{set.Workload.FullName} has a leader.");
+            : CheckVerdict.Passed(detail);
+    }
 
     private static CheckVerdict SkipTraffic(ServiceView view) =>
         CheckVerdict.Skipped(

@@ -131,6 +131,20 @@ internal static class ServiceDiscoveryCheck
             );
         }
 
+        bool hasPassingInstance = view.Instances.Any(static instance => instance.IsPassing);
+        if (!hasPassingInstance && view.Settings is { DnsOmitsWarnings: true })
+        {
+            // A service that ACLs hide from DNS can have callers that do not use it.
+            string result = view.IsPublic is false ? CheckResult.Warning : CheckResult.Failed;
+            return new CheckVerdict(
+                result,
+                "DNS returns no instance, because 'dns_config.only_passing' also omits those with a warning. "
+                    + "Fix their checks.",
+                null,
+                []
+            );
+        }
+
         if (view.IsPublic == false)
         {
             return view.IsInMesh
@@ -141,16 +155,6 @@ internal static class ServiceDiscoveryCheck
                         + "read this service and its nodes, as docs/runbooks/connect-applications.md shows.",
                     null
                 );
-        }
-
-        bool hasPassingInstance = view.Instances.Any(static instance => instance.IsPassing);
-        if (!hasPassingInstance && view.Settings is { DnsOmitsWarnings: true })
-        {
-            return CheckVerdict.Failed(
-                "DNS returns no instance, because 'dns_config.only_passing' also omits those with a warning. "
-                    + "Fix their checks.",
-                null
-            );
         }
 
         return CheckVerdict.Passed(

@@ -51,6 +51,13 @@ internal sealed record ServiceCatalog(
     Reading<string[]> PublicIds
 )
 {
+    public static ObservedFailure DescribeHidden(string noun, string service) =>
+        new(
+            ErrorId.ConsulPermissionDenied,
+            $"ACLs can hide {noun} of '{service}'.",
+            "The token needs service:read and node:read."
+        );
+
     /// <param name="pod">Null for the instances of all Pods.</param>
     public IEnumerable<CatalogInstance> GetInstances(ServicePod? pod) =>
         pod is null ? Instances : Instances.Where(pod.Owns);

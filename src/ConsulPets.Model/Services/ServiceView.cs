@@ -40,7 +40,19 @@ internal sealed class ServiceView
 
     public IReadOnlyList<OrphanedInstance> Orphans => RequirePods().Pods.Orphans;
 
-    public IEnumerable<ServicePod> UnregisteredPods => RequirePods().UnregisteredPods;
+    public IEnumerable<ServicePod> UnregisteredPods
+    {
+        get
+        {
+            bool hasPodWithoutInstance = Pods.Any(pod => !pod.IsTerminating && !Instances.Any(pod.Owns));
+            if (hasPodWithoutInstance && !IsComplete)
+            {
+                evidence.AddFailure(ServiceCatalog.DescribeHidden("instances", Name));
+            }
+
+            return service.UnregisteredPods;
+        }
+    }
 
     public IReadOnlyList<MeshPod>? Injectors => evidence.RequireOrSkip(readings.Injectors);
 

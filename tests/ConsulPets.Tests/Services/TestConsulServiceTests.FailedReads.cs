@@ -14,7 +14,7 @@ public sealed partial class TestConsulServiceTests
     private static readonly Dictionary<string, (string Arguments, Action<TestConsulServiceTests> Arrange)> Faults =
         new()
         {
-            ["Servers: no leader"] = ("web", test => test.Set.Consul.Leader = null),
+            ["Servers: unhealthy voter"] = ("web", test => test.Set.Consul.Fail(2)),
             ["Pod: init container fails"] = ("web", test => test.StopInInit()),
             ["Pod: not injected"] = ("-Pod shop/web-1", test => test.RemoveSidecar()),
             ["Login: no auth method"] = ("web", test => test.Answer("acl/auth-methods", "[]")),
@@ -61,7 +61,10 @@ public sealed partial class TestConsulServiceTests
         arrange(this);
         Assert.Matches($"{link}: (Failed|Warning)", Results(arguments));
 
-        string[] requests = [.. Server.Requests.Select(request => request.PathAndQuery).Distinct()];
+        string[] allRequests = [.. Server.Requests.Select(request => request.PathAndQuery).Distinct()];
+        IEnumerable<string> requests = allRequests.Where(request =>
+            ServersPattern().IsMatch(request) == (link == "Servers")
+        );
 
         var falsePasses = new List<string>();
         foreach (string request in requests)
@@ -132,6 +135,9 @@ public sealed partial class TestConsulServiceTests
 
     [GeneratedRegex("/v1/(agent/metrics|health/|catalog/|acl/tokens)")]
     private static partial Regex LargeReadPattern();
+
+    [GeneratedRegex("/apis/apps/|/v1/(status/|operator/|agent/members)")]
+    private static partial Regex ServersPattern();
 
     // The heap of a full server is so large that no command waits for a garbage collection.
     private void LimitMemory(int instanceCount)
