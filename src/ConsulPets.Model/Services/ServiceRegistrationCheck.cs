@@ -236,7 +236,8 @@ internal static class ServiceRegistrationCheck
             };
         }
 
-        if (pod is { IsInjected: true, IsReady: true } && instance.Kind.Length == 0 && !mayHaveProxy && view.IsComplete)
+        bool needsProxy = pod is { IsInjected: true, IsReady: true } && instance is { Kind: "", SyncOrigin: null };
+        if (needsProxy && !mayHaveProxy && view.IsComplete)
         {
             return CreateFailure("has no sidecar proxy in the catalog, so the mesh cannot reach it. Replace its Pod.");
         }

@@ -117,7 +117,8 @@ internal sealed class ServiceView
         service.Pods.Found.Select(pod => $"{Name}-{pod.Id.Namespace}").FirstOrDefault(CatalogNames.Contains);
 
     /// <summary>Whether catalog sync registers the Pods, so that they need neither a sidecar nor a token.</summary>
-    public bool IsSynced => SyncedName is not null || Instances.Any(static instance => instance.SyncOrigin is not null);
+    public bool IsSynced =>
+        (SyncedName is not null && !IsInMesh) || Instances.Any(static instance => instance.SyncOrigin is not null);
 
     public IReadOnlyList<string> CatalogNames => readings.CatalogNames;
 

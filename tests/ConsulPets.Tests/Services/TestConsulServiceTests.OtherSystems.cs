@@ -40,6 +40,13 @@ public sealed partial class TestConsulServiceTests
             [{ "Node": { "Node": "k8s-sync" }, "Service": { "ID": "w", "Address": "10.244.0.2", "Port": 30080,
                "Meta": { "external-k8s-ns": "shop", "external-k8s-ref-name": "{{podName}}" } } }]
             """;
+        IssueTokenForAnotherService();
+        Answer(
+            "(health|catalog)/service/web-shop",
+            instances.Replace("10.244.0.2", "10.9.0.1", StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain("Failed", Results("web-shop"), StringComparison.Ordinal);
+
         RemoveSidecar();
         Answer("(health|catalog)/service/web-shop", instances);
         Server.On("GET", ".*/catalog/services", call =>
