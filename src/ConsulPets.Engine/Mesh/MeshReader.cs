@@ -38,7 +38,8 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         firstFaults = firstFaults with { View = new(firstFaults.View.Taken, null) };
         cluster.OnWaiting?.Invoke("checking the mesh again");
         await Task.Delay(ConfirmationDelay, cluster.Clock, cancellationToken);
-        return MeshFaults.Evaluate(await ReadAsync(cancellationToken)).ConfirmedBy(firstFaults);
+        MeshFaults faults = MeshFaults.Evaluate(await ReadAsync(cancellationToken)).ConfirmedBy(firstFaults);
+        return await InjectorLeaseReader.AddAsync(cluster, faults, cancellationToken);
     }
 
     /// <summary>

@@ -28,6 +28,9 @@ internal sealed record MeshFaults(MeshView View)
     /// </summary>
     public IReadOnlyList<string> Orphans { get; init; } = [];
 
+    /// <summary>The Lease of the injector. Null if it was not read.</summary>
+    public InjectorLease? Lease { get; init; }
+
     public bool HasFaults =>
         View.BrokenAuthMethods.Count
             + View.ServersWithOldDomain.Count

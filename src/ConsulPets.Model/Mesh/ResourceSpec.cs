@@ -55,14 +55,21 @@ internal static class ResourceSpec
         IEnumerable<string> paths = desiredValues.Keys.Union(storedValues.Keys, StringComparer.OrdinalIgnoreCase);
         return [.. paths.Where(Differs)];
 
-        // Consul changes the case of protocols and HTTP methods.
         bool Differs(string path) =>
             !string.Equals(
                 desiredValues.GetValueOrDefault(path),
                 storedValues.GetValueOrDefault(path),
-                StringComparison.OrdinalIgnoreCase
+                IgnoresCase(path) ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal
             );
     }
+
+    // Consul changes the case of these protocols and of HTTP methods, and finds an entry by its name in any case.
+    private static bool IgnoresCase(string path) =>
+        path.Split('.')
+            is ["protocol"]
+                or ["upstreamConfig", .., "protocol"]
+                or [.., "http", "methods", _]
+                or ["destination", "name"];
 
     /// <summary>Returns each value that is not empty, by its path.</summary>
     public static Dictionary<string, string> Flatten(JsonObject spec)

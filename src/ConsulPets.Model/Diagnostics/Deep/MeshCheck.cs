@@ -107,9 +107,10 @@ internal static class MeshCheck
         bool haveJustStarted = view.Injectors.All(injector =>
             injector.Started is { } startTime && view.Taken - startTime < MaxLeaseTakeoverTime
         );
-        if (faults is { NeedsSync: true, IsInjectorBroken: false } && haveJustStarted)
+        bool canSyncSoon = faults is { NeedsSync: true, IsInjectorBroken: false } && haveJustStarted;
+        if (canSyncSoon && InjectorLease.FindReasonToWait(faults.Lease, view) is { } reason)
         {
-            return ($"{MeshRemedy.LeaseNote} Check again after that time.", null);
+            return (reason, null);
         }
 
         bool restartsInjector = faults.IsInjectorBroken || faults.NeedsSync;

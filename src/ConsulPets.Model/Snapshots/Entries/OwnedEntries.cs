@@ -88,7 +88,8 @@ internal static class OwnedEntries
         return resource is null
             ?
             [
-                $"{problem} To create the resource, add it to your manifests, or run:",
+                $"{problem} To create the resource, add it to your manifests. Or set $resourceNamespace "
+                    + "to its original namespace, which the entry does not record, and run:",
                 SuggestCreate(entry, spec).ToCommandText(set),
             ]
             :
@@ -123,6 +124,7 @@ internal static class OwnedEntries
             ["metadata"] = new JsonObject { ["name"] = entry.Name == "*" ? "all-services" : name },
             ["spec"] = spec,
         };
-        return new($"kubectl create --filename=-", manifest.ToJsonString());
+        // A resource in another namespace would make the injector reject the original manifest.
+        return new($"kubectl create --filename=- --namespace ($resourceNamespace ?? 'unset')", manifest.ToJsonString());
     }
 }
