@@ -57,6 +57,12 @@ public sealed partial record PetSetReference
     /// <summary>Stands for a row without any value, with which spreadsheets end a CSV file.</summary>
     internal static PetSetReference BlankRow { get; } = new("(blank row)");
 
+    /// <summary>Stands for a row that has values, but no name.</summary>
+    internal static PetSetReference NamelessRow { get; } = new("(row without a name)");
+
+    /// <summary>The result that the reference was created from, or null.</summary>
+    internal PipedCheck? PipedCheck { get; init; }
+
     /// <summary>The name of the pet set.</summary>
     public string Name { get; }
 

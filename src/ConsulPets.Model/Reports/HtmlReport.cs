@@ -13,9 +13,7 @@ internal static class HtmlReport
 
     public static string Render(Report report)
     {
-        string title = report.Sets is [var onlySet]
-            ? $"{onlySet.Name}: {onlySet.Status}"
-            : Phrases.Count(report.Sets.Count, "pet set");
+        string title = report.Sets is [var onlySet] ? $"{onlySet.Name}: {onlySet.Status}" : CountSubjects(report);
         XElement? navigation = report.Sets.Count < 2 ? null : RenderNavigation(report);
         IEnumerable<XElement> articles = report.WorstFirst.Select((set, index) => RenderSet(report, set, index));
         XElement body = Tag("body", null, navigation, Tag("main", null, articles));
@@ -35,6 +33,12 @@ internal static class HtmlReport
             </html>
 
             """;
+    }
+
+    private static string CountSubjects(Report report)
+    {
+        var groups = report.Sets.GroupBy(static set => set.IsService ? "service" : "pet set");
+        return string.Join(", ", groups.Select(static group => Phrases.Count(group.Count(), group.Key)));
     }
 
     private static XElement RenderNavigation(Report report)
@@ -81,8 +85,9 @@ internal static class HtmlReport
 
     private static XElement RenderHeader(Report report, ReportedSet set, int index)
     {
-        XElement caption = Tag("p", "note", Join("Consul servers", set.State?.Context, report.Time));
-        string badgeClasses = set.Status == PetSetStatus.Healthy ? "badge Passed" : "badge";
+        string subject = set.IsService ? "Consul service" : "Consul servers";
+        XElement caption = Tag("p", "note", Join(subject, set.Context, report.Time));
+        string badgeClasses = set.Status is PetSetStatus.Healthy or CheckResult.Passed ? "badge Passed" : "badge";
         XElement heading = Tag("h1", null, $"{set.Name} ", Tag("span", badgeClasses, set.Status));
         XElement? message = set.State is null ? null : RenderCollapsible(null, set.State.Message, ". ");
         XElement checksLink = Tag("a", "state", new XAttribute("href", Invariant($"#checks{index}")), set.Counts);

@@ -13,7 +13,7 @@ internal static partial class MarkdownReport
     private static IEnumerable<string> RenderBlocks(Report report, ReportedSet set)
     {
         yield return $"## {GetIcon(report.GetResult(set))} {Escape(set.Name)}: {set.Status}";
-        string? contextSuffix = set.State?.Context is { } context ? $" in context {Escape(context)}" : null;
+        string? contextSuffix = set.Context is { } context ? $" in context {Escape(context)}" : null;
         yield return $"Checks at {report.Time}{contextSuffix}: {set.Counts}.";
         foreach (ConsulPetSetCheck check in set.Findings)
         {
@@ -25,16 +25,15 @@ internal static partial class MarkdownReport
             }
         }
 
-        if (set.State is not { } state)
+        if (set.State is not null)
         {
-            yield break;
+            yield return RenderTable(
+                [.. set.Facts.Select(static fact => fact.Name)],
+                [set.Facts.Select(static fact => fact.Value)]
+            );
         }
 
-        yield return RenderTable(
-            [.. set.Facts.Select(static fact => fact.Name)],
-            [set.Facts.Select(static fact => fact.Value)]
-        );
-        if (state.Servers.Count > 0)
+        if (set.State is { Servers.Count: > 0 } state)
         {
             yield return RenderTable(
                 ["Server", "Role", "Health", "Raft log", "Version", "Node", "Volume"],

@@ -3,7 +3,7 @@ using static System.FormattableString;
 
 namespace ConsulPets.Reports;
 
-/// <summary>The checks and the state of a pet set, from the same observation.</summary>
+/// <summary>The checks and the state of a pet set, from the same observation, or the results of a service.</summary>
 /// <param name="State">Null if the set could not be read.</param>
 internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck> Checks, ConsulPetSetState? State)
 {
@@ -11,7 +11,27 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
 
     public IReadOnlyList<ObservedClaim> Claims { get; init; } = [];
 
-    public string Status => State?.Status ?? "Not checked";
+    /// <summary>Whether these are the piped results of a service, which has no state.</summary>
+    public bool IsService { get; private init; }
+
+    public bool IsUnread => State is null && !IsService;
+
+    public string? Context => IsService ? Checks[0].Context : State?.Context;
+
+    public string Status
+    {
+        get
+        {
+            if (IsService)
+            {
+                return PetSetChecks.IsSuccess(Checks) ? CheckResult.Passed : CheckResult.Failed;
+            }
+
+            return State?.Status ?? "Not checked";
+        }
+    }
+
+    private IReadOnlyList<ConsulPetSetCheck> PipedChecks { get; init; } = [];
 
     public IEnumerable<ConsulPetSetCheck> Findings =>
         Checks.Where(static check =>
@@ -103,12 +123,37 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     /// </summary>
     public static IReadOnlyList<ReportedSet> DisambiguateNames(IReadOnlyList<ReportedSet> sets)
     {
-        int contextCount = sets.Select(static set => set.State?.Context).OfType<string>().Distinct().Count();
+        int contextCount = sets.Select(static set => set.Context).OfType<string>().Distinct().Count();
         return contextCount < 2 ? sets : [.. sets.Select(AddContextToName)];
     }
 
+    /// <summary>Returns a part of the report for each service and caller.</summary>
+    public static IEnumerable<ReportedSet> FromServiceResults(IEnumerable<PipedCheck> results)
+    {
+        foreach (var group in results.GroupBy(static result => (Name: result.DescribeSubject(), result.Check.Context)))
+        {
+            IEnumerable<ConsulPetSetCheck> checks = group
+                .Select(static result => result.Check)
+                .DistinctBy(static check => check.ToString());
+            yield return new ReportedSet(group.Key.Name, [.. checks], State: null) { IsService = true };
+        }
+    }
+
+    /// <summary>Adds an earlier result, for example of -Deep, unless the command has run that check again.</summary>
+    public ReportedSet WithPipedCheck(ConsulPetSetCheck pipedCheck)
+    {
+        bool wasRepeated = Checks.Except(PipedChecks).Any(check => check.Name == pipedCheck.Name);
+        return wasRepeated
+            ? this
+            : this with
+            {
+                Checks = [.. Checks, pipedCheck],
+                PipedChecks = [.. PipedChecks, pipedCheck],
+            };
+    }
+
     private static ReportedSet AddContextToName(ReportedSet set) =>
-        set.State?.Context is { } context ? set with { Name = $"{set.Name} in {context}" } : set;
+        set.Context is { } context ? set with { Name = $"{set.Name} in {context}" } : set;
 
     private static string FormatCount(IGrouping<string, ConsulPetSetCheck> checks) =>
         checks.Key == CheckResult.Warning

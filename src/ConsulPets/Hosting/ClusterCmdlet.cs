@@ -70,6 +70,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         NumberLiteral.Restore(MyInvocation);
         commandLineLocation = (Namespace, Context, KubeConfig);
         commandLineParameters = [.. MyInvocation.BoundParameters.Keys];
+        HasScriptBlockArgument = MyInvocation.BoundParameters.Values.OfType<ScriptBlock>().Any();
         (string Name, string? Value)[] location =
         [
             (nameof(Namespace), Namespace),
@@ -89,6 +90,9 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             Terminate(ErrorRecords.FromException(exception, Location));
         }
     }
+
+    /// <summary>Whether an argument takes its value from each input object, as in <c>-From { $_.Caller }</c>.</summary>
+    private protected bool HasScriptBlockArgument { get; private set; }
 
     private protected virtual void Terminate(ErrorRecord error) => ThrowTerminatingError(error);
 

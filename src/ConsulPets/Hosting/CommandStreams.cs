@@ -38,6 +38,24 @@ internal static class CommandStreams
             is CommandInfo { Name: "Out-Default" or "Out-Host" or "Format-Table" };
     }
 
+    /// <summary>Returns whether a later command in the pipeline has this type.</summary>
+    public static bool IsPipedTo<TCommand>(PSCmdlet cmdlet)
+    {
+        object? runtime = cmdlet.CommandRuntime;
+        while (runtime is not null)
+        {
+            object? nextCommand = ReadProperty(ReadProperty(runtime, "OutputPipe"), "DownstreamCmdlet");
+            if (ReadProperty(nextCommand, "Command") is TCommand)
+            {
+                return true;
+            }
+
+            runtime = ReadProperty(nextCommand, "CommandRuntime");
+        }
+
+        return false;
+    }
+
     private static bool HasOwnRedirection(PSCmdlet cmdlet)
     {
         // The reference assembly is older than this property.

@@ -21,7 +21,20 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     /// </summary>
     private protected void CheckInput(PetSetReference? petSet)
     {
-        if (petSet is null && MyInvocation.ExpectingInput)
+        if (ReferenceEquals(petSet, PetSetReference.NamelessRow))
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                "The column 'Name' is empty.",
+                "Specify the name of a pet set, or remove the row.",
+                "Name"
+            )
+            {
+                EndsCommand = !MyInvocation.ExpectingInput,
+            };
+        }
+
+        if (petSet is { Name: "" } || (petSet is null && MyInvocation.ExpectingInput))
         {
             throw ErrorRecords.InvalidArgument(
                 "The object from the pipeline is not a pet set.",

@@ -34,6 +34,9 @@ public sealed class ServiceScenario(ITestOutputHelper output)
         First(mesh, "db", "Servers: Passed");
         First(mesh, "consul", "Servers: Passed");
         First(mesh, "db -From web", "Intention: Failed: .*the default denies");
+        const string Rows = "[pscustomobject]@{ Name = 'db'; From = 'web' }, [pscustomobject]@{ Name = ''; From = '' }";
+        ShellResult gate = mesh.Shell.Run($"{Rows} | Test-ConsulService @kube | Assert-ConsulPetSet");
+        Assert.Matches(@"service db from web .*\(Intention", $"{Assert.Single(gate.Errors)}");
 
         Put(mesh, "agent/service/register", """{"Name":"cart","Port":8080}""");
         First(mesh, "cart", "Registration: Failed: .*has no address");

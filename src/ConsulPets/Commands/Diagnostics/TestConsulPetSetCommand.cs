@@ -20,7 +20,7 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     [Alias("PetSet")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
-    [PetSetRow]
+    [PetSetRow(CountsAllInput = true)]
     public PetSetReference? Name { get; set; }
 
     [Parameter]

@@ -3,6 +3,7 @@ using ConsulPets.Completion;
 using ConsulPets.Engine.Reports;
 using ConsulPets.Hosting;
 using ConsulPets.Reports;
+using ConsulPets.Services;
 
 namespace ConsulPets.Commands;
 
@@ -15,7 +16,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     [Alias("PetSet")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
-    [PetSetRow]
+    [PetSetRow(CountsAllInput = true)]
     public PetSetReference? Name { get; set; }
 
     [Parameter]
@@ -53,7 +54,8 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
 
     private static string ResolveCheckName(string? name)
     {
-        foreach (string checkName in CheckCompleter.Names)
+        string[] checkNames = [.. CheckCompleter.Names, .. Enum.GetNames<ServiceCheckName>()];
+        foreach (string checkName in checkNames)
         {
             if (checkName.Equals(name, StringComparison.OrdinalIgnoreCase))
             {
@@ -61,7 +63,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
             }
         }
 
-        string? suggestion = Spelling.DidYouMean(name ?? string.Empty, CheckCompleter.Names);
+        string? suggestion = Spelling.DidYouMean(name ?? string.Empty, checkNames);
         throw ErrorRecords.InvalidArgument(
             $"There is no check '{name}'.{suggestion}",
             "To list the names of the checks, run Test-ConsulPetSet.",

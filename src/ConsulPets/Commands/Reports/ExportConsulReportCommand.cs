@@ -15,7 +15,7 @@ public sealed class ExportConsulReportCommand : ReportCmdlet
     [Alias("Name")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
-    [PetSetRow]
+    [PetSetRow(CountsAllInput = true)]
     public PetSetReference? PetSet { get; set; }
 
     [Parameter(Mandatory = true, Position = 1)]
@@ -32,7 +32,7 @@ public sealed class ExportConsulReportCommand : ReportCmdlet
     protected override async Task EndAsync()
     {
         Report report = await CreateReportAsync(warningAsError: false);
-        if (report.Sets.All(static set => set.State is null))
+        if (report.Sets.All(static set => set.IsUnread))
         {
             return;
         }

@@ -11,10 +11,17 @@ namespace ConsulPets.Commands;
 public abstract class ReportCmdlet : PetSetCmdlet
 {
     private readonly List<ReportedSet> sets = [];
+    private readonly List<PipedCheck> serviceResults = [];
+
+    // Many inputs can name the same set. These are the positions in the list of the sets that are already checked.
+    private readonly Dictionary<string, int> indexByInput = [];
+    private readonly Dictionary<string, int> indexBySet = [];
     private readonly DateTimeOffset startedAt = DateTimeOffset.UtcNow;
     private readonly Stopwatch clock = Stopwatch.StartNew();
 
-    /// <summary>Checks the sets that match. An error, or no match, becomes a failed check.</summary>
+    /// <summary>
+    /// Checks each set that matches once, and keeps a piped result. An error, or no match, becomes a failed check.
+    /// </summary>
     private protected async Task CheckAsync(
         PetSetReference? reference,
         string[] paths,
@@ -24,26 +31,35 @@ public abstract class ReportCmdlet : PetSetCmdlet
     {
         // A wrong extension ends the command before it waits for the cluster.
         Array.ForEach(paths, static path => ReportFile.GetRenderer(path));
-        await RecordErrorsAsync(reference?.ToString() ?? "*", async () =>
+        PipedCheck? result = reference?.PipedCheck;
+        if (result is { HasPetSet: false })
         {
-            int previousCount = sets.Count;
-            ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Sanitize(text)) };
-            var checker = new PetSetChecker(cluster) { ColdStart = coldStart, Deep = deep };
-            await ForEachPetSetAsync(cluster, reference, set =>
-                RecordErrorsAsync(set.FullName, () => AddAsync(checker, set))
+            serviceResults.Add(result);
+            return;
+        }
+
+        string input = string.Join('\n', reference?.ToString(), Namespace, Context, KubeConfig);
+        if (!indexByInput.TryGetValue(input, out int index))
+        {
+            index = await RecordErrorsAsync(reference?.ToString() ?? "*", () =>
+                CheckSetsAsync(reference, coldStart, deep)
             );
-            if (sets.Count == previousCount)
-            {
-                string pattern = reference is null ? string.Empty : $" that matches '{reference.Name}'";
-                throw CreateNotFoundError(
-                    $"There is no pet set{pattern} {DescribeLocation(cluster, ResolveNamespace(cluster, reference))}."
-                );
-            }
-        });
+            indexByInput[input] = index;
+        }
+
+        if (result is { Service: not null })
+        {
+            serviceResults.Add(result);
+        }
+        else if (result is not null)
+        {
+            sets[index] = sets[index].WithPipedCheck(result.Check);
+        }
     }
 
     private protected async Task<Report> CreateReportAsync(bool warningAsError)
     {
+        sets.AddRange(ReportedSet.FromServiceResults(serviceResults));
         if (sets.Count == 0)
         {
             await RecordErrorsAsync("*", () =>
@@ -57,17 +73,47 @@ public abstract class ReportCmdlet : PetSetCmdlet
     /// <summary>Receives the error of a set that cannot be checked.</summary>
     private protected virtual Task OnErrorAsync(ConsulPetsException exception) => Task.CompletedTask;
 
-    private async Task AddAsync(PetSetChecker checker, ObservedWorkload set)
+    /// <summary>Returns the position of the last set that matches.</summary>
+    private async Task<int> CheckSetsAsync(PetSetReference? reference, bool coldStart, bool deep)
+    {
+        ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Sanitize(text)) };
+        var checker = new PetSetChecker(cluster) { ColdStart = coldStart, Deep = deep };
+        int? lastIndex = null;
+        await ForEachPetSetAsync(cluster, reference, async set =>
+        {
+            string key = string.Join('\n', cluster.Api.Connection.Server, cluster.Api.Connection.Context, set.FullName);
+            if (!indexBySet.TryGetValue(key, out int index))
+            {
+                index = await RecordErrorsAsync(set.FullName, () => AddAsync(checker, set));
+                indexBySet[key] = index;
+            }
+
+            lastIndex = index;
+        });
+        if (lastIndex is null)
+        {
+            string pattern = reference is null ? string.Empty : $" that matches '{reference.Name}'";
+            throw CreateNotFoundError(
+                $"There is no pet set{pattern} {DescribeLocation(cluster, ResolveNamespace(cluster, reference))}."
+            );
+        }
+
+        return lastIndex.Value;
+    }
+
+    private async Task<int> AddAsync(PetSetChecker checker, ObservedWorkload set)
     {
         (PetSetObservation observation, PetSetSurroundings surroundings) = await checker.ObserveAsync(set, StopToken);
         sets.Add(ReportedSet.FromObservation(observation, surroundings));
+        return sets.Count - 1;
     }
 
-    private async Task RecordErrorsAsync(string name, Func<Task> work)
+    /// <summary>Returns the position of the set that the work has checked, or that of its error.</summary>
+    private async Task<int> RecordErrorsAsync(string name, Func<Task<int>> work)
     {
         try
         {
-            await work();
+            return await work();
         }
         catch (Exception exception) when (exception is ConsulPetsException or HttpRequestException or IOException)
         {
@@ -75,6 +121,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
                 exception as ConsulPetsException ?? ErrorRecords.ConnectionLost(exception, name);
             sets.Add(ReportedSet.FromError(name, error.ErrorId, $"{error.Message} {error.Advice.Format(Location)}"));
             await OnErrorAsync(error);
+            return sets.Count - 1;
         }
     }
 

@@ -14,17 +14,13 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSetCheck), typeof(bool))]
 public sealed class TestConsulServiceCommand : PetSetCmdlet
 {
-    private int serviceCount;
-    private int healthyCount;
+    private readonly HashSet<string> repeatedQuestions = [];
+    private int inputCount;
+    private bool hasResults;
+    private bool hasFailed;
 
     // The values are checked later. If PowerShell refused one from the pipeline, -Quiet would not count it.
-    [Parameter(
-        Mandatory = true,
-        Position = 0,
-        ParameterSetName = nameof(Name),
-        ValueFromPipeline = true,
-        ValueFromPipelineByPropertyName = true
-    )]
+    [Parameter(Position = 0, ParameterSetName = nameof(Name), ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ServiceCompleter))]
     [AllowEmptyString]
     public string? Name { get; set; }
@@ -46,90 +42,180 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
     [Parameter]
     public SwitchParameter Quiet { get; set; }
 
-    protected override object? ErrorTarget => Name ?? Pod;
+    [Parameter(ValueFromPipeline = true)]
+    public PSObject? InputObject { get; set; }
+
+    protected override object? ErrorTarget => Name ?? Pod ?? InputObject?.BaseObject;
 
     protected override async Task ProcessAsync()
     {
-        serviceCount++;
-        string? name = ParameterSetName == nameof(Pod) ? null : RequireServiceName();
-        ServiceSource? source = ParseSource();
-        ClusterConnection cluster = await OpenAsync();
-        using var readAhead = new ReadAhead(
-            CommandMemory.GetOrCreate((GetCommandCache(cluster, PetSet), Name, Pod, From)).Reads,
-            StopToken
-        );
-        ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
-        NamedPod? pod = name is null ? ParsePod(set.Namespace) : null;
-        IReadOnlyList<ConsulPetSetCheck> checks = await new ServiceChecker(cluster).RunAsync(
-            set,
-            name,
-            pod,
-            source,
-            StopToken
-        );
-        if (PetSetChecks.IsSuccess(checks))
+        inputCount++;
+        ServiceRow? row = InputObject is null ? null : new ServiceRow(InputObject, inputCount);
+        bool hasSubject = WasSpecified(nameof(Name)) || WasSpecified(nameof(Pod));
+        if (row is { IsBlank: true } && (!hasSubject || HasScriptBlockArgument))
         {
-            healthyCount++;
+            return;
         }
-        if (!Quiet)
+
+        ServiceArgument? subject = null;
+        ServiceArgument? caller = WasSpecified(nameof(From))
+            ? CreateArgument(nameof(From), From)
+            : row?.ReadCell(nameof(From));
+        try
         {
-            await WriteAllAsync(checks.Select(check => WithServiceColumns(check, name ?? pod!.FullName, source)));
+            if (row is not null)
+            {
+                UseLocationOfRow(row);
+                row.RequireReadableHeaders(WasSpecified);
+            }
+            (subject, bool isPod) = row is null || hasSubject ? ReadSpecifiedSubject(row) : row.ReadSubject();
+
+            // All results of a service ask the same question.
+            string question = string.Join('\n', subject.Text, caller?.Text, PetSet, Namespace, Context, KubeConfig);
+            if (row is not { IsResult: true } || repeatedQuestions.Add(question))
+            {
+                await CheckAsync(subject, isPod, caller, row);
+            }
+        }
+        catch (ConsulPetsException exception)
+        {
+            await ReportErrorAsync(exception, subject, caller);
+        }
+        catch (Exception exception) when (exception is HttpRequestException or IOException)
+        {
+            await ReportErrorAsync(ErrorRecords.ConnectionLost(exception, ErrorTarget), subject, caller);
         }
     }
 
-    protected override Task EndAsync() =>
-        Quiet ? WriteAsync(serviceCount > 0 && healthyCount == serviceCount) : Task.CompletedTask;
+    protected override Task EndAsync() => Quiet ? WriteAsync(hasResults && !hasFailed) : Task.CompletedTask;
 
-    private static PSObject WithServiceColumns(ConsulPetSetCheck check, string service, ServiceSource? source)
+    private ServiceArgument CreateArgument(string parameter, string? value) =>
+        new(value, $"-{parameter}", EndsCommand: true);
+
+    private (ServiceArgument Subject, bool IsPod) ReadSpecifiedSubject(ServiceRow? row)
+    {
+        if (row is { HasOptionalColumn: false } && !HasScriptBlockArgument)
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                "The input from the pipeline is not used, because -Name or -Pod is specified.",
+                "Omit the parameter, or pipe rows with the column From or PetSet.",
+                InputObject
+            );
+        }
+
+        bool isPod = WasSpecified(nameof(Pod));
+        return (isPod ? CreateArgument(nameof(Pod), Pod) : CreateArgument(nameof(Name), Name), isPod);
+    }
+
+    private async Task CheckAsync(ServiceArgument subject, bool isPod, ServiceArgument? caller, ServiceRow? row)
+    {
+        string? name = isPod ? null : subject.ParseService();
+        ServiceSource? source = caller?.ParseSource();
+
+        ClusterConnection cluster = await OpenAsync();
+        CommandMemory memory = CommandMemory.GetOrCreate(
+            (GetCommandCache(cluster, PetSet), subject.Text, isPod, caller?.Text)
+        );
+        using var readAhead = new ReadAhead(memory.Reads, StopToken);
+        ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
+        NamedPod? pod = isPod ? subject.ParsePod(set.Namespace) : null;
+        var checker = new ServiceChecker(cluster);
+        if (row is not null && source is null)
+        {
+            await RefuseOverlookedCallerAsync(checker, set, row);
+        }
+
+        IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(set, name, pod, source, StopToken);
+        hasResults = true;
+        hasFailed |= !PetSetChecks.IsSuccess(checks);
+        if (!Quiet)
+        {
+            await WriteAllAsync(
+                checks.Select(check => WithServiceColumns(check, name ?? pod!.FullName, source?.ToString()))
+            );
+        }
+    }
+
+    // PowerShell keeps the spaces around a value, and binds no column of a row that is passed as an argument.
+    private void UseLocationOfRow(ServiceRow row)
+    {
+        Namespace = ReadValue(nameof(Namespace), Namespace);
+        Context = ReadValue(nameof(Context), Context);
+        KubeConfig = ReadValue(nameof(KubeConfig), KubeConfig);
+        bool isObject = PetSet is { Text: null } or { Columns: not null };
+        if (!isObject && !WasSpecified(nameof(PetSet)))
+        {
+            PetSet = row.ReadCell(nameof(PetSet))?.ParsePetSet();
+        }
+
+        string? ReadValue(string parameter, string? value) =>
+            WasSpecified(parameter) ? value : row.ReadCell(parameter)?.Text;
+    }
+
+    private async Task RefuseOverlookedCallerAsync(ServiceChecker checker, ObservedWorkload set, ServiceRow row)
+    {
+        foreach (string column in row.FindPossibleCallerColumns())
+        {
+            IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(
+                set,
+                row.ReadCell(column)!.Text,
+                null,
+                null,
+                StopToken
+            );
+            bool hasInstances = checks.Any(static check =>
+                check
+                    is {
+                        Name: nameof(ServiceCheckName.Health),
+                        Result: not (CheckResult.Skipped or CheckResult.Unknown)
+                    }
+            );
+            if (hasInstances)
+            {
+                throw row.CreateCallerError(column);
+            }
+        }
+    }
+
+    private async Task ReportErrorAsync(ConsulPetsException error, ServiceArgument? subject, ServiceArgument? caller)
+    {
+        hasFailed = true;
+        bool isAsserted = await OnPipelineThreadAsync(() => CommandStreams.IsPipedTo<AssertConsulPetSetCommand>(this));
+
+        // A terminating error ends only the statement, so a script would continue after its gate.
+        if (error.EndsCommand && !Quiet && !isAsserted)
+        {
+            throw error;
+        }
+
+        error = await ExplainAsync(error);
+        await WriteErrorAsync(error);
+
+        // Otherwise, the results of the other input would look complete.
+        bool needsResult = isAsserted || MyInvocation.ExpectingInput || error.ErrorId == ErrorId.InvalidArgument;
+        if (needsResult && !Quiet)
+        {
+            var check = new ConsulPetSetCheck
+            {
+                Name = $"{error.ErrorId}",
+                Result = CheckResult.Failed,
+                Detail = PlainText.Sanitize($"{error.Message} {error.Advice.Format(Location)}"),
+                PetSet = PetSet?.Name ?? string.Empty,
+                Namespace = PetSet?.Namespace ?? Namespace,
+                Context = Context,
+                KubeConfig = KubeConfig,
+            };
+            await WriteAsync(WithServiceColumns(check, subject?.Text ?? string.Empty, caller?.Text));
+        }
+    }
+
+    private static PSObject WithServiceColumns(ConsulPetSetCheck check, string service, string? caller)
     {
         var item = PSObject.AsPSObject(check);
         item.TypeNames.Insert(0, $"{typeof(ConsulPetSetCheck).FullName}#Service");
         item.Properties.Add(new PSNoteProperty("Service", PlainText.Sanitize(service)));
-        item.Properties.Add(new PSNoteProperty(nameof(From), source is null ? null : PlainText.Sanitize($"{source}")));
+        item.Properties.Add(new PSNoteProperty(nameof(From), caller is null ? null : PlainText.Sanitize(caller)));
         return item;
     }
-
-    private static bool IsServiceName(string? name) =>
-        !string.IsNullOrWhiteSpace(name?.Trim('.')) && !name.AsSpan().ContainsAny('/', '*');
-
-    private string RequireServiceName() =>
-        IsServiceName(Name)
-            ? Name!
-            : throw CreateInvalidValueError(
-                nameof(Name),
-                Name,
-                "Specify one service, without wildcards or a namespace. For a Pod, use -Pod."
-            );
-
-    // A row can have an empty column. An empty argument is an undefined variable, and must not pass for an allowed
-    // connection.
-    private ServiceSource? ParseSource() =>
-        From?.Split('/') switch
-        {
-            null or [""] when !WasSpecified(nameof(From)) => null,
-            [var name] when IsServiceName(name) => new ServiceSource(name),
-            [var peer, var name] when IsServiceName(peer) && IsServiceName(name) => new ServiceSource(name, peer),
-            _ => throw CreateInvalidValueError(nameof(From), From, "Specify a service, or peer/service."),
-        };
-
-    private NamedPod ParsePod(string namespaceName)
-    {
-        NamedPod? pod = NamedPod.Parse(Pod, null) ?? NamedPod.Parse($"{namespaceName}/{Pod}", null);
-        if (pod is null || !HasValidName(pod))
-        {
-            throw CreateInvalidValueError(nameof(Pod), Pod, "Specify the Pod as namespace/name.");
-        }
-
-        return pod;
-    }
-
-    private static bool HasValidName(NamedPod pod) =>
-        pod.Name.Split('.').Append(pod.Namespace).All(ServiceDiscoveryCheck.IsDnsLabel);
-
-    private ConsulPetsException CreateInvalidValueError(string parameter, string? value, string action) =>
-        ErrorRecords.InvalidArgument(
-            $"'{value}' is not a valid value for -{parameter}.",
-            action,
-            MyInvocation.MyCommand.Name
-        );
 }

@@ -6,8 +6,18 @@ namespace ConsulPets.Hosting;
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
 {
+    /// <summary>
+    /// Whether the command gives one answer for all its input. It then also receives results of checks, and rows
+    /// without a name, which it could not count if PowerShell refused them.
+    /// </summary>
+    public bool CountsAllInput { get; set; }
+
     public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData)
     {
+        if (CountsAllInput && ReadCheck(inputData) is { } reference)
+        {
+            return reference;
+        }
         object? value = inputData is null ? null : ManifestInput.Unwrap(inputData);
         return value switch
         {
@@ -32,29 +42,53 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             ? [PetSetReference.BlankRow]
             : [.. rows.Where(static row => !IsBlank(row))];
 
-    private static bool IsMalformedHeader(string header)
+    private static PetSetReference? ReadCheck(object? input)
     {
-        bool hasWrongDelimiter =
-            header.AsSpan().ContainsAny(";,\t") && header.Contains("Name", StringComparison.OrdinalIgnoreCase);
-        return hasWrongDelimiter || header != header.Trim();
+        var item = PSObject.AsPSObject(input ?? string.Empty);
+        var row = new TableRow(item);
+        if (!row.IsCheck)
+        {
+            return null;
+        }
+
+        ConsulPetSetCheck check =
+            item.BaseObject as ConsulPetSetCheck
+            ?? new ConsulPetSetCheck
+            {
+                Name = row.ReadCell("Name")!,
+                Result = row.ReadCell("Result")!,
+                Detail = row.ReadCell("Detail") ?? string.Empty,
+                Cause = row.ReadCell("Cause"),
+                Fix = row.ReadCell("Fix"),
+                Target = new TextList(item.Properties["Target"]?.Value ?? Array.Empty<string>()),
+                PetSet = row.ReadCell("PetSet") ?? string.Empty,
+                Namespace = row.ReadCell("Namespace"),
+                Context = row.ReadCell("Context"),
+                KubeConfig = row.ReadCell("KubeConfig"),
+            };
+        return new PetSetReference(check)
+        {
+            PipedCheck = new PipedCheck(check, row.ReadCell("Service"), row.ReadCell("From")),
+        };
     }
 
-    private static PetSetReference? ReadRow(PSObject row)
+    // If a column such as "Namespace " were ignored, the command would use a pet set in another namespace.
+    private static bool IsNeededHeader(string header) =>
+        header != header.Trim() || header.Contains("Name", StringComparison.OrdinalIgnoreCase);
+
+    private PetSetReference? ReadRow(PSObject row)
     {
-        Dictionary<string, string> columns = row.Properties.ToDictionary(
-            static column => column.Name,
-            static column => LanguagePrimitives.ConvertTo<string>(column.Value).Trim(),
+        var tableRow = new TableRow(row);
+        if (tableRow.CheckHeaders(IsNeededHeader) is { } problem)
+        {
+            throw new ArgumentTransformationMetadataException(problem);
+        }
+
+        Dictionary<string, string> columns = tableRow.Headers.ToDictionary(
+            static header => header,
+            header => tableRow.ReadCell(header) ?? string.Empty,
             StringComparer.OrdinalIgnoreCase
         );
-
-        // Otherwise, a column such as "Namespace " would be ignored, and the command would use a pet set in another
-        // namespace.
-        if (columns.Keys.FirstOrDefault(IsMalformedHeader) is { } header)
-        {
-            throw new ArgumentTransformationMetadataException(
-                $"Cannot read the column '{header}'. Check -Delimiter of Import-Csv, and remove spaces around the name."
-            );
-        }
 
         // With the column PetSet, the name is that of a server or a backup.
         if (!columns.Remove("Name", out string? name) || columns.ContainsKey("PetSet"))
@@ -62,7 +96,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             return null;
         }
 
-        if (name.Length == 0 && columns.Values.All(static value => value.Length == 0))
+        if (tableRow.IsBlank)
         {
             return PetSetReference.BlankRow;
         }
@@ -78,6 +112,11 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
         {
             columns.Remove(nameof(ConsulPetSet.Resources));
             columns.Remove(nameof(ConsulPetSet.ServerConfig));
+        }
+
+        if (name.Length == 0 && CountsAllInput)
+        {
+            return PetSetReference.NamelessRow;
         }
 
         if (name.Length == 0)

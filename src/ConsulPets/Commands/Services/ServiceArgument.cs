@@ -1,0 +1,72 @@
+using ConsulPets.Leftovers;
+using ConsulPets.Services;
+
+namespace ConsulPets.Commands;
+
+/// <summary>The name of a service or a Pod, as the user has specified it.</summary>
+/// <param name="Origin">Where the text comes from, for example "-From" or "the column 'From' of row 2".</param>
+/// <param name="EndsCommand">Whether an invalid value also prevents the next input.</param>
+internal sealed record ServiceArgument(string? Text, string Origin, bool EndsCommand = false)
+{
+    public string ParseService()
+    {
+        RequireVisibleText();
+        return IsServiceName(Text)
+            ? Text!
+            : throw CreateError("Specify one service, without wildcards or a namespace. For a Pod, use -Pod.");
+    }
+
+    // An empty argument is an undefined variable, and must not pass for an allowed connection.
+    public ServiceSource ParseSource()
+    {
+        RequireVisibleText();
+        return Text?.Split('/') switch
+        {
+            [var name] when IsServiceName(name) => new ServiceSource(name),
+            [var peer, var name] when IsServiceName(peer) && IsServiceName(name) => new ServiceSource(name, peer),
+            _ => throw CreateError("Specify a service, or peer/service."),
+        };
+    }
+
+    public NamedPod ParsePod(string namespaceName)
+    {
+        RequireVisibleText();
+        NamedPod? pod = NamedPod.Parse(Text, null) ?? NamedPod.Parse($"{namespaceName}/{Text}", null);
+        if (pod is null || !pod.Name.Split('.').Append(pod.Namespace).All(ServiceDiscoveryCheck.IsDnsLabel))
+        {
+            throw CreateError("Specify the Pod as namespace/name.");
+        }
+
+        return pod;
+    }
+
+    public PetSetReference ParsePetSet()
+    {
+        RequireVisibleText();
+        return Text!.EndsWith('/')
+            ? throw CreateError("Specify a name, or namespace/name.")
+            : new PetSetReference(Text);
+    }
+
+    public static bool IsServiceName(string? name) =>
+        !string.IsNullOrWhiteSpace(name?.Trim('.')) && !name.AsSpan().ContainsAny('/', '*');
+
+    private void RequireVisibleText()
+    {
+        if (InvisibleCharacter.Find(Text) is { } character)
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"The value '{Text}' for {Origin} contains {character}.",
+                "Remove the character, or type the name instead of pasting it.",
+                Text
+            );
+        }
+    }
+
+    private ConsulPetsException CreateError(string action) =>
+        new(ErrorId.InvalidArgument, $"'{Text}' is not a valid value for {Origin}.", action, "Test-ConsulService")
+        {
+            EndsCommand = EndsCommand,
+        };
+}

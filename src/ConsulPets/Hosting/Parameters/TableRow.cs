@@ -1,0 +1,62 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Hosting;
+
+/// <summary>The rules for all rows of tables, for example from Import-Csv.</summary>
+internal sealed class TableRow(PSObject row)
+{
+    public static readonly char[] Delimiters = [';', ',', '\t'];
+
+    public IEnumerable<string> Headers => row.Properties.Select(static column => column.Name);
+
+    /// <summary>Whether the row has no value, like the rows with which spreadsheets end a file.</summary>
+    public bool IsBlank => Headers.All(header => ReadCell(header) is null);
+
+    /// <summary>Whether the row is the result of a check, also from a file or with only some properties.</summary>
+    public bool IsCheck
+    {
+        get
+        {
+            bool hasResult =
+                ReadCell("Result")
+                is CheckResult.Passed
+                    or CheckResult.Warning
+                    or CheckResult.Failed
+                    or CheckResult.Unknown
+                    or CheckResult.Skipped;
+
+            // Reports use the name of a check without escaping it.
+            bool hasName =
+                ReadCell("Name") is { } name && char.IsAsciiLetterUpper(name[0]) && name.All(char.IsAsciiLetterOrDigit);
+            return hasResult && hasName;
+        }
+    }
+
+    public bool HasColumn(string column) => row.Properties[column] is not null;
+
+    /// <summary>Returns a value without the spaces around it. Null if it is missing or empty.</summary>
+    public string? ReadCell(string column)
+    {
+        string? text = LanguagePrimitives.ConvertTo<string>(row.Properties[column]?.Value);
+        return string.IsNullOrWhiteSpace(text) ? null : text.Trim();
+    }
+
+    /// <summary>Returns the error message for a header that Import-Csv has misread, or null.</summary>
+    /// <param name="isNeeded">Returns whether the command would miss a value if it ignored such a header.</param>
+    public string? CheckHeaders(Func<string, bool> isNeeded)
+    {
+        if (Headers.Where(IsMalformed).FirstOrDefault(isNeeded) is not { } header)
+        {
+            return null;
+        }
+
+        string? reason = InvisibleCharacter.Find(header) is { } character ? $", which contains {character}" : null;
+        return $"Cannot read the column '{header}'{reason}. "
+            + "Check -Delimiter of Import-Csv, and remove spaces around the name.";
+    }
+
+    private static bool IsMalformed(string header) =>
+        header != header.Trim()
+        || header.AsSpan().ContainsAny(Delimiters)
+        || InvisibleCharacter.Find(header) is not null;
+}
