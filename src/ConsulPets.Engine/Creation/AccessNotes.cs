@@ -11,7 +11,7 @@ internal static class AccessNotes
     public static IEnumerable<string> Create(PetSetSpecification specification, ObservedWorkload set)
     {
         PetSetSecurity security = specification.Security;
-        string host = $"{PetSetManifest.ClientServiceName(set.Name)}.{set.Namespace}.svc";
+        string host = $"{ServiceSelectors.GetClientServiceName(set.Name)}.{set.Namespace}.svc";
         string url = security.Tls ? $"https://{host}:8501" : $"http://{host}:8500";
         yield return $"Created {set.FullName}. Applications reach it at {url}.";
         if (set.CAConfigMap is { } configMap)

@@ -44,4 +44,6 @@ internal static class ServiceSelectors
 
         return JsonSerializer.SerializeToElement(restoredService);
     }
+
+    public static string GetClientServiceName(string setName) => $"{setName}-client";
 }

@@ -70,7 +70,7 @@ internal sealed class ApplicationProbe(ClusterConnection cluster, PetSetObservat
     {
         if (ExpectedObjects.IsFromParameters(workload))
         {
-            return [PetSetManifest.ClientServiceName(workload.Name)];
+            return [ServiceSelectors.GetClientServiceName(workload.Name)];
         }
 
         bool isFromChart = workload.IsFromChart && workload.Name.EndsWith("-server", StringComparison.Ordinal);

@@ -35,7 +35,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         );
         Dictionary<string, ObservedReads> answers = await reads;
         ServerReadings<ContainerUsage> usages = await capacity.ReadUsageAsync(cancellationToken);
-        string clientService = PetSetManifest.ClientServiceName(workload.Name);
+        string clientService = ServiceSelectors.GetClientServiceName(workload.Name);
         TemporarySelector? selector = services.TryGet(out IReadOnlyList<ListedService>? listedServices, out _)
             ? listedServices.FirstOrDefault(service => service.Name == clientService)?.Temporary
             : null;

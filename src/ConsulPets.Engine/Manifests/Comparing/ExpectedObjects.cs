@@ -38,7 +38,7 @@ internal static class ExpectedObjects
 
     public static bool IsClientService(JsonObject item, ObservedWorkload workload) =>
         (string?)item["kind"] == KubernetesResource.Services.Kind
-        && item.Name() == PetSetManifest.ClientServiceName(workload.Name);
+        && item.Name() == ServiceSelectors.GetClientServiceName(workload.Name);
 
     /// <summary>Returns the values of an existing set, for a creation that continues.</summary>
     public static PetSetSpecification ReadSpecification(ObservedWorkload workload, PetSetObjects set)

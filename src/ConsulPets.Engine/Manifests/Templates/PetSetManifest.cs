@@ -65,7 +65,7 @@ internal static class PetSetManifest
             BuildManifestObject(
                 KubernetesResource.Services,
                 specification,
-                ClientServiceName(specification.Name),
+                ServiceSelectors.GetClientServiceName(specification.Name),
                 BuildClientService(specification)
             ),
         };
@@ -118,8 +118,6 @@ internal static class PetSetManifest
 
         return annotations;
     }
-
-    public static string ClientServiceName(string setName) => $"{setName}-client";
 
     private static ManifestObject BuildWorkload(PetSetSpecification specification)
     {

@@ -65,7 +65,7 @@ internal static class ProtectedObjects
         ProtectionStage tls
     )
     {
-        string[] names = [set.Workload.Name, PetSetManifest.ClientServiceName(set.Workload.Name)];
+        string[] names = [set.Workload.Name, ServiceSelectors.GetClientServiceName(set.Workload.Name)];
         foreach (string name in names)
         {
             LiveObject? service = set.Find(KubernetesResource.Services.Kind, name);

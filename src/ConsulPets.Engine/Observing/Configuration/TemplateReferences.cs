@@ -56,7 +56,7 @@ internal sealed class TemplateReferences(JsonElement workload)
     {
         // The client Service that the module has created stays a part of the set if someone changes its selector.
         bool isClientService =
-            service.Name() == $"{workload.Name()}-client"
+            service.Name() == ServiceSelectors.GetClientServiceName(workload.Name())
             && service.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager
             && service.Text("spec", "clusterIP") != "None";
         if (isClientService || service.Name() == workload.TextOrNull("spec", "serviceName"))

@@ -14,7 +14,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
 {
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly string clientServiceName = PetSetManifest.ClientServiceName(workload.Name);
+    private readonly string clientServiceName = ServiceSelectors.GetClientServiceName(workload.Name);
     private IReadOnlyList<JsonElement>? services;
 
     public async Task<ObservedServices> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
