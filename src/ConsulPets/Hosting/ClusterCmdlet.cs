@@ -70,7 +70,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         NumberLiteral.Restore(MyInvocation);
         commandLineLocation = (Namespace, Context, KubeConfig);
         commandLineParameters = [.. MyInvocation.BoundParameters.Keys];
-        HasScriptBlockArgument = MyInvocation.BoundParameters.Values.OfType<ScriptBlock>().Any();
+        HasScriptBlockArgument = MyInvocation.ExpectingInput && MyInvocation.BoundParameters.Any(IsBoundLater);
         (string Name, string? Value)[] location =
         [
             (nameof(Namespace), Namespace),
@@ -289,6 +289,12 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>Returns whether the command ignores a column that the user can expect it to use.</summary>
     private protected virtual bool IsIgnoredColumn(string column) =>
         MyInvocation.MyCommand.Parameters.ContainsKey(column);
+
+    // PowerShell lists a script block among the arguments at once, but sets its property only for each input object.
+    private bool IsBoundLater(KeyValuePair<string, object> argument) =>
+        argument.Value is not null
+        && GetType().GetProperty(argument.Key) is { } property
+        && property.GetValue(this) is null;
 
     private IEnumerable<object> FlattenArguments() =>
         MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value]);

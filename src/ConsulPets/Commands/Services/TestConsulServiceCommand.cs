@@ -198,7 +198,7 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         {
             var check = new ConsulPetSetCheck
             {
-                Name = $"{error.ErrorId}",
+                Name = "Input",
                 Result = CheckResult.Failed,
                 Detail = PlainText.Sanitize($"{error.Message} {error.Advice.Format(Location)}"),
                 PetSet = PetSet?.Name ?? string.Empty,
