@@ -51,9 +51,13 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             cancellationToken
         );
         var reader = new DiagnosisReader(cluster, setWithNeighbors);
+        Task<Reading<ObservedComponents>> components = new ComponentReader(cluster, observation)
+        {
+            Deep = Deep,
+        }.ReadAsync(cancellationToken);
         PetSetSurroundings surroundings = await reader.ReadSurroundingsAsync(cancellationToken);
         (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);
-        surroundings = surroundings with { Evidence = evidence };
+        surroundings = surroundings with { Evidence = evidence, Components = await components };
         if (ColdStart || Deep)
         {
             surroundings = surroundings with { ColdStart = await reader.ProbeColdStartAsync(cancellationToken) };

@@ -12,7 +12,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     /// <summary>The field manager of server-side apply.</summary>
     public const string FieldManager = "consulpets";
 
-    private const int PageSize = 500;
+    public const int PageSize = 500;
     private const int ThrottledRetries = 3;
     private static readonly TimeSpan MaxRetryAfter = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
@@ -84,7 +84,8 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         string? fieldSelector,
         bool onlyMetadata,
         Action<JsonElement> onItem,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool onlyFirstPage = false
     )
     {
         var call = new KubernetesCall("list", resource.QualifiedName, namespaceName, null);
@@ -114,7 +115,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
             }
 
             continueToken = page.ContinueToken;
-        } while (continueToken.Length > 0);
+        } while (continueToken.Length > 0 && !onlyFirstPage);
     }
 
     /// <summary>Watches a kind until the server ends the watch. The first events are the existing objects.</summary>

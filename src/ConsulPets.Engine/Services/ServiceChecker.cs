@@ -68,6 +68,10 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             null
         );
         ServicePod pod = new ServicePodReader(set.ObservedAt).Read(json, services.IfRead());
+        pod = pod with
+        {
+            IsInfrastructure = !pod.IsInjected && new ComponentDetector(set.Workload).IsInfrastructure(json),
+        };
         if (!services.TryGet(out _, out failure) && pod is { IsInjected: true, ConsulNames: [] })
         {
             // Only its Kubernetes Service has its name in Consul. A wrong guess would look like a missing service.
@@ -82,6 +86,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         string?[] names =
         [
             set.Pods.Any(server => server.Uid == pod.Id.Uid) ? "consul" : null,
+            pod.IsInfrastructure ? podId.Name : null,
             .. pod.ConsulNames,
             .. pod.Services ?? [],
             .. ServicePodFinder.NameLabels.Select(label => json.TextOrNull("metadata", "labels", label)),
@@ -143,6 +148,10 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         SourceAccess? access = source is null ? null : await sourceReader.ReadAccessAsync(source, routing);
         var service = new ServiceState(reads.Set, catalog, pods, routing);
 
+        Task<Reading<CreationFailure[]>[]> creationFailures = new CreationFailureReader(reads).ReadAsync(service);
+        Task<Reading<ObservedComponents>> components = service.LacksRegistration
+            ? reads.Components
+            : Task.FromResult(new Reading<ObservedComponents>(ObservedFailure.NotApplicable));
         Reading<AccessSettings> settings = await reads.Settings;
         bool areAclsOff = settings.IfRead() is { HasAcls: false };
         ServiceLogs logs = await new ServiceLogReader(reads).ReadAsync(service, areAclsOff);
@@ -150,7 +159,11 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
 
         // The logins come last, because the list of all tokens ends ReadAhead.
         ServiceLogins logins = areAclsOff ? ServiceLogins.None : await new LoginReader(reads, service).ReadAsync(logs);
-        return new ServiceReadings(service, settings, injectors, await resources, logs, logins, access, names);
+        return new ServiceReadings(service, settings, injectors, await resources, logs, logins, access, names)
+        {
+            CreationFailures = await creationFailures,
+            Components = await components,
+        };
     }
 
     private async Task<ConsulPetSetCheck> DiagnoseServersAsync(

@@ -1,4 +1,5 @@
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Leftovers;
 using ConsulPets.Services;
 
@@ -20,24 +21,20 @@ internal sealed class ServiceLogReader(ServiceReads reads)
                 .Union(service.UnregisteredPods)
                 .Take(MaxPods),
         ];
+        Task<PodExplanation[]> explanations = ExplainUnreadyPodsAsync(service);
         Reading<List<Line>>[] logs = await Task.WhenAll(
             pods.Select(pod =>
                 reads.ReadAsync(token => ReadLinesAsync(pod.Id.Namespace, pod.Id.Name, pod.Container, token))
             )
         );
         var podDenials = new List<Denial>();
-        var lastErrors = new Dictionary<NamedPod, string>();
+
         foreach ((ServicePod pod, Reading<List<Line>> log) in pods.Zip(logs))
         {
             if (log.IfRead() is not { Count: > 0 } lines)
             {
                 continue;
             }
-
-            Line? error = lines.FindLast(static line =>
-                line.Text.Contains("error", StringComparison.OrdinalIgnoreCase)
-            );
-            lastErrors[pod.Id] = (error ?? lines[^1]).Text;
 
             // The servers do not log what a client agent denies. In an application's log, "Permission denied" alone can
             // be about a file.
@@ -46,7 +43,24 @@ internal sealed class ServiceLogReader(ServiceReads reads)
             podDenials.AddRange(denials.Select(denial => denial with { Sender = pod.Address }));
         }
 
-        return new ServiceLogs(await serverDenials, podDenials, lastErrors);
+        return new ServiceLogs(await serverDenials, podDenials, await explanations);
+    }
+
+    private async Task<PodExplanation[]> ExplainUnreadyPodsAsync(ServiceState service)
+    {
+        ServicePod[] livePods = [.. service.Pods.Found.Where(static pod => !pod.IsTerminating)];
+        IEnumerable<ServicePod> pods = livePods.Where(static pod => pod.Problem is not null);
+        if (!livePods.Any(static pod => pod.IsReady))
+        {
+            pods = pods.Union(livePods);
+        }
+
+        // The link Pod reports only its first finding.
+        var explainer = new PodExplainer(reads.Cluster);
+        Reading<PodExplanation[]> explanations = await reads.ReadAsync(token =>
+            Task.WhenAll(pods.Take(1).Select(pod => explainer.ExplainAsync(pod.State, token)))
+        );
+        return explanations.IfRead() ?? [];
     }
 
     private static Denial[] ParseDenials(List<Line> lines) =>

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Mesh;
 using ConsulPets.Services;
 
@@ -8,7 +10,6 @@ namespace ConsulPets.Engine.Services;
 internal sealed class ServicePodReader(DateTimeOffset now)
 {
     private const string Prefix = "consul.hashicorp.com/";
-    private static readonly TimeSpan MaxInitDuration = TimeSpan.FromMinutes(1);
 
     private readonly MeshPodReader meshReader = new();
 
@@ -20,8 +21,7 @@ internal sealed class ServicePodReader(DateTimeOffset now)
         JsonElement[] containers = [.. pod.Items("spec", "containers"), .. pod.Items("spec", "initContainers")];
         string? names = annotations.GetValueOrDefault($"{Prefix}connect-service")
             ?? annotations.GetValueOrDefault($"{Prefix}gateway-consul-service-name");
-        (string? container, string? problem) = FindProblem(pod);
-        bool hasEnded = pod.Text("status", "phase") is "Succeeded" or "Failed";
+        PodState state = new PodStateReader(now).Read(pod);
         return new ServicePod(
             new(pod.Namespace(), pod.Name(), pod.Uid()),
             pod.TextOrNull("spec", "serviceAccountName") ?? "default",
@@ -45,70 +45,15 @@ internal sealed class ServicePodReader(DateTimeOffset now)
                 annotations.GetValueOrDefault($"{Prefix}consul-namespace") is not (null or "" or "default"),
             Ports = [.. containers.Where(IsApplication).SelectMany(GetPorts)],
             Created = pod.Created(),
-            IsReady = FindCondition(pod, "Ready").Text("status") == "True",
-            IsTerminating = hasEnded || pod.IsDeleting(),
-            HasEnded = hasEnded,
+            IsReady = state.IsReady,
+            IsTerminating = state.HasEnded || state.IsDeleting,
+            HasEnded = state.HasEnded,
             HasLoginCommand = containers.Any(HasLoginCommand),
-            Problem = problem,
-            Container = container ?? containers.FirstOrDefault().Text("name"),
+            State = state,
         };
 
         bool RegistersPod(JsonElement service) =>
             MeshReader.RegistersPod(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
-    }
-
-    private (string? Container, string? Problem) FindProblem(JsonElement pod)
-    {
-        JsonElement scheduledCondition = FindCondition(pod, "PodScheduled");
-        if (scheduledCondition.Text("status") == "False")
-        {
-            return (null, $"no node accepts it: {scheduledCondition.Text("message")}");
-        }
-
-        bool isPending = pod.Text("status", "phase") == "Pending";
-        foreach (JsonElement status in pod.Items("status", "initContainerStatuses"))
-        {
-            if (FindContainerProblem(status, blocksStart: isPending) is { } problem)
-            {
-                return (status.Text("name"), $"its init container '{status.Text("name")}' {problem}");
-            }
-        }
-
-        foreach (JsonElement status in pod.Items("status", "containerStatuses"))
-        {
-            if (FindContainerProblem(status, blocksStart: false) is { } problem)
-            {
-                return (status.Text("name"), $"its container '{status.Text("name")}' {problem}");
-            }
-        }
-
-        return (null, null);
-    }
-
-    private string? FindContainerProblem(JsonElement status, bool blocksStart)
-    {
-        if (status.Is("ready"))
-        {
-            return null;
-        }
-
-        DateTimeOffset? startTime = status.Time("state", "running", "startedAt");
-        JsonElement termination = status.Find("state", "terminated")
-            ?? status.Find("lastState", "terminated")
-            ?? default;
-        if (termination.Count("exitCode") != 0 && (startTime is null || blocksStart))
-        {
-            return $"fails with exit code {termination.Count("exitCode")} ({termination.Text("reason")})";
-        }
-
-        string reason = status.Text("state", "waiting", "reason");
-        if (reason is not ("" or "PodInitializing" or "ContainerCreating"))
-        {
-            return $"waits with {reason}";
-        }
-
-        bool isOverdue = startTime is not null && now - startTime.Value > MaxInitDuration;
-        return blocksStart && isOverdue ? "has not finished after a minute" : null;
     }
 
     private static string GetSyncName(JsonElement service) =>
@@ -124,7 +69,4 @@ internal sealed class ServicePodReader(DateTimeOffset now)
     private static bool HasLoginCommand(JsonElement container) =>
         container.CommandLine().Contains("acl/login", StringComparison.Ordinal)
         || container.CommandLine().Contains("consul login", StringComparison.Ordinal);
-
-    private static JsonElement FindCondition(JsonElement pod, string type) =>
-        pod.Items("status", "conditions").FirstOrDefault(condition => condition.Text("type") == type);
 }

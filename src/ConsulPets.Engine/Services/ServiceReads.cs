@@ -1,4 +1,6 @@
 using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
@@ -13,6 +15,7 @@ internal sealed class ServiceReads : IDisposable
     private readonly CancellationToken stopToken;
     private readonly Lazy<Task<bool>> canReadDirectly;
     private readonly Lazy<Task<bool>> reportsAclFiltering;
+    private readonly Lazy<Task<Reading<ObservedComponents>>> components;
 
     public ServiceReads(ClusterConnection cluster, PetSetObservation set, CancellationToken cancellationToken)
     {
@@ -22,6 +25,7 @@ internal sealed class ServiceReads : IDisposable
         server = ReadOrder.PreferFollower(set);
         Agent = cluster.Agent(set.Workload, server);
         Settings = ReadConsulAsync("agent/self", "agent:read", ServiceJson.ParseSettings);
+        components = new(() => new ComponentReader(cluster, set).ReadAsync(stopToken));
         reportsAclFiltering = new(CanDetectFilteringAsync);
         canReadDirectly = new(() =>
             new LargeReader(cluster, set).CanReadDirectlyAsync(server, static sizes => sizes.Catalog, stopToken)
@@ -33,6 +37,9 @@ internal sealed class ServiceReads : IDisposable
     public PetSetObservation Set { get; }
 
     public ConsulClient Agent { get; }
+
+    /// <summary>The rest of Consul. The first use starts the read.</summary>
+    public Task<Reading<ObservedComponents>> Components => components.Value;
 
     public Task<Reading<AccessSettings>> Settings { get; }
 

@@ -42,6 +42,14 @@ internal static class ServiceChecks
             Add(ServiceCheckName.Traffic, SkipTraffic);
         }
 
+        if (readings.Service.NeedsNoRegistration)
+        {
+            // A Pod that only uses Consul can still be denied.
+            bool isInfrastructure = readings.Service.Pods.Requested!.IsInfrastructure;
+            checks.RemoveAll(check => isInfrastructure && check.Link == ServiceCheckName.Login);
+            checks.RemoveAll(static check => check.Link is ServiceCheckName.Health or ServiceCheckName.Discovery);
+        }
+
         return
         [
             .. checks

@@ -1,14 +1,15 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Leftovers;
 
 namespace ConsulPets.Services;
 
 /// <summary>What the logs of the servers and of the Pods with a problem say about a service.</summary>
 /// <param name="ServerDenials">One reading for each server.</param>
-/// <param name="LastErrors">The last error of each Pod whose log was read.</param>
+/// <param name="Explanations">Why a few of the Pods are not ready.</param>
 internal sealed record ServiceLogs(
     IReadOnlyList<Reading<Denial[]>> ServerDenials,
     IReadOnlyList<Denial> PodDenials,
-    IReadOnlyDictionary<NamedPod, string> LastErrors
+    IReadOnlyList<PodExplanation> Explanations
 )
 {
     private static readonly TimeSpan MaxDenialAge = TimeSpan.FromMinutes(2);

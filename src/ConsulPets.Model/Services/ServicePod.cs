@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
 
@@ -36,11 +37,22 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
     /// <summary>Whether the command of a container logs in to Consul.</summary>
     public bool HasLoginCommand { get; init; }
 
-    /// <summary>Why it does not run, for example "its init container 'login' fails with exit code 1".</summary>
-    public string? Problem { get; init; }
+    /// <summary>What its status says about it.</summary>
+    public PodState State { get; init; } = new(Id.Namespace, Id.Name, Id.Uid ?? string.Empty, string.Empty);
+
+    public string? Problem => State.Problem;
+
+    /// <summary>Whether it runs only a part of Consul, such as an agent. Only known for a requested Pod.</summary>
+    public bool IsInfrastructure { get; init; }
+
+    /// <summary>
+    /// Whether nothing shows that it offers a service: no sidecar, no Kubernetes Service, and no port.
+    /// </summary>
+    public bool OffersNoService =>
+        this is { IsInjected: false, WantsInjection: not true, Mesh: null, ConsulNames: [], Services: [], Ports: [] };
 
     /// <summary>The container with the problem, else the first one.</summary>
-    public string Container { get; init; } = string.Empty;
+    public string Container => State.Container;
 
     /// <summary>The names that catalog sync gives its Kubernetes Services.</summary>
     public IReadOnlyList<string> SyncNames { get; init; } = [];

@@ -11,6 +11,29 @@ internal static class ServicePodCheck
 
     public static CheckVerdict Run(ServiceView view)
     {
+        CheckVerdict verdict = CheckPods(view);
+        if (verdict.Result == CheckResult.Failed || view.FindCreationFailure() is not { } failure)
+        {
+            return verdict;
+        }
+
+        bool isAnyPodReady = view.Pods.Any(static pod => pod is { IsReady: true, IsTerminating: false });
+        string detail = $"The {failure.Workload} cannot create a Pod: {LogExcerpt.Quote(failure.Message)}";
+        if (isAnyPodReady && view.Set.ObservedAt - failure.Since < ObservedComponent.GracePeriod)
+        {
+            return verdict with { Detail = $"{verdict.Detail} {detail}" };
+        }
+
+        return new CheckVerdict(
+            isAnyPodReady ? CheckResult.Warning : CheckResult.Failed,
+            detail,
+            failure.Workload.SuggestDescribe(),
+            [failure.Workload.Name]
+        );
+    }
+
+    private static CheckVerdict CheckPods(ServiceView view)
+    {
         if (view.RequestedPod is { IsTerminating: true } endingPod)
         {
             return CreateFailure(endingPod, "is terminating or has ended. Ask about the Pod that replaces it.");
@@ -34,15 +57,15 @@ internal static class ServicePodCheck
         int readyCount = pods.Count(static pod => pod.IsReady);
         foreach (ServicePod pod in pods)
         {
-            if (CheckRunning(pod, view.FindLastError(pod), isAnyPodReady: readyCount > 0) is { } fault)
+            if (CheckRunning(pod, isAnyPodReady: readyCount > 0) is { } fault)
             {
-                return fault;
+                return view.Explain(pod, fault);
             }
         }
 
         if (readyCount == 0)
         {
-            return DescribeUnreadyPods(view, pods);
+            return view.Explain(pods[0], DescribeUnreadyPods(view, pods));
         }
 
         string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
@@ -90,10 +113,17 @@ internal static class ServicePodCheck
     {
         if (pod.WantsInjection == true)
         {
-            return CreateFailure(pod, $"asks for a sidecar, but is not injected. {ExplainMissingSidecar(view, pod)}");
+            return view.ExplainRegistrar(
+                CreateFailure(pod, $"asks for a sidecar, but is not injected. {ExplainMissingSidecar(view, pod)}")
+            );
         }
 
         if (pod.Mesh is not null || view.IsSynced || view.CanBeInOtherNamespace)
+        {
+            return null;
+        }
+
+        if (view.NeedsNoRegistration || (!view.IsInMesh && view.FindStoppedRegistrar() is not null))
         {
             return null;
         }
@@ -187,39 +217,29 @@ internal static class ServicePodCheck
         bool needsInjector = isUnregistered && pod.Mesh is { Role: MeshRole.Sidecar };
         if (needsInjector && view.Injectors is [_, ..] && !view.Injectors.Any(static injector => injector.IsReady))
         {
-            return CheckVerdict.Failed(
-                $"The injector {view.Injectors[0].Workload} is not ready, so nothing registers {pod}.",
-                view.SuggestMeshTest(),
-                $"{pod}"
+            return view.ExplainRegistrar(
+                CheckVerdict.Failed(
+                    $"The injector {view.Injectors[0].Workload} is not ready, so nothing registers {pod}.",
+                    view.SuggestMeshTest(),
+                    $"{pod}"
+                )
             );
         }
 
         return null;
     }
 
-    private static CheckVerdict? CheckRunning(ServicePod pod, string? lastError, bool isAnyPodReady)
+    private static CheckVerdict? CheckRunning(ServicePod pod, bool isAnyPodReady)
     {
         if (pod.Problem is null)
         {
             return null;
         }
 
-        CheckVerdict verdict = CreateFailure(pod, $"does not run, because {Phrases.EndWithPeriod(pod.Problem)}") with
+        return CreateFailure(pod, $"does not run, because {Phrases.EndWithPeriod(pod.Problem)}") with
         {
             Result = isAnyPodReady ? CheckResult.Warning : CheckResult.Failed,
             IsMinor = true,
-        };
-        if (lastError is null)
-        {
-            return verdict;
-        }
-
-        return verdict with
-        {
-            Detail = $"{verdict.Detail} The log says: {ServiceChecks.Quote(lastError)}",
-            Fix = new Suggestion.Show(
-                $"kubectl logs {pod.Id.Name} --container {pod.Container} --namespace {pod.Id.Namespace}"
-            ),
         };
     }
 

@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Mesh;
 
 namespace ConsulPets.Services;
@@ -18,7 +19,14 @@ internal sealed record ServiceReadings(
     ServiceLogins Logins,
     SourceAccess? Access,
     IReadOnlyList<string> CatalogNames
-);
+)
+{
+    /// <summary>One reading for each Deployment of the service.</summary>
+    public IReadOnlyList<Reading<CreationFailure[]>> CreationFailures { get; init; } = [];
+
+    /// <summary>Only read if an instance is missing.</summary>
+    public Reading<ObservedComponents> Components { get; init; } = new(ObservedFailure.NotApplicable);
+}
 
 internal static class OptionalReadings
 {

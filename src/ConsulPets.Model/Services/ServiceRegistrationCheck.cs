@@ -8,6 +8,16 @@ internal static class ServiceRegistrationCheck
 {
     public static CheckVerdict Run(ServiceView view)
     {
+        if (view.NeedsNoRegistration)
+        {
+            return CheckVerdict.Skipped(
+                view.RequestedPod!.IsInfrastructure
+                    ? "The Pod is a part of Consul, and needs no registration."
+                    : "The Pod has no sidecar, no Kubernetes Service, and no port. "
+                        + "If it should register a service, specify the name of that service."
+            );
+        }
+
         if (view.IsVirtual)
         {
             return CheckVerdict.Skipped($"'{view.Name}' needs no instance here, because its requests go elsewhere.");
@@ -31,7 +41,7 @@ internal static class ServiceRegistrationCheck
 
         if (view.Instances.Count == 0)
         {
-            return DescribeMissingService(view);
+            return view.ExplainRegistrar(DescribeMissingService(view));
         }
 
         // An instance with a wrong address belongs to no Pod, so it can be that of the Pod in question.
@@ -41,7 +51,7 @@ internal static class ServiceRegistrationCheck
         [
             CheckOrphans(view),
             .. suspects.Select(instance => CheckEndpoint(view, instance)),
-            CheckUnregisteredPods(view),
+            CheckUnregisteredPods(view) is { } missingInstance ? view.ExplainRegistrar(missingInstance) : null,
             CheckDuplicates(view, instances),
         ];
         if (ServiceChecks.FindMostSevere(faults) is { } fault)

@@ -17,6 +17,17 @@ internal sealed record ServiceState(
     /// </summary>
     public bool IsVirtual => Pods.Requested is null && Catalog.Instances.Count == 0 && Routing.LeadsAwayFrom(Name);
 
+    /// <summary>Whether the requested Pod only uses Consul, or is a part of it.</summary>
+    public bool NeedsNoRegistration =>
+        Pods.Requested switch
+        {
+            { IsInfrastructure: true } => true,
+            { OffersNoService: true } => Catalog is { IsComplete: true, Instances: [] },
+            _ => false,
+        };
+
+    public bool LacksRegistration => !NeedsNoRegistration && (IsMissing || UnregisteredPods.Any());
+
     public bool IsMissing => Catalog.IsComplete && !IsVirtual && !Catalog.GetInstances(Pods.Requested).Any();
 
     /// <summary>The Pods that should have an instance and have none.</summary>
@@ -34,7 +45,10 @@ internal sealed record ServiceState(
         };
 
     private bool LacksInstance(ServicePod pod) =>
-        !pod.IsTerminating && !pod.IsInOtherConsulNamespace && !Catalog.Instances.Any(pod.Owns);
+        !pod.IsTerminating
+        && !pod.IsInfrastructure
+        && !pod.IsInOtherConsulNamespace
+        && !Catalog.Instances.Any(pod.Owns);
 }
 
 /// <summary>What the catalog has under one name.</summary>

@@ -99,6 +99,8 @@ internal sealed class ServiceView
 
     public bool IsInMesh => service.Catalog.IsInMesh(service.Pods);
 
+    public bool NeedsNoRegistration => service.NeedsNoRegistration;
+
     public bool IsVirtual => service.IsVirtual;
 
     public bool IsMissing => service.IsMissing;
@@ -152,7 +154,58 @@ internal sealed class ServiceView
     public string? FindPeeringState(RouteTarget target) =>
         target.PeeringState is null ? null : evidence.Require(target.PeeringState);
 
-    public string? FindLastError(ServicePod pod) => readings.Logs.LastErrors.GetValueOrDefault(pod.Id);
+    /// <summary>Returns a finding about a Pod with its deciding Event and log lines, if they were read.</summary>
+    public CheckVerdict Explain(ServicePod pod, CheckVerdict verdict)
+    {
+        PodExplanation? explanation = readings.Logs.Explanations.FirstOrDefault(item => item.Pod == pod.State);
+        return explanation is null
+            ? verdict
+            : verdict with
+            {
+                Detail = explanation.AppendTo(verdict.Detail),
+                Fix = explanation.Fix,
+            };
+    }
+
+    public CreationFailure? FindCreationFailure() =>
+        readings.CreationFailures.SelectMany(reading => evidence.RequireOrSkip(reading) ?? []).FirstOrDefault();
+
+    /// <summary>
+    /// Returns a component that can register the service and has no working Pod. It only explains a fault.
+    /// </summary>
+    public ObservedComponent? FindStoppedRegistrar()
+    {
+        bool needsInjector = IsInMesh || service.Pods.Found.Any(static pod => pod.WantsInjection == true);
+        return readings
+            .Components.IfRead()
+            ?.Items.FirstOrDefault(component => component.WorkingCount == 0 && CanRegister(component));
+
+        bool CanRegister(ObservedComponent component) =>
+            component.Role switch
+            {
+                ObservedComponent.Injector => needsInjector,
+                ObservedComponent.Sync => !needsInjector && (IsSynced || Instances.Count == 0),
+                ObservedComponent.Client => !needsInjector
+                    && !IsSynced
+                    && (
+                        component.Id.Kind == "DaemonSet"
+                        || service.Pods.Found.Any(pod => pod.State.Owner == component.Id)
+                    ),
+                _ => false,
+            };
+    }
+
+    /// <summary>
+    /// Returns a finding about a missing instance with the state of the component that should register it.
+    /// </summary>
+    public CheckVerdict ExplainRegistrar(CheckVerdict verdict) =>
+        FindStoppedRegistrar() is { } registrar
+            ? verdict with
+            {
+                Detail = $"{verdict.Detail} {registrar.Describe()}",
+                Fix = registrar.Fix,
+            }
+            : verdict;
 
     public ServicePod? FindUnreadyPod(CatalogInstance instance) =>
         service.Pods.Found.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance));

@@ -146,6 +146,18 @@ internal sealed class FaultySet
         );
     }
 
+    public void LoseAgent() =>
+        Set.Cluster.Put(
+            "pods",
+            Parse(
+                """
+                { "metadata": {"name":"agent","namespace":"default"},
+                  "spec": {"containers":[{"name":"consul","command":["consul","agent","-retry-join=consul"]}]},
+                  "status": {"containerStatuses":[{"name":"consul","ready":true,"state":{"running":{}}}]} }
+                """
+            )
+        );
+
     public void LoseLeader() => Set.Consul.Fail(1, 2);
 
     public void InterruptRepair()

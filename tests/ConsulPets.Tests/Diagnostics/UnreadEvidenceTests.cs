@@ -17,6 +17,7 @@ public sealed partial class UnreadEvidenceTests : IAsyncLifetime
         ["logs"] = new(static set => set.LogErrors(), "Elections AgentTokens Members"),
         ["tools"] = new(static set => set.ChangeWithOtherTools(), "Backups Source Certificates"),
         ["server"] = new(static set => set.LoseServer(), "Quorum Voters Pods Image RaftPeers NodeIds NodeNames Size"),
+        ["agent"] = new(static set => set.LoseAgent(), "Components"),
         ["leader"] = new(static set => set.LoseLeader(), "Leader Members"),
         ["repair"] = new(static set => set.InterruptRepair(), "Consul Operation"),
         ["deep"] = new(static set => set.HideFaultsFromQuickChecks(), "ColdStart Data Applications Mesh", "-Deep"),

@@ -16,6 +16,7 @@ public sealed partial class TestConsulServiceTests
         {
             ["Servers: unhealthy voter"] = ("web", test => test.Set.Consul.Fail(2)),
             ["Pod: init container fails"] = ("web", test => test.StopInInit()),
+            ["Pod: cannot be created"] = ("web", test => test.RejectNewPods()),
             ["Pod: not injected"] = ("-Pod shop/web-1", test => test.RemoveSidecar()),
             ["Login: no auth method"] = ("web", test => test.Answer("acl/auth-methods", "[]")),
             ["Login: token of another service"] = ("web", test => test.IssueTokenForAnotherService()),
@@ -136,7 +137,7 @@ public sealed partial class TestConsulServiceTests
     [GeneratedRegex("/v1/(agent/metrics|health/|catalog/|acl/tokens)")]
     private static partial Regex LargeReadPattern();
 
-    [GeneratedRegex("/apis/apps/|/v1/(status/|operator/|agent/members)")]
+    [GeneratedRegex("/apis/apps/(?!.*/deployments)|/v1/(status/|operator/|agent/members)")]
     private static partial Regex ServersPattern();
 
     // The heap of a full server is so large that no command waits for a garbage collection.
@@ -160,6 +161,20 @@ public sealed partial class TestConsulServiceTests
                              { "Name": "consul.state.service_instances", "Value": {{instanceCount}} },
                              { "Name": "consul.state.nodes", "Value": 20 }] }
                 """;
+    }
+
+    private void RejectNewPods()
+    {
+        const string Deployments = """
+            { "items": [{ "metadata": { "name": "web", "namespace": "shop" }, "status": { "conditions": [
+              { "type": "ReplicaFailure", "status": "True", "reason": "FailedCreate", "message": "quota" }] } }] }
+            """;
+        ChangePod(static pod =>
+        {
+            pod["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{"kind":"ReplicaSet","name":"web-abc"}]""");
+            pod["metadata"]!["labels"]!["pod-template-hash"] = "abc";
+        });
+        Server.On("GET", ".*/deployments", 200, Deployments);
     }
 
     private void IssueTokenForAnotherService()

@@ -273,35 +273,8 @@ internal sealed partial class DiagnosisReader
         }
     }
 
-    private async Task<IReadOnlyList<ObservedWarning>> ReadEventsAsync(string uid, CancellationToken cancellationToken)
-    {
-        IReadOnlyList<JsonElement> items = await cluster.Api.ListAsync(
-            KubernetesResource.Events,
-            workload.Namespace,
-            null,
-            $"involvedObject.uid={uid}",
-            cancellationToken
-        );
-        ObservedWarning[] events =
-        [
-            .. items
-                .OrderByDescending(static item =>
-                    item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created()
-                )
-                .Select(ParseEvent),
-        ];
-        IEnumerable<ObservedWarning> warnings = events.Where(static item => !item.IsNormal);
-        IEnumerable<ObservedWarning> normalEvents = events.Where(static item => item.IsNormal);
-        return [.. warnings, .. normalEvents];
-    }
-
-    private static ObservedWarning ParseEvent(JsonElement item) =>
-        new(
-            item.Text("involvedObject", "name"),
-            item.Text("reason"),
-            SecretPatterns.Hide(StatusText.WithoutScripts(item.Text("message"))).Trim(),
-            IsNormal: item.Text("type") != "Warning"
-        );
+    private Task<IReadOnlyList<ObservedWarning>> ReadEventsAsync(string uid, CancellationToken cancellationToken) =>
+        new PodExplainer(cluster).ReadEventsAsync(workload.Namespace, uid, cancellationToken);
 
     private async Task<TResult[]> ReadEachAsync<T, TResult>(
         IEnumerable<T> items,

@@ -49,6 +49,7 @@ internal static class PetSetChecks
         new("Elections", ElectionsCheck.Run, ApplicationsFail + 5, IsSymptom: true),
         // 'Serving' quotes the errors of a peering without its reason.
         new("Peerings", PeeringsCheck.Run, ApplicationsFail - 1),
+        new(ComponentsCheck.Name, ComponentsCheck.Run, ApplicationsFail + 6),
         // These cost time or need Pods. The user has asked for their answer, so one that cannot run returns Unknown,
         // which fails a gate.
         new(

@@ -71,6 +71,9 @@ internal sealed record PetSetSurroundings
     /// <summary>Applies only if the servers copy ACLs from a primary datacenter.</summary>
     public Reading<ObservedReplication> Replication { get; init; } = new(ObservedFailure.NotApplicable);
 
+    /// <summary>Only read if there is a leader.</summary>
+    public Reading<ObservedComponents> Components { get; init; } = new(ObservedFailure.NotApplicable);
+
     public ObservedServing Serving { get; init; } = new();
 
     public ObservedActivity Activity { get; init; } = new();

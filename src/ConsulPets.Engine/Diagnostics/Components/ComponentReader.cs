@@ -1,0 +1,261 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Mesh;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>
+/// Reads the rest of the Helm release of a set, and its client agents. Healthy ones need one round trip.
+/// </summary>
+internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservation set)
+{
+    private static readonly TimeSpan DeepTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly ComponentDetector detector = new(set.Workload);
+    private readonly PodStateReader stateReader = new(set.ObservedAt);
+    private readonly PodExplainer explainer = new(cluster);
+
+    /// <summary>Whether to search all namespaces for agents, and to try the injector.</summary>
+    public bool Deep { get; init; }
+
+    public static CreationFailure? FindCreationFailure(JsonElement deployment)
+    {
+        JsonElement condition = PodStateReader.FindCondition(deployment, "ReplicaFailure");
+        if (condition.Text("status") != "True" || condition.Text("reason") != "FailedCreate")
+        {
+            return null;
+        }
+
+        var id = new WorkloadId("Deployment", deployment.Namespace(), deployment.Name());
+        return new CreationFailure(id, condition.Text("message"), condition.Time("lastTransitionTime") ?? default);
+    }
+
+    public async Task<Reading<ObservedComponents>> ReadAsync(CancellationToken cancellationToken)
+    {
+        if (set.Consul is not { HasLeader: true })
+        {
+            return new(ObservedFailure.NotApplicable);
+        }
+
+        var releasePodsRead = ListReleaseAsync(KubernetesResource.Pods, cancellationToken);
+        var deploymentsRead = ListReleaseAsync(KubernetesResource.Deployments, cancellationToken);
+        var daemonSetsRead = ListReleaseAsync(KubernetesResource.DaemonSets, cancellationToken);
+        Reading<PodSearch> searchReading = await SearchPodsAsync(cancellationToken);
+        Reading<JsonElement[]>[] lists = await Task.WhenAll(releasePodsRead, deploymentsRead, daemonSetsRead);
+        if (
+            !(await releasePodsRead).TryGet(out JsonElement[]? releasePods, out ObservedFailure? failure)
+            || !searchReading.TryGet(out PodSearch? search, out failure)
+        )
+        {
+            return new(failure);
+        }
+
+        // A Pod of the release without an owner is a test of Helm.
+        IEnumerable<JsonElement> pods = releasePods.Where(static pod => pod.Owners().Any()).Concat(search.Agents);
+        Dictionary<WorkloadId, ObservedComponent> components = GroupByOwner(pods);
+        await AddWorkloadsAsync(components, "Deployment", await deploymentsRead, cancellationToken);
+        await AddWorkloadsAsync(components, "DaemonSet", await daemonSetsRead, cancellationToken);
+
+        IEnumerable<ObservedComponent> faultyComponents = ComponentsCheck
+            .SortFaulty([.. components.Values], set.ObservedAt)
+            .Take(ComponentsCheck.MaxExplained);
+        foreach (ObservedComponent component in await Task.WhenAll(faultyComponents.Select(ExplainAsync)))
+        {
+            components[component.Id] = component;
+        }
+
+        var result = new ObservedComponents([.. components.Values])
+        {
+            ListFailure = lists.Select(static list => list.Failure).OfType<ObservedFailure>().FirstOrDefault(),
+            HasUnreadPods = !Deep && search.PodCount >= KubernetesApi.PageSize,
+        };
+
+        // Only a dry run shows whether an injector without Pods keeps Kubernetes from creating other Pods.
+        if (result.Injector is { } injector && (Deep || injector.Replicas == 0))
+        {
+            var probe = new InjectionProbe(cluster, set.Workload, injector.Id.Name);
+            result = result with { Injection = await probe.RunAsync(search.MeshNamespaces, cancellationToken) };
+        }
+
+        return new(result);
+
+        async Task<ObservedComponent> ExplainAsync(ObservedComponent component) =>
+            component.FaultyPod is { } pod
+                ? component with
+                {
+                    Explanation = await explainer.ExplainAsync(pod, cancellationToken),
+                }
+                : component;
+    }
+
+    private Dictionary<WorkloadId, ObservedComponent> GroupByOwner(IEnumerable<JsonElement> pods)
+    {
+        var components = new Dictionary<WorkloadId, ObservedComponent>();
+        foreach (IGrouping<WorkloadId, JsonElement> group in pods.GroupBy(pod => stateReader.Read(pod).Owner))
+        {
+            bool isCompletedJob =
+                group.Key.Kind == "Job" && group.Any(static pod => pod.Text("status", "phase") == "Succeeded");
+            if (!isCompletedJob)
+            {
+                string role = detector.IsInRelease(group.First())
+                    ? ComponentDetector.GetRole(group.First())
+                    : ObservedComponent.Client;
+                components[group.Key] = new ObservedComponent(group.Key, role, [.. group.Select(ReadPod)]);
+            }
+        }
+
+        return components;
+    }
+
+    private PodState ReadPod(JsonElement json)
+    {
+        PodState pod = stateReader.Read(json);
+        string? agent = detector.FindAgentContainer(json);
+        JsonElement status = json.Items("status", "containerStatuses")
+            .FirstOrDefault(item => item.Text("name") == agent);
+        if (agent is null || status.Find("state", "running") is null)
+        {
+            return pod;
+        }
+
+        // The application beside an agent is not a part of Consul.
+        pod = pod with { Container = agent, Problem = null, IsReady = status.Is("ready") };
+        string[] identities =
+        [
+            pod.Name,
+            json.Text("status", "podIP"),
+            json.Text("status", "hostIP"),
+            .. json.Items("status", "podIPs").Select(static address => address.Text("ip")),
+        ];
+        return ComponentsCheck.WithMembership(pod, identities, set);
+    }
+
+    private async Task AddWorkloadsAsync(
+        Dictionary<WorkloadId, ObservedComponent> components,
+        string kind,
+        Reading<JsonElement[]> list,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!list.TryGet(out JsonElement[]? workloads, out _))
+        {
+            return;
+        }
+
+        foreach (JsonElement workload in workloads)
+        {
+            var id = new WorkloadId(kind, workload.Namespace(), workload.Name());
+            ObservedComponent component = components.GetValueOrDefault(id)
+                ?? new ObservedComponent(id, ComponentDetector.GetRole(workload.Template()), []);
+            int replicas =
+                kind == "DaemonSet"
+                    ? workload.Count("status", "desiredNumberScheduled")
+                    : workload.Count("spec", "replicas");
+            CreationFailure? failure = FindCreationFailure(workload);
+
+            // A DaemonSet reports a rejected Pod only in an Event.
+            if (kind == "DaemonSet" && component.Pods.Count == 0 && replicas > 0)
+            {
+                IReadOnlyList<ObservedWarning>? events = await cluster.ReadOptionalAsync(
+                    token => explainer.ReadEventsAsync(id.Namespace, workload.Uid(), token),
+                    cancellationToken
+                );
+                if (events is [{ Reason: "FailedCreate" } rejection, ..])
+                {
+                    failure = new CreationFailure(id, rejection.Message, workload.Created() ?? set.ObservedAt);
+                }
+            }
+
+            components[id] = component with { Replicas = replicas, CreationFailure = failure };
+        }
+    }
+
+    private Task<Reading<JsonElement[]>> ListReleaseAsync(
+        KubernetesResource resource,
+        CancellationToken cancellationToken
+    ) =>
+        cluster.ReadEvidenceAsync<JsonElement[]>(
+            async token =>
+            {
+                if (detector.ReleaseSelector is not { } selector)
+                {
+                    return [];
+                }
+
+                IReadOnlyList<JsonElement> items = await cluster.Api.ListAsync(
+                    resource,
+                    set.Workload.Namespace,
+                    selector,
+                    null,
+                    token
+                );
+                return [.. items.Where(detector.IsInRelease)];
+            },
+            cancellationToken
+        );
+
+    private async Task<Reading<PodSearch>> SearchPodsAsync(CancellationToken cancellationToken)
+    {
+        if (!Deep)
+        {
+            return await cluster.ReadEvidenceAsync(
+                token => ListPodsAsync(set.Workload.Namespace, token),
+                cancellationToken
+            );
+        }
+
+        Reading<PodSearch> search = await cluster.ReadEvidenceAsync(
+            token => ListPodsAsync(null, token),
+            cancellationToken,
+            DeepTimeout
+        );
+        return search.Failure is { IsDenied: true }
+            ? await cluster.ReadEvidenceAsync(
+                token => ListPodsAsync(set.Workload.Namespace, token),
+                cancellationToken,
+                DeepTimeout
+            )
+            : search;
+    }
+
+    private async Task<PodSearch?> ListPodsAsync(string? namespaceName, CancellationToken cancellationToken)
+    {
+        var agents = new List<JsonElement>();
+        var meshNamespaces = new HashSet<string>();
+        int podCount = 0;
+        await cluster.Api.ForEachAsync(
+            KubernetesResource.Pods,
+            namespaceName,
+            null,
+            null,
+            onlyMetadata: false,
+            Add,
+            cancellationToken,
+            onlyFirstPage: !Deep
+        );
+        return new PodSearch(agents, meshNamespaces, podCount);
+
+        void Add(JsonElement pod)
+        {
+            podCount++;
+            if (pod.Text("status", "phase") is "Succeeded" or "Failed" || detector.IsInRelease(pod))
+            {
+                return;
+            }
+
+            if (detector.FindAgentContainer(pod) is not null)
+            {
+                agents.Add(pod.Clone());
+            }
+
+            if (pod.Find("metadata", "labels", MeshPodReader.InjectedLabel) is not null)
+            {
+                meshNamespaces.Add(pod.Namespace());
+            }
+        }
+    }
+
+    /// <param name="Agents">The Pods outside the release that run a client agent for the set.</param>
+    /// <param name="MeshNamespaces">The namespaces with injected Pods.</param>
+    private sealed record PodSearch(List<JsonElement> Agents, HashSet<string> MeshNamespaces, int PodCount);
+}

@@ -1,0 +1,51 @@
+namespace ConsulPets.Cluster.Tests.Diagnostics;
+
+public sealed class ComponentsScenario
+{
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Agents_that_crash_or_cannot_join_are_explained(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Get(cluster), "components", "-Replicas 1");
+        set.Shell.WaitForCheck("Components", "Skipped");
+
+        AddAgent(set, "crashing", "-no-such-flag");
+        AddAgent(set, "lost", "-datacenter=other");
+
+        string detail = set.Shell.WaitForCheck("Components", "Passed").Text("Detail");
+        Wait.Until(
+            () =>
+            {
+                detail = set
+                    .Shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Components")
+                    .Text("Detail");
+                return detail.Contains("-no-such-flag", StringComparison.Ordinal)
+                    && detail.Contains("Failed to join", StringComparison.OrdinalIgnoreCase);
+            },
+            () => detail
+        );
+        Assert.Contains("The agent in the Pod lost runs, but is not a member", detail, StringComparison.Ordinal);
+
+        string links = string.Join('\n', set.Shell.Ok("Test-ConsulService -Pod lost @kube").Output);
+        Assert.Contains("Registration: Skipped: The Pod is a part of Consul", links, StringComparison.Ordinal);
+
+        set.Shell.WaitForCheck("Components", "Warning");
+        set.Shell.Ok("Restart-ConsulPetSet consul @kube -Force -WhatIf");
+    }
+
+    private static void AddAgent(BrokenSet set, string name, string option) =>
+        set.Ns.Api.Create(
+            $"""
+            apiVersion: v1
+            kind: Pod
+            metadata:
+              name: {name}
+            spec:
+              terminationGracePeriodSeconds: 1
+              containers:
+                - name: consul
+                  image: "{set.Ns.Cluster.ConsulImage}"
+                  command: [consul, agent, -data-dir=/tmp/{name}, -retry-join=consul, {option}]
+                  args: ["-hcl=disable_update_check=true"]
+            """
+        );
+}
