@@ -60,7 +60,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         surroundings = surroundings with { Evidence = evidence, Components = await components };
         if (ColdStart || Deep)
         {
-            surroundings = surroundings with { ColdStart = await reader.ProbeColdStartAsync(cancellationToken) };
+            surroundings = surroundings with { ColdStart = await reader.ProbeColdStartAsync(Deep, cancellationToken) };
         }
 
         if (Deep)

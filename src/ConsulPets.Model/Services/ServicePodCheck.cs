@@ -123,7 +123,9 @@ internal static class ServicePodCheck
             return null;
         }
 
-        if (view.NeedsNoRegistration || (!view.IsInMesh && view.FindStoppedRegistrar() is not null))
+        bool isOtherRegistrarBroken =
+            !view.IsInMesh && view.FindStoppedRegistrars().Any(static registrar => registrar.Replicas != 0);
+        if (view.NeedsNoRegistration || isOtherRegistrarBroken)
         {
             return null;
         }

@@ -171,14 +171,18 @@ internal sealed class ServiceView
         readings.CreationFailures.SelectMany(reading => evidence.RequireOrSkip(reading) ?? []).FirstOrDefault();
 
     /// <summary>
-    /// Returns a component that can register the service and has no working Pod. It only explains a fault.
+    /// Returns the components that can register the service and have no working Pod. They only explain a fault.
     /// </summary>
-    public ObservedComponent? FindStoppedRegistrar()
+    public ObservedComponent[] FindStoppedRegistrars()
     {
         bool needsInjector = IsInMesh || service.Pods.Found.Any(static pod => pod.WantsInjection == true);
-        return readings
-            .Components.IfRead()
-            ?.Items.FirstOrDefault(component => component.WorkingCount == 0 && CanRegister(component));
+        IReadOnlyList<ObservedComponent> components = readings.Components.IfRead()?.Items ?? [];
+        return
+        [
+            .. components
+                .Where(component => component.WorkingCount == 0 && CanRegister(component))
+                .Take(ComponentsCheck.MaxExplained),
+        ];
 
         bool CanRegister(ObservedComponent component) =>
             component.Role switch
@@ -198,14 +202,18 @@ internal sealed class ServiceView
     /// <summary>
     /// Returns a finding about a missing instance with the state of the component that should register it.
     /// </summary>
-    public CheckVerdict ExplainRegistrar(CheckVerdict verdict) =>
-        FindStoppedRegistrar() is { } registrar
-            ? verdict with
-            {
-                Detail = $"{verdict.Detail} {registrar.Describe()}",
-                Fix = registrar.Fix,
-            }
-            : verdict;
+    public CheckVerdict ExplainRegistrar(CheckVerdict verdict)
+    {
+        ObservedComponent[] registrars = FindStoppedRegistrars();
+        IEnumerable<string> sentences = registrars
+            .Select(static registrar => registrar.Describe())
+            .Prepend(verdict.Detail);
+        return verdict with
+        {
+            Detail = string.Join(' ', sentences),
+            Fix = registrars.FirstOrDefault()?.Fix ?? verdict.Fix,
+        };
+    }
 
     public ServicePod? FindUnreadyPod(CatalogInstance instance) =>
         service.Pods.Found.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance));

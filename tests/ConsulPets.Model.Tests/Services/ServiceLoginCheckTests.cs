@@ -1,4 +1,3 @@
-using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Services;
@@ -31,7 +30,7 @@ public class ServiceLoginCheckTests
             new(new AccessSettings(HasAcls: true, AllowsConnections: false)),
             hasInjector ? Read(sidecar with { Role = MeshRole.Injector }) : Read<MeshPod>(),
             new Dictionary<ResourceKind, Reading<MeshResource[]>>(),
-            new ServiceLogs([], [], new Dictionary<NamedPod, string>()),
+            new ServiceLogs([], [], []),
             ServiceLogins.None with
             {
                 Methods = new(methods),

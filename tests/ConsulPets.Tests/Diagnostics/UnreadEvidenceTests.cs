@@ -118,6 +118,16 @@ public sealed partial class UnreadEvidenceTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Deep_has_results_although_a_webhook_blocks_its_Pods()
+    {
+        set.Server.On("POST", ".*/pods", static call =>
+            call.StatusAsync(500, "InternalError", "failed calling webhook")
+        );
+
+        Assert.Matches("Unknown: .*failed calling webhook", Describe("ColdStart", "-Deep"));
+    }
+
+    [Fact]
     public void Mesh_is_unknown_after_a_server_error()
     {
         set.Server.On("GET", "/api/v1/pods", 500, "broken");

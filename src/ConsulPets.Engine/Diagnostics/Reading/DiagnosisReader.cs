@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Keys;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -35,7 +36,10 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     }
 
     /// <summary>Returns what a new Pod depends on, and tries it with short-lived Pods.</summary>
-    public async Task<ObservedStart> ProbeColdStartAsync(CancellationToken cancellationToken)
+    /// <param name="isDeep">
+    /// Whether a failed request becomes a result. Only with -Deep does that result fail a gate.
+    /// </param>
+    public async Task<ObservedStart> ProbeColdStartAsync(bool isDeep, CancellationToken cancellationToken)
     {
         ReadAhead.DiscardPrefetchedResponses();
 
@@ -47,10 +51,17 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
 
         TemplateSources template = await ReadSourcesAsync(cancellationToken);
         ObservedStart start = StartReader.Read(set, template);
-        return start with
+        var probe = new ColdStartProbe(cluster, set, template.Workload);
+        try
         {
-            Trial = await new ColdStartProbe(cluster, set, template.Workload).RunAsync(start, cancellationToken),
-        };
+            return start with { Trial = await probe.RunAsync(start, cancellationToken) };
+        }
+        catch (ConsulPetsException exception) when (isDeep && exception.ErrorId == ErrorId.KubernetesRequestFailed)
+        {
+            // A webhook that is down blocks these Pods too, and the check 'Components' can explain why.
+            var failedCheck = new ImageCheck(null, exception.Message, IsConclusive: false);
+            return start with { Trial = new StartDryRun { Consul = failedCheck } };
+        }
     }
 
     private Task<JsonElement> ReadWorkloadAsync(CancellationToken cancellationToken) =>
