@@ -146,17 +146,29 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         }
     }
 
-    /// <summary>Adds an earlier result, for example of -Deep, unless the command has run that check again.</summary>
-    public ReportedSet WithPipedCheck(ConsulPetSetCheck pipedCheck)
+    /// <summary>Adds an earlier result, for example of -Deep, unless the command has checked the same again.</summary>
+    /// <param name="isDeep">Whether the command has sent test writes too.</param>
+    public ReportedSet WithPipedCheck(ConsulPetSetCheck pipedCheck, bool isDeep)
     {
-        bool wasRepeated = Checks.Except(PipedChecks).Any(check => check.Name == pipedCheck.Name);
-        return wasRepeated
-            ? this
-            : this with
+        ConsulPetSetCheck? repeatedCheck = Checks
+            .Except(PipedChecks)
+            .FirstOrDefault(check => check.Name == pipedCheck.Name);
+        if (repeatedCheck is not null)
+        {
+            bool sawLess =
+                repeatedCheck.Result == CheckResult.Skipped
+                || (!isDeep && repeatedCheck is { Name: "Writes", Result: not CheckResult.Failed });
+            if (!sawLess || pipedCheck.Result != CheckResult.Failed)
             {
-                Checks = [.. Checks, pipedCheck],
-                PipedChecks = [.. PipedChecks, pipedCheck],
-            };
+                return this;
+            }
+        }
+
+        return this with
+        {
+            Checks = [.. Checks.Where(check => check != repeatedCheck), pipedCheck],
+            PipedChecks = [.. PipedChecks, pipedCheck],
+        };
     }
 
     private static ReportedSet AddContextToName(ReportedSet set) =>

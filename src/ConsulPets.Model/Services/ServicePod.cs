@@ -62,7 +62,9 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
 
         if (instance.SyncOrigin is { } origin)
         {
-            return origin.Namespace == Id.Namespace && (origin.PodName is null || origin.PodName == Id.Name);
+            // The instance of a load balancer names no Pod.
+            bool canBeThisPod = origin.PodName is null ? Services is not [] : origin.PodName == Id.Name;
+            return origin.Namespace == Id.Namespace && canBeThisPod;
         }
 
         return instance.Address == Address || instance.Address.Split('.')[0] == Id.Name;

@@ -33,6 +33,7 @@ public sealed class ServicePipelineTests : FolderTest
     [InlineData("Service,PetSet\npay,\nweb,consul ", true)]
     [InlineData("Name,Owner ,Name; long,Source,Service,Result\npay,web,Payments,helm,gold,Failed", true)]
     [InlineData("Name,From,Source\npay,,web", true)]
+    [InlineData("Name,Source\nweb,web", true)]
     public void Table_gets_one_answer_without_a_warning(string table, bool expected)
     {
         ShellResult result = Shell.Ok($"{Rows(table)} | Test-ConsulService @kube -Quiet");
@@ -46,6 +47,7 @@ public sealed class ServicePipelineTests : FolderTest
     [InlineData("Name,Source\npay,web", "column 'Source'")]
     [InlineData("Name,Form\npay,new", "column 'Form'")]
     [InlineData("Name;From\npay;web", "-Delimiter")]
+    [InlineData("Name,ns\npay,shop", "'shop'")]
     [InlineData("Our services\npay", "'Our services'")]
     [InlineData("Name,From\n,web\npay,", "Row 1")]
     [InlineData("Name,From\npay,\npay,w\u200beb", "column 'From' of row 2 contains the invisible character U+200B")]
@@ -136,6 +138,36 @@ public sealed class ServicePipelineTests : FolderTest
             $"{Assert.Single(Shell.Run($"{Check} | Assert-ConsulPetSet @kube").Errors)}"
         );
     }
+
+    [Fact]
+    public void Piped_results_count_although_the_set_is_named() =>
+        Assert.Equal(
+            "PetSetCheckFailed",
+            Shell.Run("Test-ConsulService nope @kube | Assert-ConsulPetSet consul").ErrorId
+        );
+
+    [Fact]
+    public void Piped_name_beside_a_named_set_is_an_error() =>
+        Assert.NotEmpty(Shell.Run("'other' | Assert-ConsulPetSet consul @kube").Errors);
+
+    [Theory]
+    [InlineData("Writes")]
+    [InlineData("CA")]
+    public void Piped_failure_counts_if_the_repeated_check_sees_less(string name)
+    {
+        string check =
+            $"[ConsulPets.ConsulPetSetCheck]@{{ PetSet = 'consul'; Name = '{name}'; "
+            + "Result = 'Failed'; Detail = 'No.' }";
+
+        Assert.Equal("PetSetCheckFailed", Shell.Run($"{check} | Assert-ConsulPetSet @kube").ErrorId);
+    }
+
+    [Fact]
+    public void Script_can_catch_the_error_of_a_wrong_context_with_Quiet() =>
+        Assert.Equal(
+            "caught",
+            $"{Shell.Run("try { Test-ConsulService pay @kube -Context nope -Quiet } catch { 'caught' }").Output[0]}"
+        );
 
     [Fact]
     public void Row_without_the_name_of_its_set_closes_the_gate()

@@ -34,18 +34,34 @@ internal static class WriteAccessRules
         }
 
         int acceptedCount = probes.Values.Count(static probe => probe.Writes.Any(static write => write.IsCommitted));
-        string?[] sentences =
-        [
-            acceptedCount > 0 ? $"{Phrases.Count(acceptedCount, "server")} accepted a test write." : null,
-            speed.Detail,
-            DescribeAllowList(set),
-        ];
-        bool isProvenByProbe = speed.Result == CheckResult.Skipped && acceptedCount > 0;
-        return speed with
+        string?[] sentences = [DescribeProbes(probes, acceptedCount), speed.Detail, DescribeAllowList(set)];
+        CheckVerdict verdict = speed with { Detail = string.Join(' ', sentences.OfType<string>()) };
+        if (probes.Count == 0 || speed.Result is not (CheckResult.Passed or CheckResult.Skipped))
         {
-            Result = isProvenByProbe ? CheckResult.Passed : speed.Result,
-            Detail = string.Join(' ', sentences.OfType<string>()),
+            return verdict;
+        }
+
+        return verdict with
+        {
+            Result = acceptedCount > 0 ? CheckResult.Passed : CheckResult.Skipped,
         };
+    }
+
+    private static string? DescribeProbes(IReadOnlyDictionary<string, WriteProbeResult> probes, int acceptedCount)
+    {
+        if (probes.Count == 0)
+        {
+            return null;
+        }
+
+        if (acceptedCount > 0)
+        {
+            return $"{Phrases.Count(acceptedCount, "server")} accepted a test write.";
+        }
+
+        string message = probes.Values.First().Writes[0].Message;
+        string reason = message.Length > 0 ? message : "the ACLs or a rate limit deny it";
+        return $"Cannot confirm writes with a test write: {reason}.";
     }
 
     private static CheckVerdict? CheckRateLimit(PetSetObservation set)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Management.Automation;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Reports;
@@ -19,6 +20,11 @@ public abstract class ReportCmdlet : PetSetCmdlet
     private readonly DateTimeOffset startedAt = DateTimeOffset.UtcNow;
     private readonly Stopwatch clock = Stopwatch.StartNew();
 
+    // The parameter for the pet set receives piped results too, but only if the user has not specified it.
+    [Parameter(ValueFromPipeline = true)]
+    [CheckResultOnly]
+    public PetSetReference? InputObject { get; set; }
+
     /// <summary>
     /// Checks each set that matches once, and keeps a piped result. An error, or no match, becomes a failed check.
     /// </summary>
@@ -31,7 +37,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
     {
         // A wrong extension ends the command before it waits for the cluster.
         Array.ForEach(paths, static path => ReportFile.GetRenderer(path));
-        PipedCheck? result = reference?.PipedCheck;
+        PipedCheck? result = InputObject?.PipedCheck ?? reference?.PipedCheck;
         if (result is { HasPetSet: false })
         {
             serviceResults.Add(result);
@@ -53,7 +59,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
         }
         else if (result is not null)
         {
-            sets[index] = sets[index].WithPipedCheck(result.Check);
+            sets[index] = sets[index].WithPipedCheck(result.Check, deep);
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class ServiceRow(PSObject input, int number)
         }
     }
 
-    public bool HasOptionalColumn => OptionalColumns.Any(row.HasColumn);
+    public bool HasOptionalColumn => OptionalColumns.Any(row.HasColumn) || row.HasColumn("ns");
 
     private bool IsTable => input.BaseObject is PSCustomObject;
 
@@ -108,7 +108,12 @@ internal sealed class ServiceRow(PSObject input, int number)
     }
 
     /// <summary>Returns the columns that stand for From if their value is a registered service.</summary>
-    public IEnumerable<string> FindPossibleCallerColumns() => FindCallerColumns(PossibleCallerHeaders);
+    public IEnumerable<string> FindPossibleCallerColumns()
+    {
+        string?[] nonCallers = ["consul", row.ReadCell("Name"), row.ReadCell("Service")];
+        return FindCallerColumns(PossibleCallerHeaders)
+            .Where(column => !nonCallers.Contains(row.ReadCell(column), StringComparer.OrdinalIgnoreCase));
+    }
 
     public ConsulPetsException CreateCallerError(string column) =>
         new(

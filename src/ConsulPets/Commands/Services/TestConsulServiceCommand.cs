@@ -140,7 +140,7 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
     // PowerShell keeps the spaces around a value, and binds no column of a row that is passed as an argument.
     private void UseLocationOfRow(ServiceRow row)
     {
-        Namespace = ReadValue(nameof(Namespace), Namespace);
+        Namespace = ReadValue(nameof(Namespace), Namespace) ?? row.ReadCell("ns")?.Text;
         Context = ReadValue(nameof(Context), Context);
         KubeConfig = ReadValue(nameof(KubeConfig), KubeConfig);
         bool isObject = PetSet is { Text: null } or { Columns: not null };
@@ -184,7 +184,8 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         bool isAsserted = await OnPipelineThreadAsync(() => CommandStreams.IsPipedTo<AssertConsulPetSetCommand>(this));
 
         // A terminating error ends only the statement, so a script would continue after its gate.
-        if (error.EndsCommand && !Quiet && !isAsserted)
+        bool answersFalse = Quiet && (MyInvocation.ExpectingInput || error.ErrorId == ErrorId.InvalidArgument);
+        if (error.EndsCommand && !answersFalse && !isAsserted)
         {
             throw error;
         }

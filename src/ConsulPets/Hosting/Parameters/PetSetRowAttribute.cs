@@ -42,7 +42,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             ? [PetSetReference.BlankRow]
             : [.. rows.Where(static row => !IsBlank(row))];
 
-    private static PetSetReference? ReadCheck(object? input)
+    internal static PetSetReference? ReadCheck(object? input)
     {
         var item = PSObject.AsPSObject(input ?? string.Empty);
         var row = new TableRow(item);

@@ -1,0 +1,41 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+public class WriteAccessRulesTests
+{
+    [Theory]
+    [InlineData(WriteResult.Works, true, "Passed")]
+    [InlineData(WriteResult.Works, false, "Skipped")]
+    [InlineData(WriteResult.Unknown, false, "Skipped")]
+    [InlineData(WriteResult.Refused, false, "Failed")]
+    [InlineData(WriteResult.NoResponse, false, "Failed")]
+    internal void Deep_check_passes_only_with_a_committed_write(WriteResult result, bool isCommitted, string expected)
+    {
+        var write = new ProbedWrite("/v1/kv", result) { IsCommitted = isCommitted };
+        var probes = new Dictionary<string, WriteProbeResult> { ["consul-0"] = new([write]) };
+
+        CheckVerdict verdict = WriteAccessRules.Apply(CheckVerdict.Passed("Fast."), Given.Healthy(), probes);
+
+        Assert.Equal(expected, verdict.Result);
+    }
+
+    [Fact]
+    public void Allow_list_is_only_a_note_if_applications_have_client_agents()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Reporting(static _ => new() { ["AllowWriteHTTPFrom"] = """["127.0.0.0/8"]""" })
+            .Plus(Given.Member("worker", ConsulMemberStatus.Alive).Tagged("role", "node"));
+
+        CheckVerdict verdict = WriteAccessRules.Apply(
+            CheckVerdict.Passed("Fast."),
+            set,
+            new Dictionary<string, WriteProbeResult>()
+        );
+
+        Assert.Equal(CheckResult.Passed, verdict.Result);
+        Assert.Contains("127.0.0.0/8", verdict.Detail, StringComparison.Ordinal);
+    }
+}
