@@ -131,9 +131,16 @@ public sealed class CmdletContractTests(CmdletContractTests.Session session)
         });
         Assert.All(cmdlet.ParameterSets, static set =>
         {
+            // A parameter that takes only results of checks cannot compete for other input.
             CommandParameterInfo[] fromPipeline =
             [
-                .. set.Parameters.Where(static parameter => parameter.ValueFromPipeline),
+                .. set
+                    .Parameters.Where(static parameter => parameter.ValueFromPipeline)
+                    .Where(static parameter =>
+                        !parameter.Attributes.Any(static attribute =>
+                            attribute.GetType().Name == "CheckResultOnlyAttribute"
+                        )
+                    ),
             ];
             Assert.True(
                 fromPipeline.Length <= 1,
