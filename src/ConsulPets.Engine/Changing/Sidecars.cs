@@ -9,6 +9,15 @@ internal static class Sidecars
     private const string IstioInjectLabel = "sidecar.istio.io/inject";
     private const string LinkerdInjectAnnotation = "linkerd.io/inject";
 
+    private static readonly string[] ProxyNames =
+    [
+        "consul-dataplane",
+        "envoy-sidecar",
+        "istio-proxy",
+        "linkerd-proxy",
+        "kuma-sidecar",
+    ];
+
     // Linkerd reads the alpha annotation up to 2.18.
     private static readonly string[] NativeSidecarAnnotations =
     [
@@ -64,6 +73,15 @@ internal static class Sidecars
             pod["metadata"]!["annotations"]![name] = "true";
         }
     }
+
+    /// <summary>Returns whether <see cref="DisableInjection"/> still applies.</summary>
+    public static bool IsInjectionDisabled(JsonObject pod) => pod["metadata"]!["labels"]![IstioInjectLabel] is not null;
+
+    public static bool HasProxy(JsonElement pod) =>
+        pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers")).Any(IsProxy);
+
+    public static bool IsProxy(JsonElement container) =>
+        ProxyNames.Any(name => container.Text("name").StartsWith(name, StringComparison.Ordinal));
 
     private static JsonObject MergeWithServerOptOuts(
         JsonElement serverPod,

@@ -10,6 +10,9 @@ namespace ConsulPets.Engine.Services;
 /// <summary>Reads what concerns one service or Pod, and runs its checks.</summary>
 internal sealed class ServiceChecker(ClusterConnection cluster)
 {
+    /// <summary>Null to run nothing in a Pod.</summary>
+    public TrafficRequest? Traffic { get; init; }
+
     /// <param name="name">The service. Null to find that of the Pod.</param>
     public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(
         ObservedWorkload workload,
@@ -121,7 +124,18 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         }
 
         pods ??= await new ServicePodFinder(reads, catalog).FindAsync();
-        return ServiceChecks.Run(await ReadAsync(reads, catalog, pods, injectors, source));
+        ServiceReadings readings = await ReadAsync(reads, catalog, pods, injectors, source);
+        if (Traffic is not null)
+        {
+            TrafficReadings traffic = await new TrafficProbe(cluster, reads.Set).RunAsync(
+                Traffic,
+                readings,
+                cancellationToken
+            );
+            readings = readings with { Traffic = traffic };
+        }
+
+        return ServiceChecks.Run(readings);
     }
 
     private static async Task<ServiceReadings> ReadAsync(

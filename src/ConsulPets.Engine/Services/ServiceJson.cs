@@ -77,7 +77,8 @@ internal static class ServiceJson
             settings.Is("ACLsEnabled"),
             allowsByDefault,
             settings.Is("DNSOnlyPassing"),
-            !isMeshDisabled
+            !isMeshDisabled,
+            settings.TextOrNull("DNSDomain")?.Trim('.')
         );
     }
 

@@ -29,6 +29,7 @@ internal sealed class ServicePodReader(DateTimeOffset now)
         )
         {
             Mesh = meshReader.Read(pod),
+            HasSidecar = Sidecars.HasProxy(pod),
             IsInjected =
                 labels.ContainsKey(MeshPodReader.InjectedLabel) || annotations.ContainsKey(MeshPodReader.InjectedLabel),
             WantsInjection = bool.TryParse(

@@ -6,5 +6,6 @@ internal sealed record AccessSettings(
     bool HasAcls,
     bool AllowsConnections,
     bool DnsOmitsWarnings = false,
-    bool HasMesh = true
+    bool HasMesh = true,
+    string? DnsDomain = null
 );

@@ -37,7 +37,11 @@ internal static class ServiceChecks
             Add(ServiceCheckName.Upstream, static view => SourceServiceChecks.CheckUpstream(view, view.Source!));
         }
 
-        if (checks.All(static check => check.Verdict.Result != CheckResult.Failed))
+        if (readings.Traffic is { } traffic)
+        {
+            Add(ServiceCheckName.Traffic, view => ServiceTrafficCheck.Run(view, traffic.Plan));
+        }
+        else if (checks.All(static check => check.Verdict.Result != CheckResult.Failed))
         {
             Add(ServiceCheckName.Traffic, SkipTraffic);
         }
@@ -46,7 +50,7 @@ internal static class ServiceChecks
         [
             .. checks
                 .OrderBy(static check => GetResultRank(check.Verdict.Result))
-                .ThenBy(static check => GetPosition(check.Link, check.Verdict))
+                .ThenBy(check => GetPosition(check.Link, check.Verdict, readings))
                 .Select(check => CreateResult(check.Link, check.Verdict, readings.Service.Set)),
         ];
 
@@ -113,9 +117,21 @@ internal static class ServiceChecks
         return index >= 0 ? index : ResultOrder.Length;
     }
 
-    // A failed login also makes a container fail, so a minor finding comes directly after the result of the login.
-    private static (ServiceCheckName Check, int Offset) GetPosition(ServiceCheckName checkName, CheckVerdict verdict) =>
-        verdict.IsMinor ? (ServiceCheckName.Login, 1) : (checkName, 0);
+    /// <summary>Returns a position that puts a cause before its symptoms.</summary>
+    private static (ServiceCheckName Check, int Offset) GetPosition(
+        ServiceCheckName checkName,
+        CheckVerdict verdict,
+        ServiceReadings readings
+    )
+    {
+        if (checkName == ServiceCheckName.Traffic && ServiceTrafficCheck.IsCause(readings.Traffic))
+        {
+            return (ServiceCheckName.Servers, 1);
+        }
+
+        // A failed login also makes a container fail, so a minor finding comes directly after the result of the login.
+        return verdict.IsMinor ? (ServiceCheckName.Login, 1) : (checkName, 0);
+    }
 
     private static CheckVerdict CheckServers(PetSetObservation set)
     {

@@ -11,6 +11,9 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
 
     public bool IsInjected { get; init; }
 
+    /// <summary>Whether it has the proxy of any service mesh.</summary>
+    public bool HasSidecar { get; init; }
+
     /// <summary>The annotation 'connect-inject'.</summary>
     public bool? WantsInjection { get; init; }
 

@@ -18,7 +18,11 @@ internal sealed record ServiceReadings(
     ServiceLogins Logins,
     SourceAccess? Access,
     IReadOnlyList<string> CatalogNames
-);
+)
+{
+    /// <summary>Null without -Deep and -FromPod.</summary>
+    public TrafficReadings? Traffic { get; init; }
+}
 
 internal static class OptionalReadings
 {

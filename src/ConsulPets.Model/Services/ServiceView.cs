@@ -69,6 +69,11 @@ internal sealed class ServiceView
     /// <summary>Null without -From.</summary>
     public SourceView? Source => readings.Access is null ? null : new SourceView(readings.Access, evidence);
 
+    public ObservedTraffic? Traffic => readings.Traffic is { } traffic ? evidence.Require(traffic.Service) : null;
+
+    public ConsulAddressTraffic? ConsulTraffic =>
+        readings.Traffic?.Consul is { } consul ? evidence.Require(consul) : null;
+
     public IReadOnlyList<ServiceRoute> Routes
     {
         get

@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The real CoreDNS as a local process. The test cluster itself uses dnsmasq.</summary>
 internal static class CoreDns
 {
-    private static readonly string Program = Environment.GetEnvironmentVariable("CONSULPETS_TEST_COREDNS")
+    public static readonly string Program = Environment.GetEnvironmentVariable("CONSULPETS_TEST_COREDNS")
         ?? string.Empty;
 
     public static string? SkipReason { get; } =

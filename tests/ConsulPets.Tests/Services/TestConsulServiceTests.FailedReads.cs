@@ -27,6 +27,10 @@ public sealed partial class TestConsulServiceTests
             ["Discovery: resource is not synced"] = ("web", test => test.AddUnsyncedResolver()),
             ["Discovery: DNS omits warnings"] = ("web", test => test.OmitWarningsFromDns()),
             ["Intention: target is denied"] = ("web -From web", test => test.RedirectToDeniedTarget()),
+            ["Traffic: refused"] = ("web -FromPod shop/caller", test => test.RefuseConnections()),
+            ["Traffic: wrong address for Consul"] = ("-Pod shop/web-1 -Deep -FromPod shop/caller", test =>
+                test.MisnameConsul()
+            ),
             ["Upstream: no proxy"] = ("db -From web", test => test.Answer("health/service/db", Instances)),
             ["Upstream: no peering"] = ("web -From east/api", test =>
                 test.Answer(
@@ -41,13 +45,12 @@ public sealed partial class TestConsulServiceTests
 
     public static TheoryData<string> FaultNames => [.. Faults.Keys];
 
-    // Traffic reads nothing, and is always skipped.
     [Fact]
     public void Each_link_has_a_fault()
     {
         Type resultType = Shell.Ok("Test-ConsulService web @kube").Output[0].BaseObject.GetType();
         string[] links = resultType.Assembly.GetType("ConsulPets.Services.ServiceCheckName")!.GetEnumNames();
-        Assert.Equal(["Traffic"], links.Except(Faults.Keys.Select(name => name.Split(':')[0])));
+        Assert.Empty(links.Except(Faults.Keys.Select(name => name.Split(':')[0])));
     }
 
     [Theory]

@@ -47,8 +47,16 @@ internal static class ApplicationPod
             ca is null ? HelperPod.CreateVariable("CA", string.Empty) : CreateVariableFromKey("CA", ca)
         );
 
-        // The Pod meets the Pod Security Standard "restricted", also if the servers do not.
-        container["securityContext"] = new JsonObject
+        Restrict(pod, template, hasAssignedUser);
+        return pod;
+    }
+
+    /// <summary>Makes a Pod meet the Pod Security Standard "restricted", also if the servers do not.</summary>
+    /// <param name="template">The Pod or the template whose user and groups the namespace accepts.</param>
+    public static void Restrict(JsonObject pod, JsonElement template, bool hasAssignedUser)
+    {
+        JsonElement mainContainer = ConsulContainer.Find(template.GetProperty("spec"));
+        pod["spec"]!["containers"]![0]!["securityContext"] = new JsonObject
         {
             ["allowPrivilegeEscalation"] = false,
             ["readOnlyRootFilesystem"] = true,
@@ -58,7 +66,7 @@ internal static class ApplicationPod
             .Find("spec", "securityContext")
             ?.Copy("runAsGroup", "fsGroup", "supplementalGroups")
             ?? [];
-        long? runAsUser = server.Number("securityContext", "runAsUser")
+        long? runAsUser = mainContainer.Number("securityContext", "runAsUser")
             ?? template.Number("spec", "securityContext", "runAsUser");
         if (runAsUser is { } user && user > 0)
         {
@@ -72,7 +80,6 @@ internal static class ApplicationPod
         context["runAsNonRoot"] = true;
         context["seccompProfile"] = new JsonObject { ["type"] = "RuntimeDefault" };
         pod["spec"]!["securityContext"] = context;
-        return pod;
     }
 
     /// <summary>Returns the result for each Service port. Null if the output of the Pod lacks one.</summary>

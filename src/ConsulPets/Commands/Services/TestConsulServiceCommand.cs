@@ -12,7 +12,7 @@ namespace ConsulPets.Commands;
 /// <summary>Finds out why a service or a Pod is missing from Consul, unhealthy, or denied.</summary>
 [Cmdlet(VerbsDiagnostic.Test, "ConsulService", DefaultParameterSetName = nameof(Name))]
 [OutputType(typeof(ConsulPetSetCheck), typeof(bool))]
-public sealed class TestConsulServiceCommand : PetSetCmdlet
+public sealed partial class TestConsulServiceCommand : PetSetCmdlet
 {
     private readonly HashSet<string> repeatedQuestions = [];
     private int inputCount;
@@ -120,10 +120,10 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         using var readAhead = new ReadAhead(memory.Reads, StopToken);
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
         NamedPod? pod = isPod ? subject.ParsePod(set.Namespace) : null;
-        var checker = new ServiceChecker(cluster);
+        var checker = new ServiceChecker(cluster) { Traffic = CreateTrafficRequest(set) };
         if (row is not null && source is null)
         {
-            await RefuseOverlookedCallerAsync(checker, set, row);
+            await RefuseOverlookedCallerAsync(new ServiceChecker(cluster), set, row);
         }
 
         IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(set, name, pod, source, StopToken);

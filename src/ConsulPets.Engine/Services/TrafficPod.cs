@@ -1,0 +1,110 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Engine.Diagnostics;
+using ConsulPets.Services;
+
+namespace ConsulPets.Engine.Services;
+
+/// <summary>The command that tries connections, and the short-lived Pod for it. Neither gets a token.</summary>
+internal static class TrafficPod
+{
+    public static List<string> CreateCommand(IEnumerable<TrafficTarget> targets, bool isForTemporaryPod = false)
+    {
+        string redirection = isForTemporaryPod ? "exec >> /dev/termination-log\n" : string.Empty;
+        List<string> command = ["sh", "-c", redirection + ShellScript.ReadWithoutComments("traffic.sh"), "sh"];
+        foreach (TrafficTarget target in targets)
+        {
+            command.Add(target.Host);
+            command.Add(target.Port.ToString(CultureInfo.InvariantCulture));
+        }
+
+        return command;
+    }
+
+    /// <param name="caller">
+    /// The Pod whose namespace and DNS settings to use. Null for the namespace of the servers.
+    /// </param>
+    public static JsonObject Build(
+        ObservedWorkload workload,
+        JsonElement template,
+        JsonElement? caller,
+        IEnumerable<TrafficTarget> targets,
+        bool hasAssignedUser
+    )
+    {
+        // An owner must be in the same namespace.
+        JsonObject owner = caller is null
+            ? HelperPod.CreateOwnerReference(workload)
+            : HelperPod.CreateOwnerReference(KubernetesResource.Pods, caller.Value);
+        JsonObject pod = HelperPod.BuildForCommand(
+            $"{workload.Name}-traffic-{RandomNumberGenerator.GetHexString(5, lowercase: true)}",
+            caller?.Namespace() ?? workload.Namespace,
+            owner,
+            template,
+            ConsulContainer.Find(template.GetProperty("spec")),
+            CreateCommand(targets, isForTemporaryPod: true)
+        );
+        ApplicationPod.Restrict(pod, caller ?? template, hasAssignedUser);
+        if (caller is not null)
+        {
+            AdaptToCaller(pod["spec"]!.AsObject(), caller.Value, workload);
+        }
+
+        return Sidecars.DisableInjection(pod);
+    }
+
+    /// <summary>Returns null if the output lacks the result for a target.</summary>
+    public static Dictionary<TrafficTarget, TrafficResult>? ParseResults(
+        string output,
+        IReadOnlyList<TrafficTarget> targets
+    )
+    {
+        ILookup<string, string[]> lines = output
+            .Split('\n')
+            .Select(static line => line.TrimEnd().Split(' '))
+            .ToLookup(static words => words[0]);
+        var results = new Dictionary<TrafficTarget, TrafficResult>();
+        for (int index = 0; index < targets.Count; index++)
+        {
+            string[] words = lines[index.ToString(CultureInfo.InvariantCulture)].FirstOrDefault([]);
+            if (words.Length < 2 || !Enum.TryParse(words[1], out TrafficOutcome outcome))
+            {
+                return null;
+            }
+
+            results[targets[index]] = new TrafficResult(outcome, words[2..]);
+        }
+
+        return results;
+    }
+
+    private static void AdaptToCaller(JsonObject spec, JsonElement caller, ObservedWorkload workload)
+    {
+        JsonElement callerSpec = caller.GetProperty("spec");
+        CopyFields("dnsPolicy", "dnsConfig", "hostAliases");
+
+        // On the network of the node, ClusterFirst means the DNS settings of the node.
+        if (callerSpec.Is("hostNetwork") && callerSpec.Text("dnsPolicy") == "ClusterFirst")
+        {
+            spec["dnsPolicy"] = "Default";
+        }
+
+        if (caller.Namespace() != workload.Namespace)
+        {
+            spec.Remove("serviceAccountName");
+            spec.Remove("priorityClassName");
+            spec.Remove("imagePullSecrets");
+            CopyFields("imagePullSecrets");
+        }
+
+        void CopyFields(params string[] fields)
+        {
+            foreach ((string field, JsonNode? value) in callerSpec.Copy(fields))
+            {
+                spec[field] = value!.DeepClone();
+            }
+        }
+    }
+}

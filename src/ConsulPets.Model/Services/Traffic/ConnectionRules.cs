@@ -1,0 +1,148 @@
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Services;
+
+/// <summary>Decides what the outcome of a TCP connection proves.</summary>
+internal static class ConnectionRules
+{
+    public const string NoInstance = "No healthy instance has an address and a port that another Pod can try.";
+
+    /// <param name="canBeInMesh">Whether proxies can be in front of the instances.</param>
+    public static CheckVerdict CheckInstances(
+        IReadOnlyList<TrafficTarget> targets,
+        ObservedTraffic traffic,
+        bool canBeInMesh
+    )
+    {
+        if (targets.Count == 0)
+        {
+            return CheckVerdict.Skipped(NoInstance);
+        }
+
+        TrafficTarget[] failedTargets =
+        [
+            .. targets.Where(target => traffic.Results[target].Outcome != TrafficOutcome.Connected),
+        ];
+        if (failedTargets.Length == 0)
+        {
+            string addresses = Phrases.List([.. targets.Select(static target => target.ToString())]);
+            return DescribeConnected(addresses, traffic.Origin, canBeInMesh || traffic.Origin.HasSidecar);
+        }
+
+        if (canBeInMesh)
+        {
+            return CheckVerdict.Skipped(
+                $"{failedTargets[0]} accepts no direct connection from {traffic.Origin}, "
+                    + "which is normal in a mesh. For Envoy, use 'consul-k8s troubleshoot'."
+            );
+        }
+
+        CheckVerdict fault = ServiceChecks.FindMostSevere(
+            failedTargets.Select(target => DescribeFailure(target, traffic))
+        )!;
+        fault = fault with { Target = [.. failedTargets.Select(static target => target.ToString())] };
+        if (failedTargets.Length == targets.Count)
+        {
+            return fault;
+        }
+
+        return fault with
+        {
+            Result = CheckResult.Warning,
+            Detail = $"{failedTargets.Length} of {targets.Count} connections failed. {fault.Detail}",
+        };
+    }
+
+    public static CheckVerdict CheckConsulAddress(ConsulAddressTraffic consul)
+    {
+        (string setting, TrafficTarget target) = consul.Address!;
+        ObservedTraffic traffic = consul.Traffic;
+        TrafficOrigin origin = traffic.Origin;
+        string subject = $"{origin.Caller!.FullName} looks for Consul at {target} ({setting}).";
+        if (target.IsLoopback && origin.IsTemporary)
+        {
+            return CheckVerdict.Skipped($"{subject} Only that Pod can try this address.");
+        }
+
+        if (traffic.Results[target].Outcome == TrafficOutcome.Connected)
+        {
+            return DescribeConnected(
+                $"the address for Consul, {target} ({setting})",
+                origin,
+                origin.HasSidecar && !target.IsLoopback
+            );
+        }
+
+        CheckVerdict fault = DescribeFailure(target, traffic);
+        string detail = $"{subject} {fault.Detail}";
+        if (consul.Alternative is { } service && traffic.Results[service].Outcome == TrafficOutcome.Connected)
+        {
+            detail += $" To reach the servers, use their Service {service}.";
+        }
+
+        return fault with
+        {
+            Detail = detail,
+        };
+    }
+
+    /// <summary>Returns only a warning for a short-lived Pod, which a correct NetworkPolicy can block.</summary>
+    public static CheckVerdict DescribeBlocked(string detail, TrafficOrigin origin)
+    {
+        if (origin.Caller is null)
+        {
+            detail += " To test as a caller that the policies allow, use -FromPod.";
+        }
+
+        return origin.IsTemporary ? CheckVerdict.Warning(detail, null) : CheckVerdict.Failed(detail, null);
+    }
+
+    private static CheckVerdict DescribeConnected(string destination, TrafficOrigin origin, bool canBeSidecar)
+    {
+        string detail = $"From {origin}, TCP connects to {destination}.";
+        return canBeSidecar
+            ? CheckVerdict.Skipped($"{detail} That proves nothing, because a sidecar can have accepted the connection.")
+            : CheckVerdict.Passed(detail);
+    }
+
+    private static CheckVerdict DescribeFailure(TrafficTarget target, ObservedTraffic traffic)
+    {
+        string connection = $"The connection from {traffic.Origin} to {target}";
+        return traffic.Results[target].Outcome switch
+        {
+            TrafficOutcome.NotResolved => DescribeUnresolvedHost(target, traffic),
+            TrafficOutcome.Refused when target.IsLoopback => CheckVerdict.Failed(
+                $"{connection} is refused, because nothing in the Pod listens there.",
+                null
+            ),
+            TrafficOutcome.Refused => CheckVerdict.Failed(
+                $"{connection} is refused. Check that the program listens on this port, and not only on loopback.",
+                null
+            ),
+            TrafficOutcome.TimedOut => DescribeBlocked(
+                $"{connection} times out. Check NetworkPolicies, firewalls, and whether the address is still in use.",
+                traffic.Origin
+            ),
+            TrafficOutcome.Unreachable => CheckVerdict.Failed(
+                $"{connection} finds no route. Check whether the address is still in use.",
+                null
+            ),
+            _ => CheckVerdict.Unknown($"{connection} fails for an unknown reason."),
+        };
+    }
+
+    private static CheckVerdict DescribeUnresolvedHost(TrafficTarget target, ObservedTraffic traffic)
+    {
+        string problem = $"In {traffic.Origin}, the name '{target.Host}' does not resolve.";
+        if (traffic.Origin.LacksResolver)
+        {
+            return CheckVerdict.Skipped($"{problem} The caller has its own DNS server.");
+        }
+
+        bool lacksDns =
+            traffic.Results.ContainsKey(TrafficTarget.ClusterName) && !traffic.Resolves(TrafficTarget.ClusterName);
+        return lacksDns
+            ? DnsAnswerRules.DescribeMissingClusterDns(problem, traffic.Origin)
+            : CheckVerdict.Failed(problem, null);
+    }
+}

@@ -1,0 +1,82 @@
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Services;
+
+/// <summary>Answers whether a Pod resolves the name of a service, and reaches its instances.</summary>
+internal static class ServiceTrafficCheck
+{
+    private static readonly string[] ResultOrder =
+    [
+        CheckResult.Failed,
+        CheckResult.Unknown,
+        CheckResult.Warning,
+        CheckResult.Skipped,
+        CheckResult.Passed,
+    ];
+
+    public static CheckVerdict Run(ServiceView view, TrafficPlan plan)
+    {
+        List<CheckVerdict> verdicts = [];
+        List<TrafficOrigin> origins = [];
+        ConsulAddressTraffic? consul = view.ConsulTraffic;
+        if (consul is { Address: not null })
+        {
+            verdicts.Add(ConnectionRules.CheckConsulAddress(consul));
+            origins.Add(consul.Traffic.Origin);
+        }
+
+        if (view.Traffic is { Results.Count: > 0 } traffic)
+        {
+            verdicts.AddRange(CheckService(view, plan, traffic));
+            origins.Add(traffic.Origin);
+        }
+
+        if (verdicts.Count == 0)
+        {
+            verdicts.Add(
+                CheckVerdict.Skipped(plan.Targets.Count == 0 ? ConnectionRules.NoInstance : "No connection was tried.")
+            );
+        }
+
+        CheckVerdict[] sortedVerdicts =
+        [
+            .. verdicts.OrderBy(static verdict => Array.IndexOf(ResultOrder, verdict.Result)),
+        ];
+        IEnumerable<string> limits = origins
+            .Where(static origin => origin.Obstacle is not null)
+            .Select(DescribeLimits)
+            .Distinct();
+        string detail = string.Join(' ', sortedVerdicts.Select(static verdict => verdict.Detail).Concat(limits));
+        CheckVerdict result = sortedVerdicts[0] with { Detail = detail };
+        return result.NameUnread("the Pod's address for Consul, which was not found", consul is { Address: null });
+    }
+
+    /// <summary>
+    /// Returns whether the Pod cannot reach Consul, which explains why it is unready or not registered.
+    /// </summary>
+    public static bool IsCause(TrafficReadings? readings) =>
+        readings?.Consul?.IfRead() is { Address: not null } consul
+        && ConnectionRules.CheckConsulAddress(consul).Result == CheckResult.Failed;
+
+    private static CheckVerdict[] CheckService(ServiceView view, TrafficPlan plan, ObservedTraffic traffic)
+    {
+        bool hasSidecars = view.Pods.Any(static pod => pod.HasSidecar);
+        bool canBeInMesh = view.Proxies is null || view.IsInMesh;
+        var expectation = new DnsExpectation([.. view.Instances.Select(static instance => instance.Address)])
+        {
+            IsComplete = view.IsComplete,
+            IsHidden = view.IsPublic is false,
+            IsOptional = canBeInMesh,
+            IsDomainKnown = view.Settings is not null,
+        };
+        return
+        [
+            DnsAnswerRules.Check(plan, traffic, expectation),
+            ConnectionRules.CheckInstances(plan.Instances, traffic, canBeInMesh || hasSidecars),
+        ];
+    }
+
+    private static string DescribeLimits(TrafficOrigin origin) =>
+        $"The test cannot run in {origin.Caller!.FullName} ({origin.Obstacle}). The short-lived Pod has its DNS "
+        + "settings, but cannot show the effects of its NetworkPolicies, sidecar, node, or resolver library.";
+}

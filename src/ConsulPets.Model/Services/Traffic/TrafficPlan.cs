@@ -1,0 +1,32 @@
+namespace ConsulPets.Services;
+
+/// <summary>The names to resolve for a service, and the instances to connect to.</summary>
+/// <param name="Name">Null if DNS cannot have an answer.</param>
+internal sealed record TrafficPlan(TrafficTarget? Name, string Domain, IReadOnlyList<TrafficTarget> Instances)
+{
+    private const int MaxInstances = 3;
+
+    /// <summary>The name with a final dot, to which the search path does not apply.</summary>
+    public TrafficTarget AbsoluteName => new($"{Name}.");
+
+    /// <summary>A name that shows whether queries reach Consul at all.</summary>
+    public TrafficTarget ServersName => new($"consul.service.{Domain}.");
+
+    public IReadOnlyList<TrafficTarget> Targets =>
+        Name is null ? Instances : [Name, AbsoluteName, ServersName, TrafficTarget.ClusterName, .. Instances];
+
+    /// <param name="domain">Null if the settings of the servers were not read.</param>
+    public static TrafficPlan Create(string service, IEnumerable<CatalogInstance> instances, string? domain)
+    {
+        domain ??= "consul";
+        CatalogInstance[] healthyInstances = [.. instances.Where(static instance => !instance.IsCritical)];
+        IEnumerable<TrafficTarget> targets = healthyInstances
+            .Select(static instance => new TrafficTarget(instance.Address, instance.Port))
+            .Where(static target => target is { IsValid: true, IsLoopback: false, Port: > 0 })
+            .Distinct()
+            .Take(MaxInstances);
+        var name = new TrafficTarget($"{service}.service.{domain}");
+        bool isInDns = healthyInstances.Length > 0 && ServiceDiscoveryCheck.IsDnsLabel(service) && name.IsValid;
+        return new TrafficPlan(isInDns ? name : null, domain, [.. targets]);
+    }
+}
