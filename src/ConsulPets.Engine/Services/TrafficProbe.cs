@@ -226,7 +226,10 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
             when (exception is { ErrorId: ErrorId.PodCommandFailed, RemoteMessage: { } message })
         {
             bool lacksShell = message.Contains("executable file", StringComparison.Ordinal);
-            return (string.Empty, lacksShell ? "the image lacks sh" : ServiceChecks.Quote(message.TrimEnd('.')));
+            return (
+                string.Empty,
+                lacksShell ? "the image lacks sh" : ServiceChecks.Quote(message.TrimEnd('.')).TrimEnd('.')
+            );
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
