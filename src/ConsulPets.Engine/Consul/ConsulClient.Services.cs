@@ -58,6 +58,19 @@ internal sealed partial class ConsulClient
         return (ParseJson(response), response.IsFiltered);
     }
 
+    public async Task<(JsonElement List, bool IsFiltered)> ReadCatalogListAsync(
+        string path,
+        CancellationToken cancellationToken
+    )
+    {
+        ConsulResponse response = await ListAsync(
+            WithStale($"v1/{path}", stale: true),
+            "service:read and node:read",
+            cancellationToken
+        );
+        return (ParseJson(response), response.IsFiltered);
+    }
+
     /// <summary>Returns the instances on one node that a request without a token finds.</summary>
     public async Task<JsonElement[]> ReadInstancesAnonymouslyAsync(
         string service,

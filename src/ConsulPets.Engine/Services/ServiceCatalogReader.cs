@@ -10,6 +10,11 @@ internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
     /// <param name="name">For a Pod without a sidecar, only the first name to try.</param>
     public async Task<Reading<ServiceCatalog>> ReadAsync(string name)
     {
+        if (pod is null && ServiceDnsName.Parse(name) is { } dnsName)
+        {
+            return await ReadByDnsNameAsync(name, dnsName);
+        }
+
         Reading<ServiceCatalog> catalog = await ReadByNameAsync(name);
         if (pod is null || pod.IsInjected || !LacksPod(catalog))
         {
@@ -26,6 +31,24 @@ internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
         }
 
         return catalog;
+    }
+
+    // A service that is registered under the whole name wins, also if ACLs hide its instances.
+    private async Task<Reading<ServiceCatalog>> ReadByDnsNameAsync(string name, ServiceDnsName dnsName)
+    {
+        Reading<InstanceList> literalInstances = await reads.ReadInstancesAsync(name);
+        if (!literalInstances.TryGet(out InstanceList? list, out ObservedFailure? failure))
+        {
+            return new(failure);
+        }
+
+        if (list.Items.Length > 0 || list.IsFiltered)
+        {
+            return await ReadByNameAsync(name);
+        }
+
+        Reading<ServiceCatalog> reading = await ReadByNameAsync(dnsName.Service);
+        return reading.IfRead() is { } catalog ? new(catalog with { DnsName = dnsName }) : reading;
     }
 
     private bool LacksPod(Reading<ServiceCatalog> reading) =>

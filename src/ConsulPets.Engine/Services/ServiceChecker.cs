@@ -19,12 +19,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        PetSetObservation set = await cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAsync(workload, new(ToleratesRefusal: true), cancellationToken),
-            static observation =>
-                observation.Consul is not { HasLeader: true } && WaitRules.CanRecoverSoon(observation),
-            cancellationToken
-        );
+        PetSetObservation set = await ObserveAsync(workload, cancellationToken);
         if (set.Consul is not { HasLeader: true })
         {
             return [await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken)];
@@ -35,6 +30,30 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             ? await CheckServiceAsync(reads, name!, null, source, cancellationToken)
             : await CheckPodAsync(reads, pod, source, cancellationToken);
     }
+
+    public async Task<ServiceSelection> SelectAsync(
+        ObservedWorkload workload,
+        ServicePattern pattern,
+        CancellationToken cancellationToken
+    )
+    {
+        PetSetObservation set = await ObserveAsync(workload, cancellationToken);
+        if (set.Consul is not { HasLeader: true })
+        {
+            return new ServiceSelection([], await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken));
+        }
+
+        using var reads = new ServiceReads(cluster, set, cancellationToken);
+        return await new ServiceSelectionReader(reads, pattern).ReadAsync();
+    }
+
+    private Task<PetSetObservation> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
+        cluster.Observer.RepeatAsync(
+            () => cluster.Observer.ObserveAsync(workload, new(ToleratesRefusal: true), cancellationToken),
+            static observation =>
+                observation.Consul is not { HasLeader: true } && WaitRules.CanRecoverSoon(observation),
+            cancellationToken
+        );
 
     private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckPodAsync(
         ServiceReads reads,
@@ -118,6 +137,11 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
                 ServiceChecks.ExplainUnreadCatalog(failure, reads.Set)
                     ?? await DiagnoseServersAsync(reads.Set, failure, cancellationToken),
             ];
+        }
+
+        if (catalog.DnsName?.CheckDatacenter(reads.Set.Consul!.Datacenter) is { } otherDatacenter)
+        {
+            return [ServiceChecks.CreateResult(ServiceCheckName.Discovery, otherDatacenter, reads.Set)];
         }
 
         pods ??= await new ServicePodFinder(reads, catalog).FindAsync();

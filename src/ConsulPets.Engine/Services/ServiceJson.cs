@@ -24,6 +24,7 @@ internal static class ServiceJson
         )
         {
             Service = service.TextOrNull("Service"),
+            Tags = [.. service.Texts("Tags")],
             Pod = instance.Pod,
             KubernetesService = service.TextOrNull("Meta", "k8s-service-name"),
             SyncOrigin = service.TextOrNull("Meta", SyncedNamespaceKey) is { } namespaceName

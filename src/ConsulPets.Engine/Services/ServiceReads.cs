@@ -146,6 +146,25 @@ internal sealed class ServiceReads : IDisposable
         }
     }
 
+    /// <summary>Reads a list that concerns many services, and waits for memory.</summary>
+    public Task<Reading<CatalogList>> ReadCatalogListAsync(string path, Func<DataSizes, long> estimateBytes) =>
+        ClusterConnection.ReadAsync<CatalogList>(
+            async token =>
+            {
+                bool canDetectFiltering = await reportsAclFiltering.Value;
+                (JsonElement list, bool isFiltered) = await SendLargeAsync(
+                    server,
+                    agent => agent.ReadCatalogListAsync(path, token),
+                    estimateBytes,
+                    waitsForMemory: true,
+                    token
+                );
+                return new CatalogList(list, canDetectFiltering && !isFiltered);
+            },
+            null,
+            stopToken
+        );
+
     public void Dispose() => largeReadLock.Dispose();
 
     private async Task<InstanceList> RequestInstancesAsync(
@@ -170,7 +189,7 @@ internal sealed class ServiceReads : IDisposable
             [
                 .. list.Items().Select(entry => ServiceJson.ParseInstance(entry, Set.Consul!.Datacenter)),
             ];
-            return new InstanceList(instances, IsComplete: await canDetectFiltering && !isFiltered);
+            return new InstanceList(instances, IsComplete: await canDetectFiltering && !isFiltered, isFiltered);
         }
         catch (ConsulPetsException exception) when (exception.IsBadRequest)
         {
@@ -225,4 +244,8 @@ internal sealed class ServiceReads : IDisposable
 }
 
 /// <param name="IsComplete">Whether ACLs are known to hide no instance.</param>
-internal sealed record InstanceList(CatalogInstance[] Items, bool IsComplete);
+/// <param name="IsFiltered">Whether ACLs are known to hide an instance.</param>
+internal sealed record InstanceList(CatalogInstance[] Items, bool IsComplete, bool IsFiltered);
+
+/// <param name="IsComplete">Whether ACLs are known to hide no item.</param>
+internal sealed record CatalogList(JsonElement Json, bool IsComplete);

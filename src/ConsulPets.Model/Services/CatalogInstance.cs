@@ -19,6 +19,8 @@ internal sealed record CatalogInstance(string Id, string Node, string Address, i
     /// <summary>Null unless catalog sync has registered it.</summary>
     public SyncOrigin? SyncOrigin { get; init; }
 
+    public IReadOnlyList<string> Tags { get; init; } = [];
+
     public string? NodeAddress { get; init; }
 
     /// <summary>Whether it was registered without an address.</summary>

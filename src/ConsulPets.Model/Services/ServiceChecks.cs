@@ -30,7 +30,7 @@ internal static class ServiceChecks
         Add(ServiceCheckName.Login, ServiceLoginCheck.Run);
         Add(ServiceCheckName.Registration, ServiceRegistrationCheck.Run);
         Add(ServiceCheckName.Health, ServiceHealthCheck.Run);
-        Add(ServiceCheckName.Discovery, ServiceDiscoveryCheck.Run);
+        Add(ServiceCheckName.Discovery, static view => view.DnsName?.CheckTag(view) ?? ServiceDiscoveryCheck.Run(view));
         if (readings.Access is not null)
         {
             Add(ServiceCheckName.Intention, static view => SourceServiceChecks.CheckIntentions(view, view.Source!));

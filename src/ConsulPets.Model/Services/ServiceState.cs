@@ -51,6 +51,9 @@ internal sealed record ServiceCatalog(
     Reading<string[]> PublicIds
 )
 {
+    /// <summary>Null unless the user has specified the service by its name in DNS.</summary>
+    public ServiceDnsName? DnsName { get; init; }
+
     public static ObservedFailure DescribeHidden(string noun, string service) =>
         new(
             ErrorId.ConsulPermissionDenied,

@@ -24,6 +24,8 @@ internal sealed class ServiceView
 
     public string Name => service.Name;
 
+    public ServiceDnsName? DnsName => service.Catalog.DnsName;
+
     public IReadOnlyList<CatalogInstance> Instances => service.Catalog.Instances;
 
     /// <summary>Whether ACLs are known to hide no instance.</summary>

@@ -22,6 +22,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     private readonly ProgressReporter progress;
     private BlockingCollection<Action>? queue;
     private ExceptionDispatchInfo? failure;
+    private bool hasEnded;
 
     // The error that Ctrl-C would hide, because it is not written yet.
     private ConsulPetsException? pendingError;
@@ -44,6 +45,9 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     /// <summary>The ID of the runspace, which separates the sessions of parallel scripts.</summary>
     protected Guid RunspaceId { get; private set; }
+
+    /// <summary>Whether the only output is one Boolean, with which a script decides whether to continue.</summary>
+    private protected virtual bool IsGate => false;
 
     /// <summary>Locates the cluster in suggested commands.</summary>
     private protected virtual CommandScope Location => new();
@@ -69,6 +73,11 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     protected sealed override void ProcessRecord()
     {
+        if (hasEnded)
+        {
+            return;
+        }
+
         if (!MyInvocation.BoundParameters.Values.Any(PetSetRowAttribute.IsBlank))
         {
             Run(ProcessAsync);
@@ -85,7 +94,13 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
     }
 
-    protected sealed override void EndProcessing() => Run(EndAsync);
+    protected sealed override void EndProcessing()
+    {
+        if (!hasEnded)
+        {
+            Run(EndAsync);
+        }
+    }
 
     protected sealed override void StopProcessing()
     {
@@ -348,6 +363,22 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         Finish(work);
     }
 
+    /// <summary>
+    /// Ends the command. A terminating error that nothing catches skips the whole statement, so a script would continue
+    /// after <c>if (-not (Test-ConsulPetSet -Quiet)) { throw }</c>. A gate returns false in that case.
+    /// </summary>
+    private protected void EndWithError(ErrorRecord error)
+    {
+        if (!IsGate || CommandStreams.CanCallerCatchErrors(this))
+        {
+            ThrowTerminatingError(error);
+        }
+
+        hasEnded = true;
+        WriteError(error);
+        WriteObject(false);
+    }
+
     private void Finish(Task work)
     {
         string? stopMessage = progress.StopMessage ?? DescribeStop?.Invoke();
@@ -384,7 +415,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (ConsulPetsException exception)
         {
-            ThrowTerminatingError(ErrorRecords.FromException(exception, Location));
+            EndWithError(ErrorRecords.FromException(exception, Location));
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {

@@ -94,7 +94,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>Whether an argument takes its value from each input object, as in <c>-From { $_.Caller }</c>.</summary>
     private protected bool HasScriptBlockArgument { get; private set; }
 
-    private protected virtual void Terminate(ErrorRecord error) => ThrowTerminatingError(error);
+    private protected virtual void Terminate(ErrorRecord error) => EndWithError(error);
 
     /// <summary>Returns whether a parameter is on the command line, and not from the pipeline.</summary>
     private protected bool WasSpecified(string parameter) => commandLineParameters.Contains(parameter);

@@ -56,6 +56,14 @@ internal static class CommandStreams
         return false;
     }
 
+    /// <summary>Returns false only for a command in a script that has no enclosing <c>try</c> or <c>trap</c>.</summary>
+    public static bool CanCallerCatchErrors(PSCmdlet cmdlet)
+    {
+        object? context = ReadProperty(cmdlet.CommandRuntime, "Context");
+        bool isCalledByHost = cmdlet.MyInvocation.ScriptLineNumber == 0;
+        return isCalledByHost || ReadProperty(context, "PropagateExceptionsToEnclosingStatementBlock") is not false;
+    }
+
     private static bool HasOwnRedirection(PSCmdlet cmdlet)
     {
         // The reference assembly is older than this property.

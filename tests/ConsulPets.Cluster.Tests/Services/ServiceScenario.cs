@@ -163,6 +163,69 @@ public sealed class ServiceScenario(ITestOutputHelper output)
         First(mesh, "db", "Discovery: Failed: .*the subset 'v2' of 'db', which has no instance");
     }
 
+    [Scenario(ClusterKind.Sandbox)]
+    public void Wildcards_and_DNS_names_find_services(ClusterKind cluster)
+    {
+        using var mesh = new MeshSet(TestCluster.Get(cluster), "service-names");
+        AllowDns(mesh);
+        Register(mesh, "web", upstreams: "[]");
+        const string Database = """ "Node": "vm", "Address": "192.0.2.2" """;
+        Put(
+            mesh,
+            "catalog/register",
+            $$"""{ {{Database}}, "Service": { "Service": "db", "Port": 80, "Tags": ["v1.2"] } }"""
+        );
+        First(mesh, "*", "Health: Passed: .*none has a failing check");
+        First(mesh, "* -Quiet", "True");
+        mesh.Shell.Ok("Test-ConsulService * @kube | Assert-ConsulPetSet");
+        First(mesh, "db.service.consul, V1.2.db.service.DC1.consul., _db._tcp.service.consul -Quiet", "True");
+        First(mesh, "v2.db.service.consul", "Discovery: Failed: No instance of 'db' has the tag 'v2'");
+        First(mesh, "db.service.dc2.consul", "Discovery: Unknown: .*'dc2'");
+        Assert.Equal(["web"], ListServices("w*"));
+
+        Put(mesh, "catalog/register", $$"""{ {{Database}}, "Check": { "Name": "disk", "Status": "critical" } }""");
+        First(mesh, "*", "Health: Failed: .*of the node 'vm'");
+        foreach (string rule in (string[])["service \"db\"", "node \"vm\""])
+        {
+            string token = mesh.CreateToken(
+                $$"""node_prefix "" { policy = "read" } service_prefix "" { policy = "read" } {{rule}} { policy = "deny" }"""
+            );
+            First(mesh, "*", "Health: Unknown: .*ACLs can hide", token);
+            First(mesh, "* -Quiet", "False", token);
+        }
+
+        var proxyCheck = new
+        {
+            Name = "proxy",
+            ServiceID = "web-sidecar-proxy",
+            Status = "warning",
+        };
+        mesh.Put(
+            "catalog/register",
+            new
+            {
+                Node = "machine",
+                Address = "192.0.2.1",
+                Check = proxyCheck,
+            }
+        );
+        Assert.Equal(["db", "web", "*"], ListServices("*"));
+        Assert.Equal(["db", "web", "*"], ListServices("* @kube | Test-ConsulService"));
+        ShellResult gate = mesh.Shell.Run("Test-ConsulService * @kube | Assert-ConsulPetSet");
+        Assert.Matches(@"service db .*\(Health", $"{Assert.Single(gate.Errors)}");
+
+        foreach (string name in (string[])["web.service.consul", "we[b]"])
+        {
+            Register(mesh, name, status: "critical");
+            First(mesh, name, "Health: Failed: .*disk is full");
+        }
+
+        IEnumerable<string> ListServices(string arguments) =>
+            mesh
+                .Shell.Ok($"(Test-ConsulService {arguments} @kube | Where-Object Name -eq Health).Service")
+                .Output.Select(static name => $"{name}");
+    }
+
     private static JsonElement Put(MeshSet mesh, string path, string body) =>
         JsonSerializer.Deserialize<JsonElement>(
             mesh.Api.PutConsul("consul-0", path, body) is [_, ..] answer ? answer : "null"

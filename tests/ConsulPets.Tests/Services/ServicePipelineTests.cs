@@ -145,6 +145,16 @@ public sealed class ServicePipelineTests : FolderTest
         Assert.Equal("PetSetCheckFailed", Shell.Run($"{rows} | Assert-ConsulPetSet @kube").ErrorId);
     }
 
+    [Fact]
+    public void Report_has_the_summary_when_no_service_is_broken()
+    {
+        Answer("agent/self", "{}");
+        Shell.Ok($"'*' | Test-ConsulService @kube | Export-ConsulReport -Path '{Folder}/a.xml', '{Folder}/a.html'");
+        Assert.Matches(@"Health of service \*", Read("a.xml"));
+        Assert.DoesNotMatch("<failure|<error", Read("a.xml"));
+        Assert.Matches("none has a failing check", Read("a.html"));
+    }
+
     // The sessions of the tests do not have Import-Csv.
     private static string Rows(string table)
     {

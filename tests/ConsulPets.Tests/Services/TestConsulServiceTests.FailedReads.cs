@@ -23,6 +23,7 @@ public sealed partial class TestConsulServiceTests
             ["Registration: no proxy"] = ("web", test => test.Answer("health/connect/web", "[]")),
             ["Registration: Pod is gone"] = ("web", test => test.AddInstanceWithoutPod("worker-2")),
             ["Health: critical proxy"] = ("web", test => test.ChangeInstances("connect", "passing", "critical")),
+            ["Discovery: unknown tag"] = ("v2.web.service.consul", _ => { }),
             ["Discovery: empty target"] = ("web", test => test.Answer("discovery-chain/web", RedirectToDb)),
             ["Discovery: resource is not synced"] = ("web", test => test.AddUnsyncedResolver()),
             ["Discovery: DNS omits warnings"] = ("web", test => test.OmitWarningsFromDns()),

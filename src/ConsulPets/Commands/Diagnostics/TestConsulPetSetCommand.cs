@@ -34,6 +34,8 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
 
     protected override object? ErrorTarget => Name;
 
+    private protected override bool IsGate => Quiet;
+
     private protected override bool ShouldLogEmptyResult => !Quiet;
 
     protected override async Task ProcessAsync()

@@ -19,6 +19,9 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
     [Parameter]
     public SwitchParameter Quiet { get; set; }
 
+    // Each input has its own answer, and PowerShell treats any two answers as true.
+    private protected override bool IsGate => Quiet && !MyInvocation.ExpectingInput;
+
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);

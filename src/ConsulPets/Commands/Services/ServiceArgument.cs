@@ -1,3 +1,4 @@
+using System.Management.Automation;
 using ConsulPets.Leftovers;
 using ConsulPets.Services;
 
@@ -8,12 +9,48 @@ namespace ConsulPets.Commands;
 /// <param name="EndsCommand">Whether an invalid value also prevents the next input.</param>
 internal sealed record ServiceArgument(string? Text, string Origin, bool EndsCommand = false)
 {
+    /// <summary>Whether the text comes from the catalog, where a name can contain any character.</summary>
+    public bool IsRegistered { get; init; }
+
     public string ParseService()
     {
+        if (IsRegistered)
+        {
+            return Text!;
+        }
+
         RequireVisibleText();
         return IsServiceName(Text)
             ? Text!
-            : throw CreateError("Specify one service, without wildcards or a namespace. For a Pod, use -Pod.");
+            : throw CreateError("Specify a service or a wildcard pattern, without a namespace. For a Pod, use -Pod.");
+    }
+
+    /// <summary>Returns null unless the text is a valid pattern with wildcards.</summary>
+    /// <param name="hasCaller">Whether to check connections, about which health checks say nothing.</param>
+    public ServicePattern? ParsePattern(bool hasCaller)
+    {
+        RequireVisibleText();
+        if (
+            Text is null
+            || Text.Contains('/', StringComparison.Ordinal)
+            || !WildcardPattern.ContainsWildcardCharacters(Text)
+        )
+        {
+            return null;
+        }
+
+        var pattern = new WildcardPattern(Text, WildcardOptions.IgnoreCase | WildcardOptions.CultureInvariant);
+        try
+        {
+            // PowerShell parses a pattern when it is first used.
+            _ = pattern.IsMatch(Text);
+        }
+        catch (WildcardPatternException)
+        {
+            return null;
+        }
+
+        return new ServicePattern(Text, pattern.IsMatch, OnlyFailing: Text == "*" && !hasCaller);
     }
 
     // An empty argument is an undefined variable, and must not pass for an allowed connection.

@@ -12,9 +12,9 @@ namespace ConsulPets.Commands;
 /// <summary>Finds out why a service or a Pod is missing from Consul, unhealthy, or denied.</summary>
 [Cmdlet(VerbsDiagnostic.Test, "ConsulService", DefaultParameterSetName = nameof(Name))]
 [OutputType(typeof(ConsulPetSetCheck), typeof(bool))]
-public sealed class TestConsulServiceCommand : PetSetCmdlet
+public sealed partial class TestConsulServiceCommand : PetSetCmdlet
 {
-    private readonly HashSet<string> repeatedQuestions = [];
+    private string? currentName;
     private int inputCount;
     private bool hasResults;
     private bool hasFailed;
@@ -23,7 +23,8 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
     [Parameter(Position = 0, ParameterSetName = nameof(Name), ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ServiceCompleter))]
     [AllowEmptyString]
-    public string? Name { get; set; }
+    [SupportsWildcards]
+    public string[]? Name { get; set; }
 
     [Parameter(Mandatory = true, ParameterSetName = nameof(Pod), ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PodCompleter))]
@@ -45,7 +46,9 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
     [Parameter(ValueFromPipeline = true)]
     public PSObject? InputObject { get; set; }
 
-    protected override object? ErrorTarget => Name ?? Pod ?? InputObject?.BaseObject;
+    protected override object? ErrorTarget => currentName ?? Pod ?? InputObject?.BaseObject;
+
+    private protected override bool IsGate => Quiet;
 
     protected override async Task ProcessAsync()
     {
@@ -57,6 +60,17 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
             return;
         }
 
+        questionsOfInput.Clear();
+        string?[] names = hasSubject && HasSeveralNames ? [.. Name!] : [Name?.FirstOrDefault()];
+        foreach (string? name in names)
+        {
+            currentName = name;
+            await ProcessSubjectAsync(row, hasSubject);
+        }
+    }
+
+    private async Task ProcessSubjectAsync(ServiceRow? row, bool hasSubject)
+    {
         ServiceArgument? subject = null;
         ServiceArgument? caller = WasSpecified(nameof(From))
             ? CreateArgument(nameof(From), From)
@@ -70,9 +84,16 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
             }
             (subject, bool isPod) = row is null || hasSubject ? ReadSpecifiedSubject(row) : row.ReadSubject();
 
-            // All results of a service ask the same question.
-            string question = string.Join('\n', subject.Text, caller?.Text, PetSet, Namespace, Context, KubeConfig);
-            if (row is not { IsResult: true } || repeatedQuestions.Add(question))
+            if (!IsNewQuestion(subject, caller, row))
+            {
+                return;
+            }
+
+            if (!isPod && subject.ParsePattern(hasCaller: caller is not null) is { } pattern)
+            {
+                await CheckMatchesAsync(pattern, caller, row);
+            }
+            else
             {
                 await CheckAsync(subject, isPod, caller, row);
             }
@@ -90,7 +111,7 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
     protected override Task EndAsync() => Quiet ? WriteAsync(hasResults && !hasFailed) : Task.CompletedTask;
 
     private ServiceArgument CreateArgument(string parameter, string? value) =>
-        new(value, $"-{parameter}", EndsCommand: true);
+        new(value, $"-{parameter}", EndsCommand: parameter != nameof(Name) || !HasSeveralNames);
 
     private (ServiceArgument Subject, bool IsPod) ReadSpecifiedSubject(ServiceRow? row)
     {
@@ -105,7 +126,7 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         }
 
         bool isPod = WasSpecified(nameof(Pod));
-        return (isPod ? CreateArgument(nameof(Pod), Pod) : CreateArgument(nameof(Name), Name), isPod);
+        return (isPod ? CreateArgument(nameof(Pod), Pod) : CreateArgument(nameof(Name), currentName), isPod);
     }
 
     private async Task CheckAsync(ServiceArgument subject, bool isPod, ServiceArgument? caller, ServiceRow? row)
@@ -127,13 +148,16 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         }
 
         IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(set, name, pod, source, StopToken);
+        await WriteResultsAsync(checks, name ?? pod!.FullName, source);
+    }
+
+    private async Task WriteResultsAsync(IReadOnlyList<ConsulPetSetCheck> checks, string service, ServiceSource? source)
+    {
         hasResults = true;
         hasFailed |= !PetSetChecks.IsSuccess(checks);
         if (!Quiet)
         {
-            await WriteAllAsync(
-                checks.Select(check => WithServiceColumns(check, name ?? pod!.FullName, source?.ToString()))
-            );
+            await WriteAllAsync(checks.Select(check => WithServiceColumns(check, service, source?.ToString())));
         }
     }
 
@@ -193,7 +217,8 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         await WriteErrorAsync(error);
 
         // Otherwise, the results of the other input would look complete.
-        bool needsResult = isAsserted || MyInvocation.ExpectingInput || error.ErrorId == ErrorId.InvalidArgument;
+        bool hasOtherInput = MyInvocation.ExpectingInput || HasSeveralNames || hasResults;
+        bool needsResult = isAsserted || hasOtherInput || error.ErrorId == ErrorId.InvalidArgument;
         if (needsResult && !Quiet)
         {
             var check = new ConsulPetSetCheck

@@ -1,0 +1,108 @@
+using System.Text.Json;
+using ConsulPets.Services;
+
+namespace ConsulPets.Engine.Services;
+
+/// <summary>Finds the services for a name with wildcards. It sends one request at a time.</summary>
+internal sealed class ServiceSelectionReader(ServiceReads reads, ServicePattern pattern)
+{
+    private const string SidecarSuffix = "-sidecar-proxy";
+
+    private ObservedFailure? failure;
+    private bool canBeFiltered;
+
+    public async Task<ServiceSelection> ReadAsync()
+    {
+        JsonElement services = await ReadListAsync("catalog/services", static sizes => sizes.Catalog / 4);
+        string[] catalogNames = [.. services.Map().Keys];
+        if (pattern.IsRegisteredName(catalogNames))
+        {
+            return new ServiceSelection([pattern.Text], Summary: null);
+        }
+
+        string[] matches = [.. catalogNames.Where(pattern.IsMatch)];
+        IEnumerable<string> candidates = pattern.OnlyFailing ? await FindFailingServicesAsync() : matches;
+
+        var names = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);
+        foreach (string name in candidates)
+        {
+            names.Add(await FindServiceOfSidecarAsync(name, matches) ?? name);
+        }
+
+        if (canBeFiltered)
+        {
+            failure ??= ServiceSelection.HiddenByAcls;
+        }
+
+        return ServiceSelection.Create(pattern, [.. names], catalogNames.Length, failure, reads.Set);
+    }
+
+    // One request covers all states, so that a check cannot change its state between two lists.
+    private async Task<HashSet<string>> FindFailingServicesAsync()
+    {
+        string filter = Uri.EscapeDataString("Status != passing");
+        JsonElement checks = await ReadListAsync($"health/state/any?filter={filter}", static sizes =>
+            sizes.Catalog / 2
+        );
+        HashSet<string> names = [];
+        HashSet<string> nodes = [];
+        foreach (JsonElement check in checks.Items())
+        {
+            if (check.TextOrNull("ServiceName") is { } name)
+            {
+                names.Add(name);
+            }
+            else
+            {
+                nodes.Add(check.Text("Node"));
+            }
+        }
+
+        foreach (string node in nodes)
+        {
+            JsonElement list = await ReadListAsync(
+                $"catalog/node-services/{Uri.EscapeDataString(node)}",
+                static sizes => sizes.Node
+            );
+            names.UnionWith(list.Items("Services").Select(static service => service.Text("Service")));
+        }
+
+        return names;
+    }
+
+    // The links of a service cover its proxies. The name alone does not prove that this is one of them.
+    private async Task<string?> FindServiceOfSidecarAsync(string name, string[] matches)
+    {
+        if (failure is not null || !name.EndsWith(SidecarSuffix, StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        string service = name[..^SidecarSuffix.Length];
+        if (!matches.Contains(service))
+        {
+            return null;
+        }
+
+        Reading<CatalogInstance[]> reading = await reads.ReadVisibleInstancesAsync(service, meshOnly: true);
+        return reading.Shows(proxies => proxies.Any(proxy => proxy.Service == name)) ? service : null;
+    }
+
+    // After a failure, this returns undefined elements and sends nothing, because the server can be overloaded.
+    private async Task<JsonElement> ReadListAsync(string path, Func<DataSizes, long> estimateBytes)
+    {
+        if (failure is not null)
+        {
+            return default;
+        }
+
+        Reading<CatalogList> reading = await reads.ReadCatalogListAsync(path, estimateBytes);
+        if (!reading.TryGet(out CatalogList? list, out failure))
+        {
+            return default;
+        }
+
+        canBeFiltered |= !list.IsComplete;
+        return list.Json;
+    }
+}

@@ -1,0 +1,33 @@
+namespace ConsulPets.Tests.Diagnostics;
+
+/// <summary>What a script does after an error has ended a command with -Quiet.</summary>
+public sealed class QuietGateTests : FakeShellTest
+{
+    [Theory]
+    [InlineData("Test-ConsulPetSet nope @kube")]
+    [InlineData("Test-ConsulPetSet consul -KubeConfig none-such")]
+    [InlineData("'a', 'b' | Test-ConsulPetSet -KubeConfig none-such")]
+    [InlineData("Test-ConsulPetSet consul -KubeConfig ''")]
+    [InlineData("Test-ConsulService web -KubeConfig ''")]
+    [InlineData("Test-ConsulUpgrade consul -Image hashicorp/consul:1.22.7 -KubeConfig none-such")]
+    public void Error_closes_the_gate(string command)
+    {
+        ShellResult result = Shell.Run($"if (-not ({command} -Quiet)) {{ return 'stopped' }}; 'deployed'");
+        Assert.Equal("stopped", Assert.Single(result.Output).BaseObject);
+        Assert.Single(result.Errors);
+    }
+
+    [Theory]
+    [InlineData("try { Test-Gate } catch { $_.FullyQualifiedErrorId }")]
+    [InlineData("trap { $_.FullyQualifiedErrorId; continue }; Test-Gate")]
+    public void Script_still_catches_the_error(string script)
+    {
+        ShellResult result = Shell.Run(
+            $"function Test-Gate {{ Test-ConsulPetSet -KubeConfig none-such -Quiet }}; {script}"
+        );
+        Assert.Equal(
+            "KubeConfigNotFound,ConsulPets.Commands.TestConsulPetSetCommand",
+            Assert.Single(result.Output).BaseObject
+        );
+    }
+}
