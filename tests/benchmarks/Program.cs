@@ -87,6 +87,11 @@ static async Task MeasureAsync()
         await SandboxRows.MeasureListsAsync();
     }
 
+    if (Settings.OnlyGroup == "services")
+    {
+        await CatalogRows.MeasureServicesAsync();
+    }
+
     // These groups take ten minutes each, so they run only on request.
     if (Settings.OnlyGroup == "catalog")
     {

@@ -66,7 +66,8 @@ internal static class Settings
                 default:
                     throw new ArgumentException(
                         $"Unknown option: {arguments[index]}. Use --runs N, "
-                            + "--only import|first|members|sets|wait|far|snapshot|measure|data|sandbox|catalog|churn, "
+                            + "--only import|first|members|sets|wait|far|snapshot|measure|data|sandbox|catalog|"
+                            + "services|churn, "
                             + "--images FIRST,SECOND, --minutes N, or "
                             + "--kubeconfig FILE."
                     );

@@ -33,6 +33,12 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
     /// <summary>Whether the Pods are copies of a running Pod with a sidecar. Then none was replaced.</summary>
     public bool IsMesh { get; init; }
 
+    /// <summary>The number of services among which the Pods are divided.</summary>
+    public int Services { get; init; } = 1;
+
+    /// <summary>The number of services whose checks are all critical.</summary>
+    public int BrokenServices { get; init; }
+
     public async Task FillAsync()
     {
         using var session = new WarmSession();
@@ -159,14 +165,25 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
 
     private async Task RegisterAsync(int pod)
     {
+        string node = FormattableString.Invariant($"node-{pod / PodsOnNode}");
+        string service = Services == 1 ? "web" : FormattableString.Invariant($"web-{pod % Services}");
         foreach (bool isSidecar in (bool[])[false, true])
         {
-            string node = FormattableString.Invariant($"node-{pod / PodsOnNode}");
-            await SendAsync(
-                HttpMethod.Put,
-                "catalog/register",
-                ConsulK8s.Registration(node, "default", Name(pod), UidInConsul(pod), "10.1.0.1", "web", isSidecar)
+            JsonObject registration = ConsulK8s.Registration(
+                node,
+                "default",
+                Name(pod),
+                UidInConsul(pod),
+                "10.1.0.1",
+                service,
+                isSidecar
             );
+            if (pod % Services < BrokenServices)
+            {
+                registration["Check"]!["Status"] = "critical";
+            }
+
+            await SendAsync(HttpMethod.Put, "catalog/register", registration);
         }
     }
 

@@ -29,6 +29,31 @@ internal static class CatalogRows
         await MeasureAsync(smallSandbox, "2,000 instances, 2,000 tokens, 1,000 Pods", smallStaleCount, null);
     }
 
+    public static async Task MeasureServicesAsync()
+    {
+        await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
+        using var catalog = new LargeCatalog(sandbox, 1_000)
+        {
+            IsMesh = true,
+            Services = 1_000,
+            BrokenServices = 10,
+        };
+        await catalog.FillAsync();
+
+        string script = $$"""
+            $ErrorActionPreference = 'Stop'
+            Import-Module '{{Settings.Manifest}}'
+            $time = Measure-Command { $checks = Test-ConsulService * -KubeConfig '{{sandbox.KubeConfig}}' }
+            $broken = $checks | Where-Object { $_.Name -eq 'Health' -and $_.Result -eq 'Failed' }
+            if ($broken.Count -ne 10 -or $checks.Result -contains 'Unknown') { throw "$checks" }
+            "$($time.TotalMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
+            """;
+        var candidate = new Candidate("module", () => RunMeasurementAsync(script));
+        IReadOnlyList<double[]> medians = await Alternation.MeasureMediansAsync(Settings.Runs, candidate);
+        Report.PrintHeading("Broken services");
+        await PrintAsync("Test-ConsulService *: 1,000 services with sidecars", "ten broken", medians[0], 15_000);
+    }
+
     private static async Task MeasureMeshAsync()
     {
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
