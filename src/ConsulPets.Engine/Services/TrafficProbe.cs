@@ -28,7 +28,8 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
         var plan = TrafficPlan.Create(
             service.Name,
             service.Catalog.GetInstances(pod),
-            readings.Settings.IfRead()?.DnsDomain
+            readings.Settings.IfRead()?.DnsDomain,
+            service.Catalog.DnsName
         );
         Reading<ObservedTraffic> traffic = await ClusterConnection.ReadAsync<ObservedTraffic>(
             async token => await ProbeServiceAsync(request.Caller, plan, token),

@@ -4,16 +4,21 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Services;
 
 /// <summary>A name of the form <c>[tag.]name.service[.datacenter].consul</c>.</summary>
-internal sealed partial record ServiceDnsName(string Service, string? Tag, string? Datacenter)
+internal sealed partial record ServiceDnsName(string Text, string Service, string? Tag, string? Datacenter)
 {
     /// <summary>Returns null for any other name.</summary>
     public static ServiceDnsName? Parse(string text)
     {
         Match match = NamePattern().Match(text);
-        return match.Success ? new ServiceDnsName(match.Groups["name"].Value, FindGroup("tag"), FindGroup("dc")) : null;
+        return match.Success
+            ? new ServiceDnsName(text, match.Groups["name"].Value, FindGroup("tag"), FindGroup("dc"))
+            : null;
 
         string? FindGroup(string name) => match.Groups[name].Success ? match.Groups[name].Value : null;
     }
+
+    public bool Selects(CatalogInstance instance) =>
+        Tag is null || instance.Tags.Contains(Tag, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns null unless the name belongs to another datacenter.</summary>
     public CheckVerdict? CheckDatacenter(string? localDatacenter)
@@ -38,10 +43,7 @@ internal sealed partial record ServiceDnsName(string Service, string? Tag, strin
             return null;
         }
 
-        CatalogInstance[] instances =
-        [
-            .. view.Instances.Where(instance => instance.Tags.Contains(Tag, StringComparer.OrdinalIgnoreCase)),
-        ];
+        CatalogInstance[] instances = [.. view.Instances.Where(Selects)];
         if (instances.Any(CanServe))
         {
             return null;

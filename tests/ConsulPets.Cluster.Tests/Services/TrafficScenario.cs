@@ -36,6 +36,12 @@ public sealed class TrafficScenario(ITestOutputHelper output)
                 "db -Deep",
                 "^Traffic: Failed: In a short-lived Pod.*does not forward '.consul'.*TCP connects"
             );
+            Expect(admin, $"* -FromPod {viewer}", "Traffic: Failed: .*:9090 is refused");
+            Expect(
+                admin,
+                $"v1.db.service.consul -FromPod {viewer}",
+                "Traffic: Passed: .*v1.db.service.consul resolves"
+            );
             Expect(reader, "db -Deep", "Traffic: Skipped: No connection was tried");
             Expect(reader, "db -FromPod consul-0", "Traffic: Skipped: No connection was tried");
             Expect(
@@ -62,6 +68,7 @@ public sealed class TrafficScenario(ITestOutputHelper output)
             );
             WaitForName(shop, "consul");
             Expect(admin, $"db -FromPod {viewer}", "^Traffic: Failed: Wrong answer.*final dot");
+            Expect(admin, $"db.service.consul. -FromPod {viewer}", "Traffic: Passed");
 
             Assert.Equal(viewerVersion, shop.Api.Get("pods", "viewer").At("metadata.resourceVersion").ToString());
             Assert.Equal(["bare", "db", "dns", "viewer", "writer"], shop.Api.Names("pods"));
@@ -119,6 +126,7 @@ public sealed class TrafficScenario(ITestOutputHelper output)
                     Service = name,
                     Address = address,
                     Port = port,
+                    Tags = (string[])["v1"],
                 },
             };
             servers.Api.PutConsul("consul-0", "catalog/register", JsonSerializer.Serialize(registration));

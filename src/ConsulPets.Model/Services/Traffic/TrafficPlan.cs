@@ -7,7 +7,7 @@ internal sealed record TrafficPlan(TrafficTarget? Name, string Domain, IReadOnly
     private const int MaxInstances = 3;
 
     /// <summary>The name with a final dot, to which the search path does not apply.</summary>
-    public TrafficTarget AbsoluteName => new($"{Name}.");
+    public TrafficTarget AbsoluteName => new($"{Name!.Host.TrimEnd('.')}.");
 
     /// <summary>A name that shows whether queries reach Consul at all.</summary>
     public TrafficTarget ServersName => new($"consul.service.{Domain}.");
@@ -16,16 +16,30 @@ internal sealed record TrafficPlan(TrafficTarget? Name, string Domain, IReadOnly
         Name is null ? Instances : [Name, AbsoluteName, ServersName, TrafficTarget.ClusterName, .. Instances];
 
     /// <param name="domain">Null if the settings of the servers were not read.</param>
-    public static TrafficPlan Create(string service, IEnumerable<CatalogInstance> instances, string? domain)
+    /// <param name="dnsName">The name that the user has specified, which can have a tag or a final dot.</param>
+    public static TrafficPlan Create(
+        string service,
+        IEnumerable<CatalogInstance> instances,
+        string? domain,
+        ServiceDnsName? dnsName = null
+    )
     {
         domain ??= "consul";
+        if (dnsName is not null)
+        {
+            instances = instances.Where(dnsName.Selects);
+        }
+
         CatalogInstance[] healthyInstances = [.. instances.Where(static instance => !instance.IsCritical)];
         IEnumerable<TrafficTarget> targets = healthyInstances
             .Select(static instance => new TrafficTarget(instance.Address, instance.Port))
             .Where(static target => target is { IsValid: true, IsLoopback: false, Port: > 0 })
             .Distinct()
             .Take(MaxInstances);
-        var name = new TrafficTarget($"{service}.service.{domain}");
+
+        // A name that starts with an underscore is for SRV records, which the script cannot ask for.
+        string host = dnsName is { Text: [not '_', ..] } ? dnsName.Text : $"{service}.service.{domain}";
+        var name = new TrafficTarget(host);
         bool isInDns = healthyInstances.Length > 0 && ServiceDiscoveryCheck.IsDnsLabel(service) && name.IsValid;
         return new TrafficPlan(isInDns ? name : null, domain, [.. targets]);
     }

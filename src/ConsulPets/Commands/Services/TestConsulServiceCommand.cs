@@ -89,7 +89,8 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
                 return;
             }
 
-            if (!isPod && subject.ParsePattern(hasCaller: caller is not null) is { } pattern)
+            bool hasCaller = caller is not null || WasSpecified(nameof(FromPod));
+            if (!isPod && subject.ParsePattern(hasCaller) is { } pattern)
             {
                 await CheckMatchesAsync(pattern, caller, row);
             }
