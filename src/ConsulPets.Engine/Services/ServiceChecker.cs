@@ -10,6 +10,9 @@ namespace ConsulPets.Engine.Services;
 /// <summary>Reads what concerns one service or Pod, and runs its checks.</summary>
 internal sealed class ServiceChecker(ClusterConnection cluster)
 {
+    /// <summary>Null to run nothing in a Pod.</summary>
+    public TrafficRequest? Traffic { get; init; }
+
     /// <param name="name">The service. Null to find that of the Pod.</param>
     public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(
         ObservedWorkload workload,
@@ -19,12 +22,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        PetSetObservation set = await cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAsync(workload, new(ToleratesRefusal: true), cancellationToken),
-            static observation =>
-                observation.Consul is not { HasLeader: true } && WaitRules.CanRecoverSoon(observation),
-            cancellationToken
-        );
+        PetSetObservation set = await ObserveAsync(workload, cancellationToken);
         if (set.Consul is not { HasLeader: true })
         {
             return [await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken)];
@@ -35,6 +33,30 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             ? await CheckServiceAsync(reads, name!, null, source, cancellationToken)
             : await CheckPodAsync(reads, pod, source, cancellationToken);
     }
+
+    public async Task<ServiceSelection> SelectAsync(
+        ObservedWorkload workload,
+        ServicePattern pattern,
+        CancellationToken cancellationToken
+    )
+    {
+        PetSetObservation set = await ObserveAsync(workload, cancellationToken);
+        if (set.Consul is not { HasLeader: true })
+        {
+            return new ServiceSelection([], await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken));
+        }
+
+        using var reads = new ServiceReads(cluster, set, cancellationToken);
+        return await new ServiceSelectionReader(reads, pattern).ReadAsync();
+    }
+
+    private Task<PetSetObservation> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
+        cluster.Observer.RepeatAsync(
+            () => cluster.Observer.ObserveAsync(workload, new(ToleratesRefusal: true), cancellationToken),
+            static observation =>
+                observation.Consul is not { HasLeader: true } && WaitRules.CanRecoverSoon(observation),
+            cancellationToken
+        );
 
     private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckPodAsync(
         ServiceReads reads,
@@ -125,8 +147,24 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             ];
         }
 
+        if (catalog.DnsName?.CheckDatacenter(reads.Set.Consul!.Datacenter) is { } otherDatacenter)
+        {
+            return [ServiceChecks.CreateResult(ServiceCheckName.Discovery, otherDatacenter, reads.Set)];
+        }
+
         pods ??= await new ServicePodFinder(reads, catalog).FindAsync();
-        return ServiceChecks.Run(await ReadAsync(reads, catalog, pods, injectors, source));
+        ServiceReadings readings = await ReadAsync(reads, catalog, pods, injectors, source);
+        if (Traffic is not null)
+        {
+            TrafficReadings traffic = await new TrafficProbe(cluster, reads.Set).RunAsync(
+                Traffic,
+                readings,
+                cancellationToken
+            );
+            readings = readings with { Traffic = traffic };
+        }
+
+        return ServiceChecks.Run(readings);
     }
 
     private static async Task<ServiceReadings> ReadAsync(

@@ -30,14 +30,18 @@ internal static class ServiceChecks
         Add(ServiceCheckName.Login, ServiceLoginCheck.Run);
         Add(ServiceCheckName.Registration, ServiceRegistrationCheck.Run);
         Add(ServiceCheckName.Health, ServiceHealthCheck.Run);
-        Add(ServiceCheckName.Discovery, ServiceDiscoveryCheck.Run);
+        Add(ServiceCheckName.Discovery, static view => view.DnsName?.CheckTag(view) ?? ServiceDiscoveryCheck.Run(view));
         if (readings.Access is not null)
         {
             Add(ServiceCheckName.Intention, static view => SourceServiceChecks.CheckIntentions(view, view.Source!));
             Add(ServiceCheckName.Upstream, static view => SourceServiceChecks.CheckUpstream(view, view.Source!));
         }
 
-        if (checks.All(static check => check.Verdict.Result != CheckResult.Failed))
+        if (readings.Traffic is { } traffic)
+        {
+            Add(ServiceCheckName.Traffic, view => ServiceTrafficCheck.Run(view, traffic.Plan));
+        }
+        else if (checks.All(static check => check.Verdict.Result != CheckResult.Failed))
         {
             Add(ServiceCheckName.Traffic, SkipTraffic);
         }
@@ -54,7 +58,7 @@ internal static class ServiceChecks
         [
             .. checks
                 .OrderBy(static check => GetResultRank(check.Verdict.Result))
-                .ThenBy(static check => GetPosition(check.Link, check.Verdict))
+                .ThenBy(check => GetPosition(check.Link, check.Verdict, readings))
                 .Select(check => CreateResult(check.Link, check.Verdict, readings.Service.Set)),
         ];
 
@@ -121,9 +125,21 @@ internal static class ServiceChecks
         return index >= 0 ? index : ResultOrder.Length;
     }
 
-    // A failed login also makes a container fail, so a minor finding comes directly after the result of the login.
-    private static (ServiceCheckName Check, int Offset) GetPosition(ServiceCheckName checkName, CheckVerdict verdict) =>
-        verdict.IsMinor ? (ServiceCheckName.Login, 1) : (checkName, 0);
+    /// <summary>Returns a position that puts a cause before its symptoms.</summary>
+    private static (ServiceCheckName Check, int Offset) GetPosition(
+        ServiceCheckName checkName,
+        CheckVerdict verdict,
+        ServiceReadings readings
+    )
+    {
+        if (checkName == ServiceCheckName.Traffic && ServiceTrafficCheck.IsCause(readings.Traffic))
+        {
+            return (ServiceCheckName.Servers, 1);
+        }
+
+        // A failed login also makes a container fail, so a minor finding comes directly after the result of the login.
+        return verdict.IsMinor ? (ServiceCheckName.Login, 1) : (checkName, 0);
+    }
 
     private static CheckVerdict CheckServers(PetSetObservation set)
     {

@@ -26,6 +26,9 @@ internal sealed record ServiceReadings(
 
     /// <summary>Only read if an instance is missing.</summary>
     public Reading<ObservedComponents> Components { get; init; } = new(ObservedFailure.NotApplicable);
+
+    /// <summary>Null without -Deep and -FromPod.</summary>
+    public TrafficReadings? Traffic { get; init; }
 }
 
 internal static class OptionalReadings

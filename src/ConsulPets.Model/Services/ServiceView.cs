@@ -24,6 +24,8 @@ internal sealed class ServiceView
 
     public string Name => service.Name;
 
+    public ServiceDnsName? DnsName => service.Catalog.DnsName;
+
     public IReadOnlyList<CatalogInstance> Instances => service.Catalog.Instances;
 
     /// <summary>Whether ACLs are known to hide no instance.</summary>
@@ -68,6 +70,11 @@ internal sealed class ServiceView
 
     /// <summary>Null without -From.</summary>
     public SourceView? Source => readings.Access is null ? null : new SourceView(readings.Access, evidence);
+
+    public ObservedTraffic? Traffic => readings.Traffic is { } traffic ? evidence.Require(traffic.Service) : null;
+
+    public ConsulAddressTraffic? ConsulTraffic =>
+        readings.Traffic?.Consul is { } consul ? evidence.Require(consul) : null;
 
     public IReadOnlyList<ServiceRoute> Routes
     {
