@@ -6,11 +6,12 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 
 public class ServingCheckTests
 {
-    private static readonly ListedService Headless = new("consul", IsHeadless: true, ["consul-0"], []);
+    private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
+    private static readonly ListedService Headless = new("consul", IsHeadless: true, Servers, []);
     private static readonly ListedService Client = new(
         "consul-client",
         IsHeadless: false,
-        ["consul-0"],
+        Servers,
         [new("http", 8500, IsUdp: false, 8500)]
     );
 
@@ -235,6 +236,16 @@ public class ServingCheckTests
                 set.Plus(Given.Member("worker-7", ConsulMemberStatus.Alive).Tagged("role", "node"))
             );
         Assert.Equal(CheckResult.Passed, input["Serving"].Result);
+    }
+
+    [Theory]
+    [InlineData("consul-1", "Warning")]
+    [InlineData("consul-7", "Failed")]
+    public void Client_Service_must_select_all_ready_servers(string server, string result)
+    {
+        ObservedServing serving = Fine with { Services = new([Headless, Client with { Servers = [server] }]) };
+
+        Assert.Equal(result, Check(serving).Result);
     }
 
     private static ConsulPetSetCheck Check(ObservedServing serving) => Input(serving)["Serving"];
