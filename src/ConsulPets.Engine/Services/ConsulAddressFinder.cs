@@ -35,15 +35,17 @@ internal static partial class ConsulAddressFinder
         )
         {
             string value = variables.GetValueOrDefault(name, string.Empty);
-            if (name.EndsWith("_HOST", StringComparison.Ordinal))
+            bool isPortGuessed = false;
+            if (name.EndsWith("_HOST", StringComparison.Ordinal) && !HasPort().IsMatch(value))
             {
-                string port = variables.GetValueOrDefault($"{name[..^"HOST".Length]}PORT", "8500");
-                value = HasPort().IsMatch(value) ? value : $"{value}:{port}";
+                string? port = variables.GetValueOrDefault($"{name[..^"HOST".Length]}PORT");
+                isPortGuessed = port is null;
+                value += ":" + (port ?? "8500");
             }
 
             if (Parse(name, value) is { } address)
             {
-                return address;
+                return address with { IsPortGuessed = isPortGuessed };
             }
         }
 

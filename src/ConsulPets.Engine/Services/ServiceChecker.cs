@@ -13,6 +13,8 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     /// <summary>Null to run nothing in a Pod.</summary>
     public TrafficRequest? Traffic { get; init; }
 
+    private bool IsRetry { get; init; }
+
     /// <param name="name">The service. Null to find that of the Pod.</param>
     public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(
         ObservedWorkload workload,
@@ -94,6 +96,11 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         {
             IsInfrastructure = !pod.IsInjected && new ComponentDetector(set.Workload).IsInfrastructure(json),
         };
+        if (new ComponentReader(cluster, set).ReadPod(json) is { IsLostAgent: true } lostAgent)
+        {
+            pod = pod with { State = lostAgent };
+        }
+
         if (!services.TryGet(out _, out failure) && pod is { IsInjected: true, ConsulNames: [] })
         {
             // Only its Kubernetes Service has its name in Consul. A wrong guess would look like a missing service.
@@ -164,7 +171,33 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             readings = readings with { Traffic = traffic };
         }
 
+        // A rollout can replace a Pod while the probe starts.
+        if (
+            !IsRetry
+            && ServiceTrafficCheck.HasFault(readings)
+            && await HaveInstancesChangedAsync(reads, readings.Service)
+        )
+        {
+            var checker = new ServiceChecker(cluster) { Traffic = Traffic, IsRetry = true };
+            return await checker.RunAsync(reads.Set.Workload, name, pods.Requested?.Id, source, cancellationToken);
+        }
+
         return ServiceChecks.Run(readings);
+    }
+
+    private static async Task<bool> HaveInstancesChangedAsync(ServiceReads reads, ServiceState service)
+    {
+        Reading<InstanceList> reading = await reads.ReadInstancesAsync(service.Name);
+        if (reading.IfRead() is not { } instances)
+        {
+            return false;
+        }
+
+        ServiceCatalog catalog = service.Catalog with { Instances = instances.Items };
+        ServicePods pods = service.Pods.Requested is null
+            ? await new ServicePodFinder(reads, catalog).FindAsync()
+            : service.Pods;
+        return !service.HasSameInstances(service with { Catalog = catalog, Pods = pods });
     }
 
     private static async Task<ServiceReadings> ReadAsync(

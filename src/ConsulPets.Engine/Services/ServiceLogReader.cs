@@ -49,7 +49,7 @@ internal sealed class ServiceLogReader(ServiceReads reads)
     private async Task<PodExplanation[]> ExplainUnreadyPodsAsync(ServiceState service)
     {
         ServicePod[] livePods = [.. service.Pods.Found.Where(static pod => !pod.IsTerminating)];
-        IEnumerable<ServicePod> pods = livePods.Where(static pod => pod.Problem is not null);
+        IEnumerable<ServicePod> pods = livePods.Where(static pod => pod.Problem is not null || pod.State.IsLostAgent);
         if (!livePods.Any(static pod => pod.IsReady))
         {
             pods = pods.Union(livePods);

@@ -45,6 +45,7 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             IsInOtherConsulNamespace =
                 annotations.GetValueOrDefault($"{Prefix}consul-namespace") is not (null or "" or "default"),
             Ports = [.. containers.Where(IsApplication).SelectMany(GetPorts)],
+            NonTcpPorts = [.. GetNonTcpPorts(containers)],
             Created = pod.Created(),
             IsReady = state.IsReady,
             IsTerminating = state.HasEnded || state.IsDeleting,
@@ -66,6 +67,13 @@ internal sealed class ServicePodReader(DateTimeOffset now)
 
     private static IEnumerable<int> GetPorts(JsonElement container) =>
         container.Items("ports").Select(static port => port.Count("containerPort"));
+
+    private static IEnumerable<int> GetNonTcpPorts(JsonElement[] containers) =>
+        containers
+            .SelectMany(static container => container.Items("ports"))
+            .GroupBy(static port => port.Count("containerPort"))
+            .Where(static ports => !ports.Any(static port => port.Text("protocol") is "" or "TCP"))
+            .Select(static ports => ports.Key);
 
     private static bool HasLoginCommand(JsonElement container) =>
         container.CommandLine().Contains("acl/login", StringComparison.Ordinal)

@@ -27,7 +27,8 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
         ServicePod? pod = service.Pods.Requested;
         var plan = TrafficPlan.Create(
             service.Name,
-            service.Catalog.GetInstances(pod),
+            service.LiveInstances,
+            service.Pods.Found,
             readings.Settings.IfRead()?.DnsDomain,
             service.Catalog.DnsName
         );

@@ -37,6 +37,18 @@ internal sealed class LinkEvidence
         return value;
     }
 
+    /// <summary>Returns null if a requested probe has not run. The link is then Unknown, also after a denial.</summary>
+    public T? RequireProbe<T>(Reading<T> reading)
+        where T : class
+    {
+        if (!reading.TryGet(out T? value, out ObservedFailure? failure))
+        {
+            unknownReason ??= failure;
+        }
+
+        return value;
+    }
+
     public void AddFailure(ObservedFailure failure)
     {
         if (failure.IsDenied)

@@ -28,6 +28,9 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
 
     public IReadOnlyList<int> Ports { get; init; } = [];
 
+    /// <summary>The ports that it declares only for another protocol, such as UDP.</summary>
+    public IReadOnlyList<int> NonTcpPorts { get; init; } = [];
+
     public DateTimeOffset? Created { get; init; }
 
     public bool IsReady { get; init; }

@@ -14,7 +14,7 @@ internal static class ServicePodCheck
         CheckVerdict verdict = CheckPods(view);
         if (verdict.Result == CheckResult.Failed || view.FindCreationFailure() is not { } failure)
         {
-            return verdict;
+            return verdict.NameUnread("whether the Deployment can create Pods", view.AreDeploymentsDenied);
         }
 
         bool isAnyPodReady = view.Pods.Any(static pod => pod is { IsReady: true, IsTerminating: false });
@@ -37,6 +37,14 @@ internal static class ServicePodCheck
         if (view.RequestedPod is { IsTerminating: true } endingPod)
         {
             return CreateFailure(endingPod, "is terminating or has ended. Ask about the Pod that replaces it.");
+        }
+
+        if (view.RequestedPod is { State.IsLostAgent: true } agentPod)
+        {
+            return view.Explain(
+                agentPod,
+                CheckVerdict.Failed(agentPod.State.Describe(), agentPod.SuggestDescribe(), $"{agentPod}")
+            );
         }
 
         ServicePod[] pods = [.. view.Pods.Where(static pod => !pod.IsTerminating)];

@@ -34,6 +34,21 @@ internal sealed record ServiceState(
     public IEnumerable<ServicePod> UnregisteredPods =>
         Catalog.IsComplete && !IsVirtual ? Pods.Found.Where(LacksInstance) : [];
 
+    /// <summary>The instances that the user has asked about, without those of Pods that are being deleted.</summary>
+    public IEnumerable<CatalogInstance> LiveInstances =>
+        Catalog.GetInstances(Pods.Requested).Where(instance => !IsDeleting(instance));
+
+    /// <summary>
+    /// Returns whether another reading has the same live instances, with the same addresses and health.
+    /// </summary>
+    public bool HasSameInstances(ServiceState other)
+    {
+        return LiveInstances.Select(GetKey).ToHashSet().SetEquals(other.LiveInstances.Select(GetKey));
+
+        static (string, int, bool) GetKey(CatalogInstance instance) =>
+            (instance.Address, instance.Port, instance.IsCritical);
+    }
+
     /// <summary>Returns the part of the mesh that consists of the Pods of this service.</summary>
     public MeshView CreateMeshView() =>
         new(Set.ObservedAt, Set.Consul!.Datacenter)
@@ -43,6 +58,10 @@ internal sealed record ServiceState(
                 .. Pods.Found.Where(static pod => !pod.IsTerminating).Select(static pod => pod.Mesh).OfType<MeshPod>(),
             ],
         };
+
+    private bool IsDeleting(CatalogInstance instance) =>
+        Pods.Found.Any(pod => pod.State.IsDeleting && pod.Owns(instance))
+        && !Pods.Found.Any(pod => !pod.IsTerminating && pod.Owns(instance));
 
     private bool LacksInstance(ServicePod pod) =>
         !pod.IsTerminating

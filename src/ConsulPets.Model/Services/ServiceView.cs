@@ -71,10 +71,14 @@ internal sealed class ServiceView
     /// <summary>Null without -From.</summary>
     public SourceView? Source => readings.Access is null ? null : new SourceView(readings.Access, evidence);
 
-    public ObservedTraffic? Traffic => readings.Traffic is { } traffic ? evidence.Require(traffic.Service) : null;
+    public ObservedTraffic? Traffic => readings.Traffic is { } traffic ? evidence.RequireProbe(traffic.Service) : null;
 
     public ConsulAddressTraffic? ConsulTraffic =>
-        readings.Traffic?.Consul is { } consul ? evidence.Require(consul) : null;
+        readings.Traffic?.Consul is { } consul ? evidence.RequireProbe(consul) : null;
+
+    /// <summary>The reader role cannot list Deployments, which does not keep a link from passing.</summary>
+    public bool AreDeploymentsDenied =>
+        readings.CreationFailures.Any(static reading => reading.Failure is { IsDenied: true });
 
     public IReadOnlyList<ServiceRoute> Routes
     {
@@ -175,7 +179,10 @@ internal sealed class ServiceView
     }
 
     public CreationFailure? FindCreationFailure() =>
-        readings.CreationFailures.SelectMany(reading => evidence.RequireOrSkip(reading) ?? []).FirstOrDefault();
+        readings
+            .CreationFailures.Where(static reading => reading.Failure is not { IsDenied: true })
+            .SelectMany(reading => evidence.RequireOrSkip(reading) ?? [])
+            .FirstOrDefault();
 
     /// <summary>
     /// Returns the components that can register the service and have no working Pod. They only explain a fault.

@@ -42,8 +42,8 @@ public sealed class TrafficScenario(ITestOutputHelper output)
                 $"v1.db.service.consul -FromPod {viewer}",
                 "Traffic: Passed: .*v1.db.service.consul resolves"
             );
-            Expect(reader, "db -Deep", "Traffic: Skipped: No connection was tried");
-            Expect(reader, "db -FromPod consul-0", "Traffic: Skipped: No connection was tried");
+            Expect(reader, "db -Deep", "^Traffic: Unknown");
+            Expect(reader, "db -FromPod consul-0", "^Traffic: Unknown");
             Expect(
                 admin,
                 $"db -FromPod {shop.Name}/bare",

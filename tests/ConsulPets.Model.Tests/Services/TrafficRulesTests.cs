@@ -24,7 +24,7 @@ public class TrafficRulesTests
     [InlineData("caller", false, "Unreachable", "Failed: .*no route")]
     [InlineData("caller", false, "Unknown", "Unknown")]
     [InlineData("temporary", false, "TimedOut", "Warning: .*times out.*-FromPod")]
-    [InlineData("temporary", false, "TimedOut Refused", "Failed: .*loopback")]
+    [InlineData("temporary", false, "TimedOut Refused", "Failed: .*loopback.*NetworkPolicies.*-FromPod")]
     [InlineData("replaced", false, "TimedOut", "Warning: .*times out")]
     [InlineData("sidecar", false, "Connected", "Skipped: .*proves nothing")]
     [InlineData("caller", true, "Connected", "Skipped: .*proves nothing")]
@@ -93,6 +93,7 @@ public class TrafficRulesTests
         var plan = TrafficPlan.Create(
             "my db",
             addresses.Select(static address => new CatalogInstance("db", "node", address, 80)),
+            [],
             null
         );
         Assert.Equal("10.0.0.1:80 [fd00::1]:80 db:80", string.Join(' ', plan.Targets));

@@ -123,10 +123,25 @@ public sealed partial class TestConsulServiceTests
         Assert.DoesNotMatch("Failed|Unknown|Warning", Results("web"));
     }
 
+    [Fact]
+    public void Pods_pass_without_the_permission_for_Deployments()
+    {
+        RejectNewPods();
+        Server.On("GET", ".*/deployments", static call => DenyAsync(call, "list", "deployments"));
+        Assert.Matches("Pod: Passed: .*Not checked: whether the Deployment", Results("web"));
+    }
+
     private static Task ForbidAsync(FakeCall call) =>
         call.Request.Path.Contains("/proxy/", StringComparison.Ordinal)
             ? call.TextAsync(403, "Permission denied")
             : call.StatusAsync(403, "Forbidden", "forbidden");
+
+    private static Task DenyAsync(FakeCall call, string verb, string resource) =>
+        call.StatusAsync(
+            403,
+            "Forbidden",
+            $"{resource} is forbidden: User \"u\" cannot {verb} resource \"{resource}\""
+        );
 
     private static Task TimeOutAsync(FakeCall call) => call.StatusAsync(504, "Timeout", "the request timed out");
 

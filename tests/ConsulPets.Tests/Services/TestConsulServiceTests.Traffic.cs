@@ -72,6 +72,73 @@ public sealed partial class TestConsulServiceTests
         Assert.DoesNotContain("secret", results, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, "Failed", 1)]
+    [InlineData(true, "Passed", 2)]
+    public void Probe_is_repeated_only_if_the_instances_have_changed(bool isReplaced, string expected, int probeCount)
+    {
+        RefuseConnections();
+        int count = 0;
+        Server.Interceptor = call =>
+        {
+            if (call.Request.Path.EndsWith("/exec", StringComparison.Ordinal) && ++count == 1 && isReplaced)
+            {
+                ChangeInstances("service", "10.9.0.1", "10.9.0.2");
+                ChangePod(static pod => pod["status"]!["podIP"] = "10.9.0.2");
+                AnswerCommand(
+                    "caller",
+                    string.Concat(Enumerable.Range(0, 5).Select(static index => $"{index} Connected 10.9.0.2\n"))
+                );
+            }
+
+            return null;
+        };
+        Assert.Matches($"Traffic: {expected}", Results("web -FromPod shop/caller"));
+        Assert.Equal(probeCount, count);
+    }
+
+    [Fact]
+    public void Terminating_Pod_is_not_tried()
+    {
+        RefuseConnections();
+        ChangePod(static pod => pod["metadata"]!["deletionTimestamp"] = "2020-01-01T00:00:00Z");
+        Assert.Matches("Traffic: Skipped", Results("web -FromPod shop/caller"));
+    }
+
+    [Theory]
+    [InlineData("""[{"containerPort":8080,"protocol":"UDP"}]""", "Skipped: .*matches the catalog")]
+    [InlineData("""[{"containerPort":8080,"protocol":"UDP"},{"containerPort":8080}]""", "Failed")]
+    public void Port_that_is_only_for_UDP_is_not_tried(string ports, string expected)
+    {
+        RefuseConnections();
+        ChangePod(pod => pod["spec"]!["containers"]![0]!["ports"] = JsonNode.Parse(ports));
+        Assert.Matches($"Traffic: {expected}", Results("web -FromPod shop/caller"));
+    }
+
+    [Theory]
+    [InlineData("consul", "Skipped")]
+    [InlineData("consul:8500", "Failed")]
+    public void Refusal_at_a_guessed_port_is_skipped(string host, string expected)
+    {
+        MisnameConsul();
+        ChangePod(pod =>
+            pod["spec"]!["containers"]![0]!["env"]![0] = new JsonObject { ["name"] = "CONSUL_HOST", ["value"] = host }
+        );
+        AnswerCommand("web-1", "0 Refused 10.96.0.3\n1 Resolved 10.96.0.1\n2 Connected 10.96.0.2\n");
+        Assert.Matches($"Traffic: {expected}", Results("-Pod shop/web-1 -Deep -FromPod shop/caller"));
+    }
+
+    [Theory]
+    [InlineData("-Deep")]
+    [InlineData("-FromPod shop/caller")]
+    public void Denied_probe_is_unknown(string arguments)
+    {
+        AddCaller("Connected");
+        Server.On("GET", ".*/exec", static call => DenyAsync(call, "get", "pods/exec"));
+        Server.On("POST", ".*/pods", static call => DenyAsync(call, "create", "pods"));
+        Assert.Matches("^Traffic: Unknown", Results($"web {arguments}"));
+    }
+
     private void RefuseConnections()
     {
         LeaveMesh();

@@ -107,27 +107,56 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         return components;
     }
 
-    private PodState ReadPod(JsonElement json)
+    /// <summary>Returns the state of a Pod. If it has a client agent, that agent decides.</summary>
+    public PodState ReadPod(JsonElement json)
     {
         PodState pod = stateReader.Read(json);
-        string? agent = detector.FindAgentContainer(json);
-        JsonElement status = json.Items("status", "containerStatuses")
-            .FirstOrDefault(item => item.Text("name") == agent);
-        if (agent is null || status.Find("state", "running") is null)
+        if (detector.FindAgentContainer(json) is not { } agent)
         {
             return pod;
         }
 
         // The application beside an agent is not a part of Consul.
-        pod = pod with { Container = agent, Problem = null, IsReady = status.Is("ready") };
-        string[] identities =
+        JsonElement status = json.Items("status", "containerStatuses")
+            .FirstOrDefault(item => item.Text("name") == agent);
+        if (status.Find("state", "running") is not null)
+        {
+            pod = pod with { Container = agent, Problem = null, IsReady = status.Is("ready") };
+            return ComponentsCheck.WithMembership(pod, GetIdentities(json, agent), set);
+        }
+
+        if (detector.IsInRelease(json) || json.Items("spec", "containers").Count() == 1)
+        {
+            return pod;
+        }
+
+        return stateReader.DescribeContainerProblem(status) is { } problem
+            ? pod with
+            {
+                Container = agent,
+                Problem = problem,
+            }
+            : pod with
+            {
+                HasApplicationFault = true,
+            };
+    }
+
+    private static List<string> GetIdentities(JsonElement pod, string agent)
+    {
+        List<string> identities =
         [
-            pod.Name,
-            json.Text("status", "podIP"),
-            json.Text("status", "hostIP"),
-            .. json.Items("status", "podIPs").Select(static address => address.Text("ip")),
+            pod.Name(),
+            pod.Text("status", "podIP"),
+            .. pod.Items("status", "podIPs").Select(static address => address.Text("ip")),
         ];
-        return ComponentsCheck.WithMembership(pod, identities, set);
+        JsonElement container = pod.Items("spec", "containers").First(item => item.Text("name") == agent);
+        if (container.Items("ports").Any(static port => port.Count("hostPort") > 0))
+        {
+            identities.Add(pod.Text("status", "hostIP"));
+        }
+
+        return identities;
     }
 
     private async Task AddWorkloadsAsync(

@@ -41,6 +41,12 @@ internal sealed class PodStateReader(DateTimeOffset now)
         };
     }
 
+    /// <summary>Returns why a container other than an init container does not run.</summary>
+    public string? DescribeContainerProblem(JsonElement status) =>
+        FindContainerProblem(status, blocksStart: false) is { } problem
+            ? $"its container '{status.Text("name")}' {problem}"
+            : null;
+
     public static JsonElement FindCondition(JsonElement item, string type) =>
         item.Items("status", "conditions").FirstOrDefault(condition => condition.Text("type") == type);
 
@@ -81,9 +87,9 @@ internal sealed class PodStateReader(DateTimeOffset now)
 
         foreach (JsonElement status in pod.Items("status", "containerStatuses"))
         {
-            if (FindContainerProblem(status, blocksStart: false) is { } problem)
+            if (DescribeContainerProblem(status) is { } problem)
             {
-                return (status.Text("name"), $"its container '{status.Text("name")}' {problem}");
+                return (status.Text("name"), problem);
             }
         }
 

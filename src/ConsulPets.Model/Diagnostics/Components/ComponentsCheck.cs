@@ -100,7 +100,7 @@ internal static class ComponentsCheck
         };
 
         bool IsAgent(ObservedMember member) =>
-            member.Status == ConsulMemberStatus.Alive
+            member is { Status: ConsulMemberStatus.Alive, IsServer: false }
             && (identities.Contains(member.Address) || identities.Contains(member.Name));
     }
 

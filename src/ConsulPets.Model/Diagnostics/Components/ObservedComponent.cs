@@ -36,7 +36,9 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
 
     private bool IsJob => Id.Kind == "Job";
 
-    /// <summary>Returns whether none of its Pods has worked during the grace period.</summary>
+    /// <summary>
+    /// Returns whether no Pod has worked during the grace period, unless an application is the cause.
+    /// </summary>
     public bool IsDown(DateTimeOffset now)
     {
         if (WorkingCount > 0 || Replicas == 0)
@@ -47,7 +49,8 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
         PodState[] livePods = [.. Pods.Where(static pod => pod is { HasEnded: false, IsDeleting: false })];
         if (livePods.Length > 0)
         {
-            return livePods.All(pod => now - pod.Since >= GracePeriod);
+            return livePods.All(pod => now - pod.Since >= GracePeriod)
+                && !livePods.All(static pod => pod.HasApplicationFault);
         }
 
         return CreationFailure is not null && now - CreationFailure.Since >= GracePeriod;

@@ -16,6 +16,9 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
     /// <summary>Whether it runs a client agent that the servers do not list as alive.</summary>
     public bool IsLostAgent { get; init; }
 
+    /// <summary>Whether it is an application's Pod whose agent does not run, but has not failed.</summary>
+    public bool HasApplicationFault { get; init; }
+
     /// <summary>When it started or stopped to work.</summary>
     public DateTimeOffset Since { get; init; }
 

@@ -5,7 +5,7 @@ namespace ConsulPets.Services;
 /// <summary>Decides what the outcome of a TCP connection proves.</summary>
 internal static class ConnectionRules
 {
-    public const string NoInstance = "No healthy instance has an address and a port that another Pod can try.";
+    public const string NoInstance = "No healthy instance has an address and a TCP port that another Pod can try.";
 
     /// <param name="canBeInMesh">Whether proxies can be in front of the instances.</param>
     public static CheckVerdict CheckInstances(
@@ -73,6 +73,13 @@ internal static class ConnectionRules
             );
         }
 
+        if (consul.Address.IsPortGuessed && traffic.Results[target].Outcome == TrafficOutcome.Refused)
+        {
+            return CheckVerdict.Skipped(
+                $"{setting} has no port, and {target} refuses the connection. The application can use another port."
+            );
+        }
+
         CheckVerdict fault = DescribeFailure(target, traffic);
         string detail = $"{subject} {fault.Detail}";
         if (consul.Alternative is { } service && traffic.Results[service].Outcome == TrafficOutcome.Connected)
@@ -89,12 +96,23 @@ internal static class ConnectionRules
     /// <summary>Returns only a warning for a short-lived Pod, which a correct NetworkPolicy can block.</summary>
     public static CheckVerdict DescribeBlocked(string detail, TrafficOrigin origin)
     {
-        if (origin.Caller is null)
+        detail = AppendFromPodAdvice(detail, origin);
+        return origin.IsTemporary ? CheckVerdict.Warning(detail, null) : CheckVerdict.Failed(detail, null);
+    }
+
+    private static string AppendFromPodAdvice(string detail, TrafficOrigin origin) =>
+        origin.Caller is null ? $"{detail} To test as a caller that the policies allow, use -FromPod." : detail;
+
+    private static CheckVerdict DescribeRefusal(string connection, TrafficOrigin origin)
+    {
+        string detail =
+            $"{connection} is refused. Check that the program listens on this port, and not only on loopback.";
+        if (origin.IsTemporary)
         {
-            detail += " To test as a caller that the policies allow, use -FromPod.";
+            detail = AppendFromPodAdvice($"{detail} NetworkPolicies can also refuse it.", origin);
         }
 
-        return origin.IsTemporary ? CheckVerdict.Warning(detail, null) : CheckVerdict.Failed(detail, null);
+        return CheckVerdict.Failed(detail, null);
     }
 
     private static CheckVerdict DescribeConnected(string destination, TrafficOrigin origin, bool canBeSidecar)
@@ -115,10 +133,7 @@ internal static class ConnectionRules
                 $"{connection} is refused, because nothing in the Pod listens there.",
                 null
             ),
-            TrafficOutcome.Refused => CheckVerdict.Failed(
-                $"{connection} is refused. Check that the program listens on this port, and not only on loopback.",
-                null
-            ),
+            TrafficOutcome.Refused => DescribeRefusal(connection, traffic.Origin),
             TrafficOutcome.TimedOut => DescribeBlocked(
                 $"{connection} times out. Check NetworkPolicies, firewalls, and whether the address is still in use.",
                 traffic.Origin

@@ -30,7 +30,11 @@ internal sealed record ConsulAddressTraffic(
 
 /// <summary>The address that an application has for Consul.</summary>
 /// <param name="Setting">The variable or the option that contains it.</param>
-internal sealed record ConfiguredAddress(string Setting, TrafficTarget Target);
+internal sealed record ConfiguredAddress(string Setting, TrafficTarget Target)
+{
+    /// <summary>Whether the setting has only a host, so that the application can use another port.</summary>
+    public bool IsPortGuessed { get; init; }
+}
 
 /// <summary>The Pod that connects.</summary>
 /// <param name="Caller">Null for a short-lived Pod in the namespace of the servers.</param>

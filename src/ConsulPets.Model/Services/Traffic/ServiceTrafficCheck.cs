@@ -58,6 +58,18 @@ internal static class ServiceTrafficCheck
         readings?.Consul?.IfRead() is { Address: not null } consul
         && ConnectionRules.CheckConsulAddress(consul).Result == CheckResult.Failed;
 
+    /// <summary>Returns whether the probe has run, and has found a fault.</summary>
+    public static bool HasFault(ServiceReadings readings)
+    {
+        if (readings.Traffic is not { } traffic || traffic.Service.IfRead() is null)
+        {
+            return false;
+        }
+
+        CheckVerdict verdict = ServiceView.Evaluate(readings, view => Run(view, traffic.Plan));
+        return verdict.Result is not (CheckResult.Passed or CheckResult.Skipped);
+    }
+
     private static CheckVerdict[] CheckService(ServiceView view, TrafficPlan plan, ObservedTraffic traffic)
     {
         bool hasSidecars = view.Pods.Any(static pod => pod.HasSidecar);

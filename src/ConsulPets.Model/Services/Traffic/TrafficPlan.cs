@@ -20,6 +20,7 @@ internal sealed record TrafficPlan(TrafficTarget? Name, string Domain, IReadOnly
     public static TrafficPlan Create(
         string service,
         IEnumerable<CatalogInstance> instances,
+        IReadOnlyList<ServicePod> pods,
         string? domain,
         ServiceDnsName? dnsName = null
     )
@@ -32,6 +33,7 @@ internal sealed record TrafficPlan(TrafficTarget? Name, string Domain, IReadOnly
 
         CatalogInstance[] healthyInstances = [.. instances.Where(static instance => !instance.IsCritical)];
         IEnumerable<TrafficTarget> targets = healthyInstances
+            .Where(instance => !pods.Any(pod => pod.NonTcpPorts.Contains(instance.Port) && pod.Owns(instance)))
             .Select(static instance => new TrafficTarget(instance.Address, instance.Port))
             .Where(static target => target is { IsValid: true, IsLoopback: false, Port: > 0 })
             .Distinct()
