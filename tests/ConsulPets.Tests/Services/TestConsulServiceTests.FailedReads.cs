@@ -88,8 +88,16 @@ public sealed partial class TestConsulServiceTests
         {
             isMemoryFull = false;
             Server.Interceptor = call => call.Request.PathAndQuery == request ? failure(call) : null;
-            string results = string.Join(' ', Shell.Run($"Test-ConsulService {arguments} @kube").Output);
-            if (results.Contains($"{link}: Passed", StringComparison.Ordinal))
+            IEnumerable<string> results = Shell
+                .Run($"Test-ConsulService {arguments} @kube")
+                .Output.Select(static result => $"{result}");
+            string? pass = results.FirstOrDefault(result =>
+                result.Contains($"{link}: Passed", StringComparison.Ordinal)
+            );
+
+            // The reader role cannot list Deployments, so the link judges the Pods and names the rest.
+            bool mayPass = failure == ForbidAsync && request.Contains("/deployments", StringComparison.Ordinal);
+            if (pass is not null && !(mayPass && pass.Contains("Not checked", StringComparison.Ordinal)))
             {
                 falsePasses.Add($"{failure.Method.Name} {request}");
             }
@@ -134,7 +142,7 @@ public sealed partial class TestConsulServiceTests
     private static Task ForbidAsync(FakeCall call) =>
         call.Request.Path.Contains("/proxy/", StringComparison.Ordinal)
             ? call.TextAsync(403, "Permission denied")
-            : call.StatusAsync(403, "Forbidden", "forbidden");
+            : DenyAsync(call, "list", "objects");
 
     private static Task DenyAsync(FakeCall call, string verb, string resource) =>
         call.StatusAsync(
