@@ -76,12 +76,20 @@ internal static class DroppedWrites
         }
 
         IEnumerable<ServerProgress> otherTurns = view.State.Turns.Where(other => other.Server != turn.Server);
+        OperationState state = view.State with { Rejoins = rejoins, Turns = [.. otherTurns, turn] };
+
+        // A DaemonSet's new Pod has a new server. If that Pod is lost now, the operation must remove its server too.
+        if (!view.IsStatefulSet && view.FindNodeId(pod) is { } nodeId)
+        {
+            state = state with { InitialServers = [.. state.InitialServers.Union([nodeId])] };
+        }
+
         var step = new OperationStep(OperationStepKind.Rejoin, pod.Name, "reload the Raft log of")
         {
             Uid = pod.Uid,
             Number = pod.Restarts,
             Reason = $"it leaves the cluster and restarts, because {reason}",
-            State = view.State with { Rejoins = rejoins, Turns = [.. otherTurns, turn] },
+            State = state,
         };
         return OperationDecision.Execute(step);
     }
