@@ -39,7 +39,14 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     public CheckVerdict NameUnread(string part, IEnumerable<string> servers)
     {
         string[] names = [.. servers.Distinct().Order(PodNameComparer.Instance)];
-        return names.Length == 0 ? this : NameUnread($"{part} of {Phrases.List(names)}", isUnread: true);
+        if (names.Length == 0)
+        {
+            return this;
+        }
+
+        // A missing permission concerns all servers, whose names would fill the detail.
+        string owners = names.Length > 2 ? Phrases.Count(names.Length, "server") : Phrases.List(names);
+        return NameUnread($"{part} of {owners}", isUnread: true);
     }
 
     public static CheckVerdict FromCause(Cause cause) => new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers);
