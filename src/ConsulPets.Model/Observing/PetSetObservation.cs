@@ -29,6 +29,8 @@ internal sealed record PetSetObservation
     /// <summary>Null if no server responded.</summary>
     public ObservedConsul? Consul { get; init; }
 
+    public bool HasClientAgents => Consul is not null && Consul.Members.Any(static member => !member.IsServer);
+
     /// <summary>
     /// What each responding server reports about itself. Only read if there is no leader, or if the command asks for
     /// it.

@@ -89,7 +89,7 @@ internal static class WriteAccessRules
         foreach ((string server, WriteProbeResult probe) in probes)
         {
             ProbedWrite write = probe.Writes[0];
-            bool isRefused = write is { Result: WriteResult.Refused, IsBlocked: false } && !HasClientAgents(set);
+            bool isRefused = write is { Result: WriteResult.Refused, IsBlocked: false } && !set.HasClientAgents;
             if (isRefused || write.CanRecover)
             {
                 return CheckVerdict.Failed(
@@ -126,7 +126,7 @@ internal static class WriteAccessRules
         string[] servers = FindServers(set, static server =>
             GetAllowList(server) is [_, ..] networks && networks.All(IsLoopback)
         );
-        if (servers.Length == 0 || HasClientAgents(set))
+        if (servers.Length == 0 || set.HasClientAgents)
         {
             return null;
         }
@@ -153,9 +153,6 @@ internal static class WriteAccessRules
 
     private static bool IsLoopback(string network) =>
         IPAddress.TryParse(network.Split('/')[0], out IPAddress? address) && IPAddress.IsLoopback(address);
-
-    private static bool HasClientAgents(PetSetObservation set) =>
-        set.Consul is { } consul && consul.Members.Any(static member => !member.IsServer);
 
     private static string[] FindServers(PetSetObservation set, Func<ObservedServer, bool> condition) =>
         [.. set.Servers.Where(condition).Select(static server => server.Pod)];

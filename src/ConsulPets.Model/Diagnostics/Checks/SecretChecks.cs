@@ -118,7 +118,7 @@ internal static class SecretChecks
             _ when subject.Surroundings.Rotations.GossipKey.Shows(static rotation => rotation.IsUnfinished) =>
                 CertificateChecks.ReportUnfinishedRotation("gossip key", $"Update-ConsulGossipKey {subject.Name}"),
             var reading
-                when reading.Shows(static keys => keys.IsKeyringOutdated) && HasClientAgents(subject.Observation) =>
+                when reading.Shows(static keys => keys.IsKeyringOutdated) && subject.Observation.HasClientAgents =>
                 CheckVerdict.Warning(
                     "New client agents cannot join with the entry 'gossip-keyring' of the Secret, because it "
                         + "lacks the gossip key in use. ConsulPets 0.5 and other tools do not update this entry.",
@@ -215,9 +215,6 @@ internal static class SecretChecks
                 && subject.Observation.ObservedAt - lastLine.Time < LogTail.RecentWindow;
         }
     }
-
-    private static bool HasClientAgents(PetSetObservation set) =>
-        set.Consul is { } consul && consul.Members.Any(static member => !member.IsServer);
 
     // Helm does not record where a chart came from, so only the user can write the command for the upgrade.
     private static Suggestion.Show? SuggestShowChart(ObservedWorkload workload) =>

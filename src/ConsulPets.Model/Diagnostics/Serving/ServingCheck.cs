@@ -94,9 +94,8 @@ internal static class ServingCheck
     // does not affect client agents.
     private static CheckVerdict? CheckBlockedEndpoints(PetSetObservation set, ObservedServing serving)
     {
-        bool hasClients = set.Consul is { } consul && consul.Members.Any(static member => !member.IsServer);
         ObservedReads[] answers = [.. serving.Reads.Values.Where(static reads => reads.Result == ReadResult.Answered)];
-        bool blocksAllAccess = !hasClients && answers.Any(static reads => reads.BlocksAll);
+        bool blocksAllAccess = !set.HasClientAgents && answers.Any(static reads => reads.BlocksAll);
         bool serversDiffer = answers.Any(reads => !reads.BlockedEndpoints.SequenceEqual(answers[0].BlockedEndpoints));
         if (!blocksAllAccess && !serversDiffer)
         {
