@@ -15,7 +15,7 @@ internal enum FaultEffect
     Expire,
 }
 
-/// <summary>A fault in requests and answers. docs/sandbox-faults.md describes the fields.</summary>
+/// <summary>A fault in requests and answers. The project's README.md describes the fields.</summary>
 internal sealed record FaultRule
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)

@@ -26,6 +26,7 @@ public sealed partial class DocumentTests
                 "src/ConsulPets.Model/README.md",
                 "src/ConsulPets.Model/Diagnostics/README.md",
                 "src/ConsulPets.Model/Operations/README.md",
+                "src/ConsulPets.Sandbox/README.md",
             };
             foreach (
                 string page in Directory
