@@ -57,12 +57,7 @@ public sealed partial class ReadmeScenario
     private static void Preview(Shell shell, string command)
     {
         ShellResult result = shell.Run($"$WhatIfPreference = $true; {Image().Replace(command, "$$other")}");
-
-        // A new set has no earlier revision.
-        string? expected = command.StartsWith("Undo-", StringComparison.Ordinal)
-            ? nameof(ErrorId.RevisionNotFound)
-            : null;
-        Assert.True(result.ErrorId == expected, $"{command}: {string.Join(' ', result.Errors)}");
+        Assert.True(result.ErrorId is null, $"{command}: {string.Join(' ', result.Errors)}");
     }
 
     [GeneratedRegex(@"^\| [^|]+ \| \[`(?<command>[^`]+)`\]", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
