@@ -6,6 +6,7 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <content>The kinds that the cluster serves.</content>
 internal sealed partial class KubernetesApi
 {
+    private KubernetesResource? cronJobResource;
     private static readonly KubernetesResource[] KnownResources =
     [
         KubernetesResource.StatefulSets,
@@ -65,9 +66,12 @@ internal sealed partial class KubernetesApi
     /// <summary>
     /// Returns CronJobs in the best version that the cluster serves (v1 since Kubernetes 1.21); null if it serves none.
     /// </summary>
-    public async Task<KubernetesResource?> FindCronJobResourceAsync(CancellationToken cancellationToken) =>
-        await FindResourceAsync("batch/v1", "CronJob", cancellationToken)
-        ?? await FindResourceAsync("batch/v1beta1", "CronJob", cancellationToken);
+    public async Task<KubernetesResource?> FindCronJobResourceAsync(CancellationToken cancellationToken)
+    {
+        cronJobResource ??= await FindResourceAsync("batch/v1", "CronJob", cancellationToken);
+        cronJobResource ??= await FindResourceAsync("batch/v1beta1", "CronJob", cancellationToken);
+        return cronJobResource;
+    }
 
     /// <summary>Returns the resource of a kind; null if the cluster does not serve it.</summary>
     public async Task<KubernetesResource?> FindResourceAsync(

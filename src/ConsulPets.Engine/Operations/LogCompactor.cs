@@ -21,9 +21,16 @@ internal sealed class LogCompactor(ClusterConnection cluster)
                 step.SnapshotsFirst.Contains(pod.Name) && !slowContainers.Contains((pod.Uid, pod.ContainerId))
             ),
         ];
+        if (pods.Length == 0)
+        {
+            return false;
+        }
+
+        // Each write between the snapshot and the stop is one that the server can drop.
         long startedAt = cluster.Clock.GetTimestamp();
+        await Task.Delay(step.GetTimeUntilStop(cluster.Clock.GetUtcNow()), cluster.Clock, cancellationToken);
         await Task.WhenAll(pods.Select(TakeSnapshotAsync));
-        if (pods.Length == 0 || cluster.Clock.GetElapsedTime(startedAt) < MaxObservationAge)
+        if (cluster.Clock.GetElapsedTime(startedAt) < MaxObservationAge)
         {
             return false;
         }

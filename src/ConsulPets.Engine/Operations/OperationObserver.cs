@@ -85,18 +85,8 @@ internal sealed class OperationObserver(
         Task<bool> comparisonTask = shouldCompare
             ? comparer.CompareAsync(observation.Set, cancellationToken)
             : Task.FromResult(false);
-        Task<bool> readProbeTask = ServingReader?.ProbeAsync(observation.Set, cancellationToken)
-            ?? Task.FromResult(false);
-        bool[] tookLong = await Task.WhenAll(comparisonTask, readProbeTask);
-
-        bool writesTookLong = false;
-        if (ServingReader is not null)
-        {
-            var view = new OperationView(Operation!, WithProbeResults(observation));
-            writesTookLong = await writeTester.ProbeAsync(view, cancellationToken);
-        }
-
-        if (tookLong.Contains(true) || writesTookLong)
+        bool[] tookLong = await Task.WhenAll(comparisonTask, ProbeAsync(observation, cancellationToken));
+        if (tookLong.Contains(true))
         {
             (observation, resourceVersion) = await ReadAsync(workload, cancellationToken);
         }
@@ -108,6 +98,20 @@ internal sealed class OperationObserver(
             },
             resourceVersion
         );
+    }
+
+    // Tries reads and writes. Returns true if that took so long that the observation is outdated.
+    private async Task<bool> ProbeAsync(OperationObservation observation, CancellationToken cancellationToken)
+    {
+        if (ServingReader is null)
+        {
+            return false;
+        }
+
+        bool readsTookLong = await ServingReader.ProbeAsync(observation.Set, cancellationToken);
+        var view = new OperationView(Operation!, WithProbeResults(observation));
+        bool writesTookLong = await writeTester.ProbeAsync(view, cancellationToken);
+        return readsTookLong || writesTookLong;
     }
 
     private OperationObservation WithProbeResults(OperationObservation observation)
@@ -130,10 +134,35 @@ internal sealed class OperationObserver(
         CancellationToken cancellationToken
     )
     {
-        // This can take long, so it comes before everything that must be fresh.
-        IReadOnlyDictionary<string, ServerUpdate>? updates = InPlace is null
-            ? null
-            : await ReadUpdatesAsync(InPlace, workload, cancellationToken);
+        if (InPlace is null)
+        {
+            return await ReadSetAsync(workload, cancellationToken);
+        }
+
+        Task<IReadOnlyDictionary<string, ServerUpdate>> updatesTask = ReadUpdatesAsync(
+            InPlace,
+            workload,
+            cancellationToken
+        );
+        Task<(OperationObservation, string)> setTask = ReadSetAsync(workload, cancellationToken);
+        await ((Task)setTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        long observedAt = cluster.Clock.GetTimestamp();
+
+        IReadOnlyDictionary<string, ServerUpdate> updates = await updatesTask;
+        (OperationObservation observation, string resourceVersion) = await setTask;
+        if (cluster.Clock.GetElapsedTime(observedAt) > OperationObservation.MaxAge)
+        {
+            (observation, resourceVersion) = await ReadSetAsync(workload, cancellationToken);
+        }
+
+        return (observation with { Updates = updates }, resourceVersion);
+    }
+
+    private async Task<(OperationObservation Observation, string Version)> ReadSetAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
+    {
         using var readAhead = new ReadAhead(History, cancellationToken);
         Task<TemporarySelector?> selectorTask = new ClientServices(cluster, workload).FindTemporarySelectorAsync(
             cancellationToken
@@ -172,7 +201,6 @@ internal sealed class OperationObserver(
         {
             Set = set,
             EarlierSet = confirmingObservation,
-            Updates = updates,
             Selector = await selectorTask,
             CaughtUpServers = InPlaceRestartGate.FindCaughtUpServers(
                 FindEarlierObservation(set, InPlaceRestartGate.Interval),

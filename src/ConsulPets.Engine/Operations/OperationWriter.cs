@@ -199,6 +199,9 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                 }
 
                 return true;
+            case OperationStepKind.RestartInPlace:
+                PodSocket.Preconnect(cluster.Api.Connection, cancellationToken);
+                return true;
             case OperationStepKind.AcceptVolumes:
                 await AcceptVolumesAsync(step, observation, cancellationToken);
                 return true;
@@ -229,7 +232,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                     step.Change!,
                     cancellationToken
                 ),
-                _ => await writer.RestartAsync(observation.State!, step.Change!, cancellationToken),
+                _ => await writer.RestartAsync(observation.State!, step, cancellationToken),
             };
         }
         catch (ConsulPetsException)

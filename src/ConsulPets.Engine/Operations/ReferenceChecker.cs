@@ -26,40 +26,57 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? newCon
                 reference.Resource != KubernetesResource.ConfigMaps || reference.Name != newConfigMapName
             )
             .GroupBy(static reference => (reference.Resource, reference.Name));
-        foreach (IGrouping<(KubernetesResource Resource, string Name), RequiredEntry> reference in references)
-        {
-            (KubernetesResource resource, string name) = reference.Key;
-            try
-            {
-                JsonElement? referencedObject = await cluster.Api.FindAsync(
-                    resource,
-                    workload.Namespace,
-                    name,
-                    cancellationToken
-                );
-                if (referencedObject is not { } json)
-                {
-                    return PodRejection.CreateMissingObjectRefusal(workload, resource.Kind, name, null);
-                }
+        Task<PlanRefusal?>[] checks =
+        [
+            .. references.Select(reference => CheckObjectAsync(workload, reference, cancellationToken)),
+        ];
+        Task allChecks = Task.WhenAll(checks);
+        await allChecks.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-                string[] entries = [.. json.Map("data").Keys, .. json.Map("binaryData").Keys];
-                string? missingEntry = reference
-                    .Select(static entry => entry.Entry)
-                    .OfType<string>()
-                    .FirstOrDefault(entry => !entries.Contains(entry));
-                if (missingEntry is not null)
-                {
-                    return PodRejection.CreateMissingObjectRefusal(workload, resource.Kind, name, missingEntry);
-                }
-            }
-            catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
+        // A failed read must not hide an earlier refusal.
+        foreach (Task<PlanRefusal?> check in checks)
+        {
+            if (await check is { } refusal)
             {
-                cluster.OnDetail?.Invoke(
-                    $"{workload.FullName}: cannot check the {resource.Kind} '{name}' of the Pods: {exception.Message}"
-                );
+                return refusal;
             }
         }
 
         return null;
+    }
+
+    private async Task<PlanRefusal?> CheckObjectAsync(
+        ObservedWorkload workload,
+        IGrouping<(KubernetesResource Resource, string Name), RequiredEntry> reference,
+        CancellationToken cancellationToken
+    )
+    {
+        (KubernetesResource resource, string name) = reference.Key;
+        JsonElement? referencedObject;
+        try
+        {
+            referencedObject = await cluster.Api.FindAsync(resource, workload.Namespace, name, cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
+        {
+            cluster.OnDetail?.Invoke(
+                $"{workload.FullName}: cannot check the {resource.Kind} '{name}' of the Pods: {exception.Message}"
+            );
+            return null;
+        }
+
+        if (referencedObject is not { } json)
+        {
+            return PodRejection.CreateMissingObjectRefusal(workload, resource.Kind, name, null);
+        }
+
+        string[] entries = [.. json.Map("data").Keys, .. json.Map("binaryData").Keys];
+        string? missingEntry = reference
+            .Select(static entry => entry.Entry)
+            .OfType<string>()
+            .FirstOrDefault(entry => !entries.Contains(entry));
+        return missingEntry is null
+            ? null
+            : PodRejection.CreateMissingObjectRefusal(workload, resource.Kind, name, missingEntry);
     }
 }

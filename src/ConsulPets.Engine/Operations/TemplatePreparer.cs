@@ -86,7 +86,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             TemplateSetup.GetSpecifiedKeys(change).Any()
             && JsonNode.DeepEquals(newTemplate, CopyTemplate(workloadJson));
         bool writesNothing = repeatsValues && workload is { HasOperation: false, IsRolledOut: true };
-        PreparedTemplate preparedTemplate = await DryRunAsync(
+        Task<PreparedTemplate> templateTask = DryRunAsync(
             workload,
             workloadJson,
             newTemplate,
@@ -94,7 +94,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             cancellationToken,
             writesNothing
         );
-        return preparedTemplate with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
+        Task<bool> lacksTokenTask = LacksRecoveryTokenAsync(workload, cancellationToken);
+        await Task.WhenAll(templateTask, lacksTokenTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        PreparedTemplate preparedTemplate = await templateTask;
+        return preparedTemplate with { AddsRecoveryToken = await lacksTokenTask };
     }
 
     /// <summary>Returns the template for other stages of protection, or the current one if they are the same.</summary>

@@ -6,7 +6,6 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Tries writes on each server: once at the start, after its change, and when it becomes the leader.</summary>
 internal sealed class WriteTester(ClusterConnection cluster)
 {
-    private static readonly TimeSpan MaxObservationAge = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<ServerIdentity, Attempt> attempts = new();
@@ -36,7 +35,7 @@ internal sealed class WriteTester(ClusterConnection cluster)
 
         IEnumerable<ObservedPod> followers = podsToProbe.Where(pod => !view.IsLeader(pod));
         await Task.WhenAll(followers.Select(pod => ProbeServerAsync(view, pod, cancellationToken)));
-        return cluster.Clock.GetElapsedTime(startedAt) > MaxObservationAge;
+        return cluster.Clock.GetElapsedTime(startedAt) > OperationObservation.MaxAge;
     }
 
     private async Task ProbeServerAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)

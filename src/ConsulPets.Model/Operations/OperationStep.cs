@@ -156,7 +156,13 @@ internal sealed record OperationStep(OperationStepKind Kind, string Target, stri
     /// </summary>
     public TimeSpan Delay { get; init; }
 
+    /// <summary>The earliest time at which a restart in place stops its server. Null for at once.</summary>
+    public DateTimeOffset? EarliestStop { get; init; }
+
     public bool IgnoresDisruptionBudget { get; init; }
+
+    public TimeSpan GetTimeUntilStop(DateTimeOffset now) =>
+        EarliestStop is { } stop && stop > now ? stop - now : TimeSpan.Zero;
 
     /// <summary>The servers that take a snapshot just before the step, if the token allows it.</summary>
     public IReadOnlyList<string> SnapshotsFirst { get; init; } = [];

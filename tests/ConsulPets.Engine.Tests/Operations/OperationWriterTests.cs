@@ -88,6 +88,37 @@ public class OperationWriterTests : FakeClusterTest
         Assert.Equal([turn], (await Lab.WorkloadAsync()).Operation!.Turns);
     }
 
+    [Fact]
+    public async Task Server_gets_its_signal_only_at_the_earliest_stop()
+    {
+        var observer = new OperationObserver(Lab.Cluster, OperationKind.Restart);
+        (OperationObservation observation, _) = await observer.ObserveAsync(await Lab.WorkloadAsync(), Token);
+        ClusterConnection cluster = Lab.Cluster with { Clock = TestClock.Skipping() };
+        DateTimeOffset? signaledAt = null;
+        Lab.Server.On("GET", ".*/pods/consul-2/exec", call =>
+        {
+            signaledAt = cluster.Clock.GetUtcNow();
+            return call.AnswerAsync(403, "{}");
+        });
+        var state = new OperationState
+        {
+            Kind = OperationKind.Restart,
+            Run = "run",
+            WrittenShape = observation.Shape,
+        };
+        var step = new OperationStep(OperationStepKind.RestartInPlace, "consul-2", "restart")
+        {
+            Change = new InPlaceChange("run", "run", [UpdateMethod.Restart]),
+            EarliestStop = cluster.Clock.GetUtcNow().AddMilliseconds(400),
+        };
+        var change = new PodChange(ServerUpdate.Create(UpdateMethod.Restart, "it must"));
+        var writer = new InPlaceWriter(cluster, observation.Set.Workload, observation.Set.Pods[2], change);
+
+        await Assert.ThrowsAsync<ConsulPetsException>(() => writer.RestartAsync(state, step, Token));
+
+        Assert.Equal(step.EarliestStop, signaledAt);
+    }
+
     /// <summary>Gossip does not always spread the removal.</summary>
     [Fact]
     public async Task Every_agent_removes_a_dead_server()

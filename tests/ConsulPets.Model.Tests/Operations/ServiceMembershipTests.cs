@@ -18,20 +18,19 @@ public class ServiceMembershipTests
     }
 
     [Theory]
-    [InlineData(1, null)]
-    [InlineData(2, OperationStepKind.RestartInPlace)]
-    public void Server_stops_only_after_the_nodes_have_had_time_to_notice(int seconds, OperationStepKind? next)
+    [InlineData(600, null)]
+    [InlineData(700, OperationStepKind.RestartInPlace)]
+    [InlineData(2000, OperationStepKind.RestartInPlace)]
+    public void Server_stops_only_after_the_nodes_have_had_time_to_notice(int milliseconds, OperationStepKind? next)
     {
         OperationObservation observation = Started();
-        var left = new StepOutcome(OperationPlanner.Decide(Restart, observation).Step!)
-        {
-            Time = observation.Set.ObservedAt.AddSeconds(-seconds),
-        };
+        DateTimeOffset leftAt = observation.Set.ObservedAt.AddMilliseconds(-milliseconds);
+        var left = new StepOutcome(OperationPlanner.Decide(Restart, observation).Step!) { Time = leftAt };
 
-        Assert.Equal(
-            next,
-            OperationPlanner.Decide(Restart, Outside(observation) with { Outcomes = [left] }).Step?.Kind
-        );
+        OperationStep? step = OperationPlanner.Decide(Restart, Outside(observation) with { Outcomes = [left] }).Step;
+
+        Assert.Equal(next, step?.Kind);
+        Assert.Equal(next is null ? null : leftAt.AddMilliseconds(1200), step?.EarliestStop);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
     public DataComparison GetResult(PetSetObservation set)
     {
         string[] checkedServers = [.. set.Pods.Where(IsChecked).Select(static pod => pod.Name)];
-        ObservedPod? uncheckedPod = ReadOrder.GetHealthyPods(set).FirstOrDefault(pod => !IsChecked(pod));
+        ObservedPod? uncheckedPod = ReadOrder.GetComparablePods(set).FirstOrDefault(pod => !IsChecked(pod));
         string? waitReason = null;
         if (uncheckedPod is not null)
         {
@@ -60,7 +60,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
     /// <returns>Whether it has sent requests, so that the observation is no longer fresh.</returns>
     public async Task<bool> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        ObservedPod[] pods = ReadOrder.GetHealthyPods(set);
+        ObservedPod[] pods = ReadOrder.GetComparablePods(set);
         ObservedPod[] uncheckedPods = [.. pods.Where(pod => !IsChecked(pod))];
         if (uncheckedPods.Length == 0)
         {
@@ -172,6 +172,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         new(cluster, set, new LargeReader(cluster, set))
         {
             CatchUpTimeout = InitialCatchUpTimeout + FailureDuration,
+            Pods = ReadOrder.GetComparablePods(set),
             PreviousEntries = singleServerEntries,
         };
 

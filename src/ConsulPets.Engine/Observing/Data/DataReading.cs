@@ -23,7 +23,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
 
     public LargeReader Reader => reader;
 
-    public ObservedPod[] Pods { get; } = ReadOrder.GetHealthyPods(set);
+    public ObservedPod[] Pods { get; init; } = ReadOrder.GetHealthyPods(set);
 
     public IEnumerable<ConsulClient> Agents => Pods.Select(pod => cluster.Agent(set.Workload, pod));
 

@@ -39,6 +39,14 @@ internal static class ReadOrder
         return [.. followers, .. leaders];
     }
 
+    /// <summary>Returns the servers whose data can be compared.</summary>
+    public static ObservedPod[] GetComparablePods(PetSetObservation set)
+    {
+        ObservedPod[] healthyPods = GetHealthyPods(set);
+        bool hasHealthyLeader = set.Consul is { Leader: { } leader } consul && consul.IsHealthy(leader.Id);
+        return hasHealthyLeader ? [.. RestartedFollowers.Find(set).Except(healthyPods), .. healthyPods] : healthyPods;
+    }
+
     /// <summary>Returns the server for a read from its own copy.</summary>
     public static ObservedPod PreferFollower(PetSetObservation set) =>
         GetHealthyPods(set).FirstOrDefault() ?? GetRespondingPod(set);

@@ -138,19 +138,16 @@ internal sealed class InPlaceWriter(
 
     /// <summary>Stops Consul, and changes the Pod's images before the kubelet starts the container again.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
-    public async Task<bool> RestartAsync(
-        OperationState state,
-        InPlaceChange record,
-        CancellationToken cancellationToken
-    )
+    public async Task<bool> RestartAsync(OperationState state, OperationStep step, CancellationToken cancellationToken)
     {
         string? revision = await FindTargetRevisionAsync(state, cancellationToken);
-        JsonObject patch = CreateFinalPatch(record, revision);
+        JsonObject patch = CreateFinalPatch(step.Change!, revision);
         if (await podWriter.CheckAsync(patch, cancellationToken) is not { } preview)
         {
             return false;
         }
 
+        await Task.Delay(step.GetTimeUntilStop(cluster.Clock.GetUtcNow()), cluster.Clock, cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
 
         // The kubelet notices the stop within a second, so the patch does not wait for the end of the command. Ctrl-C

@@ -74,14 +74,24 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             CheckApplicationsAsync,
         ];
 
+    // These checks send no large read, and need no result of another check, so they run first and together. Their
+    // findings and errors keep the order above.
+    private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> IndependentChecks =>
+        [CheckCertificateAsync, CheckFilesAsync, CheckCatchUpRisksAsync, CheckPlanAsync];
+
     /// <summary>Runs each check, and returns what they have found. It writes nothing.</summary>
     /// <exception cref="ConsulPetsException">The first refusal.</exception>
     public async Task<RolloutFinding> RunBeforePromptAsync(CancellationToken cancellationToken)
     {
+        var earlyResults = IndependentChecks.ToDictionary(static check => check, check => check(cancellationToken));
+        Task earlyChecks = Task.WhenAll(earlyResults.Values);
+        await earlyChecks.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
         RolloutFinding findings = RolloutFinding.None;
         foreach (Func<CancellationToken, Task<RolloutFinding>> check in OrderedChecks)
         {
-            RolloutFinding finding = await check(cancellationToken);
+            Task<RolloutFinding> result = earlyResults.GetValueOrDefault(check) ?? check(cancellationToken);
+            RolloutFinding finding = await result;
             preparer.Report(finding, view.Workload);
             findings = findings.Merge(finding);
         }

@@ -46,11 +46,7 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutContext su
             );
         }
 
-        set ??= await cluster.Observer.ObserveAsync(
-            workload,
-            new ConsulReadOptions(ToleratesRefusal: true),
-            cancellationToken
-        );
+        set ??= await ObserveAgainAsync(cancellationToken);
         if (subject.Template is not { } template || VersionChange.Find(set, image, reportedVersion) is not { } change)
         {
             return (null, RolloutFinding.None);
@@ -96,6 +92,17 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutContext su
         {
             await preparer.Saver!.SaveAsync(change!, cancellationToken);
         }
+    }
+
+    private async Task<PetSetObservation> ObserveAgainAsync(CancellationToken cancellationToken)
+    {
+        // The history is a copy, because the run needs more requests than this observation.
+        using var readAhead = new ReadAhead(new ReadHistory { Reads = subject.History.Reads }, cancellationToken);
+        return await cluster.Observer.ObserveAsync(
+            workload,
+            new ConsulReadOptions(ToleratesRefusal: true),
+            cancellationToken
+        );
     }
 
     private async Task<RolloutFinding> PlanUpgradeAsync(

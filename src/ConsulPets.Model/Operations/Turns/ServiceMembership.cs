@@ -53,17 +53,11 @@ internal static class ServiceMembership
         };
     }
 
-    /// <summary>Waits until the nodes have stopped sending new connections to a server.</summary>
-    public static OperationDecision? WaitForPropagation(OperationView view, ObservedPod pod)
-    {
-        DateTimeOffset? leaveTime = view.FindStepTime(OperationStepKind.LeaveService, pod);
-        if (leaveTime is null || view.Set.ObservedAt - leaveTime.Value >= PropagationDelay)
-        {
-            return null;
-        }
-
-        return OperationDecision.Wait(OperationGate.Service, $"{pod.Name} is leaving its Service");
-    }
+    /// <summary>
+    /// Returns when the nodes stop sending new connections to a server. Null if it has not left a Service.
+    /// </summary>
+    public static DateTimeOffset? FindPropagationEnd(OperationView view, ObservedPod pod) =>
+        view.FindStepTime(OperationStepKind.LeaveService, pod)?.Add(PropagationDelay);
 
     /// <summary>Returns the step that puts any server back. Null if none is outside.</summary>
     public static OperationDecision? AddServerBack(OperationView view)

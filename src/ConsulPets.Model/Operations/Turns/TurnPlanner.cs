@@ -105,14 +105,16 @@ internal sealed class TurnPlanner
 
     private OperationDecision RestartInPlace()
     {
-        if (ServiceMembership.WaitForPropagation(view, pod) is { } wait)
+        // The step writes its records and dry runs during the last part of this wait.
+        DateTimeOffset? propagationEnd = ServiceMembership.FindPropagationEnd(view, pod);
+        if (propagationEnd is { } end && end - view.Set.ObservedAt > OperationObservation.MaxAge)
         {
-            return wait;
+            return OperationDecision.Wait(OperationGate.Service, $"{pod.Name} is leaving its Service");
         }
 
         string action = view.FindUpdate(pod)!.ChangesImage ? "change the image inside" : "restart Consul inside";
         OperationStep step = TurnSteps.CreateInPlaceStep(view, pod, OperationStepKind.RestartInPlace, action);
-        return RecordPhase(TurnPhase.Applying, step);
+        return RecordPhase(TurnPhase.Applying, step with { EarliestStop = propagationEnd });
     }
 
     private UpdateMethod ChooseMethod()
