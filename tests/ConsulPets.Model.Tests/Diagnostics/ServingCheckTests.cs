@@ -86,16 +86,12 @@ public class ServingCheckTests
     [Theory]
     [InlineData(true, CheckResult.Failed)]
     [InlineData(false, CheckResult.Passed)]
-    public void Service_with_a_selector_must_select_a_server(bool hasSelector, string result) =>
-        Assert.Equal(
-            result,
-            Check(
-                Fine with
-                {
-                    Services = new([Headless, Client with { Servers = [], HasSelector = hasSelector }]),
-                }
-            ).Result
-        );
+    public void Service_with_a_selector_must_select_a_server(bool hasSelector, string result)
+    {
+        Dictionary<string, string> selector = hasSelector ? new() { ["app"] = "other" } : [];
+        ListedService client = Client with { Servers = [], Selector = selector };
+        Assert.Equal(result, Check(Fine with { Services = new([Headless, client]) }).Result);
+    }
 
     [Fact]
     public void One_port_of_a_kind_must_lead_to_Consul()

@@ -51,7 +51,6 @@ internal static class ServiceLister
             [.. service.Items("spec", "ports").Select(ParsePort)]
         )
         {
-            HasSelector = selector.Count > 0,
             Selector = selector,
             Temporary = ServiceSelectors.FindTemporary(service),
         };

@@ -41,12 +41,10 @@ internal sealed record ListedService(
     IReadOnlyList<ListedPort> Ports
 )
 {
-    /// <summary>False if the Service has no selector, so that Kubernetes does not manage its endpoints.</summary>
-    public bool HasSelector { get; init; } = true;
-
     /// <summary>Null if the Service has its normal selector.</summary>
     public TemporarySelector? Temporary { get; init; }
 
+    /// <summary>Empty if Kubernetes does not manage the endpoints of the Service.</summary>
     public IReadOnlyDictionary<string, string> Selector { get; init; } = new Dictionary<string, string>();
 }
 

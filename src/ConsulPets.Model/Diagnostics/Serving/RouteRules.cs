@@ -120,7 +120,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             return ReportMissingService(name, consequence, fields);
         }
 
-        if (!service.HasSelector || service.Servers.Count > 0 || !set.Pods.Any(static pod => pod.Running))
+        if (service.Selector.Count == 0 || service.Servers.Count > 0 || !set.Pods.Any(static pod => pod.Running))
         {
             return null;
         }
