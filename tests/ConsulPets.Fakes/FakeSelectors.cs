@@ -2,15 +2,21 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Fakes;
 
-/// <summary>Label selectors with equality, and field selectors.</summary>
+/// <summary>Label selectors and field selectors with the operators = and !=.</summary>
 internal static class FakeSelectors
 {
     public static bool Matches(JsonObject item, string? labelSelector, string? fieldSelector) =>
-        ParseSelector(labelSelector).All(pair => (string?)item["metadata"]?["labels"]?[pair.Name] == pair.Value)
-        && ParseSelector(fieldSelector).All(pair => (string?)FindField(item, pair.Name) == pair.Value);
+        MatchesAll(labelSelector, name => (string?)item["metadata"]?["labels"]?[name])
+        && MatchesAll(fieldSelector, name => (string?)FindField(item, name));
 
     public static bool IsOwnedBy(JsonObject item, string uid) =>
         item["metadata"]!["ownerReferences"] is JsonArray owners && owners.Any(owner => (string?)owner!["uid"] == uid);
+
+    private static bool MatchesAll(string? selector, Func<string, string?> getValue) =>
+        ParseSelector(selector)
+            .All(pair =>
+                pair.Name.EndsWith('!') ? getValue(pair.Name[..^1]) != pair.Value : getValue(pair.Name) == pair.Value
+            );
 
     private static IEnumerable<(string Name, string Value)> ParseSelector(string? selector) =>
         (selector ?? string.Empty)

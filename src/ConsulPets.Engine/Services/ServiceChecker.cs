@@ -96,7 +96,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         {
             IsInfrastructure = !pod.IsInjected && new ComponentDetector(set.Workload).IsInfrastructure(json),
         };
-        if (new ComponentReader(cluster, set).ReadPod(json) is { IsLostAgent: true } lostAgent)
+        if (new ComponentPodReader(set).Read(json).State is { IsLostAgent: true } lostAgent)
         {
             pod = pod with { State = lostAgent };
         }

@@ -61,15 +61,68 @@ public sealed partial class TestConsulServiceTests
         Assert.Matches(expected, CheckComponents());
     }
 
+    [Fact]
+    public void Healthy_component_costs_no_log_and_no_Events()
+    {
+        AddSync(isReady: true);
+        Assert.Matches("These work: sync", CheckComponents());
+        Assert.DoesNotMatch("sync-1/log|involvedObject.uid", string.Join(' ', Server.Requests));
+    }
+
+    [Fact]
+    public void Log_of_a_broken_sync_explains_the_set_its_Pod_and_a_missing_service()
+    {
+        AddSync(isReady: false);
+        Assert.Matches("Warning: .*sync-1 is not ready.*connection refused", CheckComponents());
+        Assert.Matches("^Pod: Failed: .*connection refused.*Registration: Skipped", Results("-Pod sync-1"));
+        Assert.Matches("^Registration: Failed: .*sync-1.*connection refused", Results("orders"));
+    }
+
+    [Fact]
+    public void Injector_is_tried_in_a_namespace_with_injected_Pods()
+    {
+        AddSync(isReady: true);
+        Set.Cluster.Change("default", "pods", "sync-1", static pod =>
+            pod["metadata"]!["labels"]!["component"] = "connect-injector"
+        );
+        Server.On("POST", ".*/default/pods", ForbidAsync);
+        Server.On("POST", ".*/shop/pods", 201, """{"metadata":{"name":"without-sidecar"}}""");
+        Assert.Matches("Failed: .*'shop' gets no sidecar", CheckComponents("-Deep"));
+    }
+
+    private void AddSync(bool isReady)
+    {
+        string pod = $$"""
+            { "metadata": { "name": "sync-1", "namespace": "default", "creationTimestamp": "2020-01-01T00:00:00Z",
+                "labels": { "app": "consul", "release": "consul", "component": "sync-catalog" },
+                "ownerReferences": [{ "kind": "ReplicaSet", "name": "sync" }] },
+              "spec": { "containers": [{ "name": "sync" }] },
+              "status": { "phase": "Running", "conditions": [{ "type": "Ready", "status": "{{isReady}}" }] } }
+            """;
+        Set.Cluster.Put("pods", JsonNode.Parse(pod)!.AsObject());
+        Set.Cluster.Change("default", "statefulsets", "consul", static set =>
+        {
+            JsonNode labels = set["spec"]!["template"]!["metadata"]!["labels"]!;
+            labels["app"] = "consul";
+            labels["release"] = "consul";
+        });
+        Server.On("GET", ".*/sync-1/log", static call =>
+            call.TextAsync(200, "2020-01-01T00:00:01.000Z [WARN] dial tcp 127.0.0.1:8500: connection refused\n")
+        );
+    }
+
     private void AddAgent(Action<JsonObject> change)
     {
         Set.Cluster.Put("pods", JsonNode.Parse(AgentPod)!.AsObject());
         Set.Cluster.Change("default", "pods", "agent", change);
     }
 
-    private string CheckComponents()
+    private string CheckComponents(string options = "")
     {
         Shell.Host.Clock = clock;
-        return string.Join(' ', Shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Name -eq Components").Output);
+        return string.Join(
+            ' ',
+            Shell.Ok($"Test-ConsulPetSet consul @kube {options} | Where-Object Name -eq Components").Output
+        );
     }
 }

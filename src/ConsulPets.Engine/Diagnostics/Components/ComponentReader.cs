@@ -12,7 +12,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
     private static readonly TimeSpan DeepTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ComponentDetector detector = new(set.Workload);
-    private readonly PodStateReader stateReader = new(set.ObservedAt);
+    private readonly ComponentPodReader podReader = new(set);
     private readonly PodExplainer explainer = new(cluster);
 
     /// <summary>Whether to search all namespaces for agents, and to try the injector.</summary>
@@ -51,8 +51,13 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         }
 
         // A Pod of the release without an owner is a test of Helm.
-        IEnumerable<JsonElement> pods = releasePods.Where(static pod => pod.Owners().Any()).Concat(search.Agents);
-        Dictionary<WorkloadId, ObservedComponent> components = GroupByOwner(pods);
+        IEnumerable<ComponentPod> pods = releasePods
+            .Where(static pod => pod.Owners().Any())
+            .Select(podReader.Read)
+            .Concat(search.Agents);
+        Dictionary<WorkloadId, ObservedComponent> components = ObservedComponent
+            .FromPods(pods)
+            .ToDictionary(static component => component.Id);
         await AddWorkloadsAsync(components, "Deployment", await deploymentsRead, cancellationToken);
         await AddWorkloadsAsync(components, "DaemonSet", await daemonSetsRead, cancellationToken);
 
@@ -74,7 +79,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         if (result.Injector is { } injector && (Deep || injector.Replicas == 0))
         {
             var probe = new InjectionProbe(cluster, set.Workload, injector.Id.Name);
-            result = result with { Injection = await probe.RunAsync(search.MeshNamespaces, cancellationToken) };
+            result = result with { Injection = await probe.RunAsync(search.Namespace, cancellationToken) };
         }
 
         return new(result);
@@ -86,77 +91,6 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
                     Explanation = await explainer.ExplainAsync(pod, cancellationToken),
                 }
                 : component;
-    }
-
-    private Dictionary<WorkloadId, ObservedComponent> GroupByOwner(IEnumerable<JsonElement> pods)
-    {
-        var components = new Dictionary<WorkloadId, ObservedComponent>();
-        foreach (IGrouping<WorkloadId, JsonElement> group in pods.GroupBy(pod => stateReader.Read(pod).Owner))
-        {
-            bool isCompletedJob =
-                group.Key.Kind == "Job" && group.Any(static pod => pod.Text("status", "phase") == "Succeeded");
-            if (!isCompletedJob)
-            {
-                string role = detector.IsInRelease(group.First())
-                    ? ComponentDetector.GetRole(group.First())
-                    : ObservedComponent.Client;
-                components[group.Key] = new ObservedComponent(group.Key, role, [.. group.Select(ReadPod)]);
-            }
-        }
-
-        return components;
-    }
-
-    /// <summary>Returns the state of a Pod. If it has a client agent, that agent decides.</summary>
-    public PodState ReadPod(JsonElement json)
-    {
-        PodState pod = stateReader.Read(json);
-        if (detector.FindAgentContainer(json) is not { } agent)
-        {
-            return pod;
-        }
-
-        // The application beside an agent is not a part of Consul.
-        JsonElement status = json.Items("status", "containerStatuses")
-            .FirstOrDefault(item => item.Text("name") == agent);
-        if (status.Find("state", "running") is not null)
-        {
-            pod = pod with { Container = agent, Problem = null, IsReady = status.Is("ready") };
-            return ComponentsCheck.WithMembership(pod, GetIdentities(json, agent), set);
-        }
-
-        if (detector.IsInRelease(json) || json.Items("spec", "containers").Count() == 1)
-        {
-            return pod;
-        }
-
-        return stateReader.DescribeContainerProblem(status) is { } problem
-            ? pod with
-            {
-                Container = agent,
-                Problem = problem,
-            }
-            : pod with
-            {
-                HasApplicationFault = true,
-            };
-    }
-
-    private static List<string> GetIdentities(JsonElement pod, string agent)
-    {
-        List<string> identities =
-        [
-            pod.Name(),
-            pod.Text("status", "podIP"),
-            .. pod.Items("status", "podIPs").Select(static address => address.Text("ip")),
-        ];
-        JsonElement container = pod.Items("spec", "containers").First(item => item.Text("name") == agent);
-        if (container.Items("ports").Any(static port => port.Count("hostPort") > 0))
-        {
-            identities.Add(pod.Text("status", "hostIP"));
-        }
-
-        return identities;
     }
 
     private async Task AddWorkloadsAsync(
@@ -249,20 +183,21 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
 
     private async Task<PodSearch?> ListPodsAsync(string? namespaceName, CancellationToken cancellationToken)
     {
-        var agents = new List<JsonElement>();
-        var meshNamespaces = new HashSet<string>();
+        var agents = new List<ComponentPod>();
         int podCount = 0;
+
+        // Injected Pods have no agent of their own. They are large, and the check Mesh already reads them.
         await cluster.Api.ForEachAsync(
             KubernetesResource.Pods,
             namespaceName,
-            null,
+            $"{MeshPodReader.InjectedLabel}!=injected",
             null,
             onlyMetadata: false,
             Add,
             cancellationToken,
             onlyFirstPage: !Deep
         );
-        return new PodSearch(agents, meshNamespaces, podCount);
+        return new PodSearch(agents, namespaceName, podCount);
 
         void Add(JsonElement pod)
         {
@@ -274,17 +209,12 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
 
             if (detector.FindAgentContainer(pod) is not null)
             {
-                agents.Add(pod.Clone());
-            }
-
-            if (pod.Find("metadata", "labels", MeshPodReader.InjectedLabel) is not null)
-            {
-                meshNamespaces.Add(pod.Namespace());
+                agents.Add(podReader.Read(pod));
             }
         }
     }
 
     /// <param name="Agents">The Pods outside the release that run a client agent for the set.</param>
-    /// <param name="MeshNamespaces">The namespaces with injected Pods.</param>
-    private sealed record PodSearch(List<JsonElement> Agents, HashSet<string> MeshNamespaces, int PodCount);
+    /// <param name="Namespace">The namespace that was searched. Null for all.</param>
+    private sealed record PodSearch(List<ComponentPod> Agents, string? Namespace, int PodCount);
 }

@@ -13,17 +13,28 @@ internal sealed partial class InjectionProbe(ClusterConnection cluster, Observed
     // Kubernetes waits ten seconds for a webhook by default.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
 
-    /// <param name="meshNamespaces">
-    /// The namespaces with injected Pods, which the injector is thus known to serve.
+    /// <param name="searchNamespace">
+    /// Where to look for injected Pods, which show that the injector serves their namespace. Null for all namespaces.
     /// </param>
-    public async Task<Reading<InjectionResult>> RunAsync(
-        IReadOnlySet<string> meshNamespaces,
-        CancellationToken cancellationToken
-    )
+    public async Task<Reading<InjectionResult>> RunAsync(string? searchNamespace, CancellationToken cancellationToken)
     {
         Reading<InjectionResult> reading = await SendAsync(set.Namespace, cancellationToken);
-        bool isConclusive = reading.Shows(static result => result.HasSidecar || result.WebhookError is not null);
-        if (isConclusive || meshNamespaces.Contains(set.Namespace))
+        if (reading.Shows(static result => result.HasSidecar || result.WebhookError is not null))
+        {
+            return reading;
+        }
+
+        Reading<HashSet<string>> search = await cluster.ReadEvidenceAsync(
+            token => ListMeshNamespacesAsync(searchNamespace, token),
+            cancellationToken,
+            Timeout
+        );
+        if (!search.TryGet(out HashSet<string>? meshNamespaces, out ObservedFailure? failure))
+        {
+            return new(failure);
+        }
+
+        if (meshNamespaces.Contains(set.Namespace))
         {
             return reading;
         }
@@ -37,6 +48,34 @@ internal sealed partial class InjectionProbe(ClusterConnection cluster, Observed
             $"A new Pod in '{set.Namespace}' gets no sidecar, but no other Pod shows that {injector} "
             + "serves this namespace.";
         return new(reading.Failure ?? new ObservedFailure(ErrorId.KubernetesNotFound, message, string.Empty));
+    }
+
+    private async Task<HashSet<string>?> ListMeshNamespacesAsync(
+        string? namespaceName,
+        CancellationToken cancellationToken
+    )
+    {
+        var namespaces = new HashSet<string>();
+        var detector = new ComponentDetector(set);
+        await cluster.Api.ForEachAsync(
+            KubernetesResource.Pods,
+            namespaceName,
+            $"{MeshPodReader.InjectedLabel}=injected",
+            "status.phase!=Succeeded,status.phase!=Failed",
+            onlyMetadata: true,
+            Add,
+            cancellationToken,
+            onlyFirstPage: true
+        );
+        return namespaces;
+
+        void Add(JsonElement pod)
+        {
+            if (!detector.IsInRelease(pod))
+            {
+                namespaces.Add(pod.Namespace());
+            }
+        }
     }
 
     private Task<Reading<InjectionResult>> SendAsync(string namespaceName, CancellationToken cancellationToken) =>

@@ -19,15 +19,22 @@ internal static class ComponentsCheck
 
         bool hasAgents = components.Items.Any(static component => component.Role == ObservedComponent.Client);
         return Evaluate(components, subject.Observation.ObservedAt, isDeep: subject.Surroundings.Deep is not null)
-            .NameUnread("whether the agents are members", hasAgents && !ShowsAllMembers(subject.Observation));
+            .NameUnread(
+                "whether the agents are members",
+                hasAgents && !AgentPodRules.ShowsAllMembers(subject.Observation)
+            );
     }
 
     public static CheckVerdict Evaluate(ObservedComponents components, DateTimeOffset now, bool isDeep)
     {
         ObservedComponent[] faultyComponents = SortFaulty(components.Items, now);
+        HashSet<string> workingRoles =
+        [
+            .. components.Items.Where(static item => item.WorkingCount > 0).Select(static item => item.Role),
+        ];
         List<ObservedComponent> outages =
         [
-            .. faultyComponents.Where(component => IsOutage(component, components, now)),
+            .. faultyComponents.Where(component => IsOutage(component, workingRoles, now)),
         ];
         List<string> sentences =
         [
@@ -82,39 +89,10 @@ internal static class ComponentsCheck
                 .Union(components.Where(static component => !component.IsHealthy)),
         ];
 
-    /// <summary>Returns the Pod of a running agent with whether the servers have lost that agent.</summary>
-    /// <param name="identities">The names and addresses that the agent can have as a member.</param>
-    public static PodState WithMembership(PodState pod, IReadOnlyList<string> identities, PetSetObservation set)
-    {
-        if (!ShowsAllMembers(set) || set.Consul!.Members.Any(IsAgent))
-        {
-            return pod;
-        }
-
-        // An agent without a readiness probe does not show when it lost the servers.
-        DateTimeOffset serversStarted = set.Pods.Min(static server => server.RunningSince) ?? pod.Since;
-        return pod with
-        {
-            IsLostAgent = true,
-            Since = pod.IsReady && serversStarted > pod.Since ? serversStarted : pod.Since,
-        };
-
-        bool IsAgent(ObservedMember member) =>
-            member is { Status: ConsulMemberStatus.Alive, IsServer: false }
-            && (identities.Contains(member.Address) || identities.Contains(member.Name));
-    }
-
-    // Consul Enterprise lists only one partition and one segment.
-    private static bool ShowsAllMembers(PetSetObservation set) =>
-        set.Consul is { FilteredByAcls: false, Members: [_, ..] members }
-        && !members.Any(static member => member.IsEnterprise);
-
     // An agent in a Pod without a workload is one of many if another agent works.
-    private static bool IsOutage(ObservedComponent component, ObservedComponents components, DateTimeOffset now)
+    private static bool IsOutage(ObservedComponent component, HashSet<string> workingRoles, DateTimeOffset now)
     {
-        bool isOneOfMany =
-            component.Id.Kind == "Pod"
-            && components.Items.Any(other => other.Role == component.Role && other.WorkingCount > 0);
+        bool isOneOfMany = component.Id.Kind == "Pod" && workingRoles.Contains(component.Role);
         return component.IsDown(now) && !isOneOfMany;
     }
 

@@ -36,6 +36,20 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
 
     private bool IsJob => Id.Kind == "Job";
 
+    /// <summary>Returns a component for each owner of the Pods, except for completed Jobs.</summary>
+    public static IEnumerable<ObservedComponent> FromPods(IEnumerable<ComponentPod> pods)
+    {
+        foreach (IGrouping<WorkloadId, ComponentPod> group in pods.GroupBy(static pod => pod.State.Owner))
+        {
+            bool isCompletedJob = group.Key.Kind == "Job" && group.Any(static pod => pod.HasSucceeded);
+            if (!isCompletedJob)
+            {
+                PodState[] states = [.. group.Select(static pod => pod.State)];
+                yield return new ObservedComponent(group.Key, group.First().Role, states);
+            }
+        }
+    }
+
     /// <summary>
     /// Returns whether no Pod has worked during the grace period, unless an application is the cause.
     /// </summary>
@@ -80,6 +94,8 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
         return Explanation?.AppendTo(text) ?? text;
     }
 }
+
+internal sealed record ComponentPod(PodState State, string Role, bool HasSucceeded);
 
 internal sealed record CreationFailure(WorkloadId Workload, string Message, DateTimeOffset Since);
 

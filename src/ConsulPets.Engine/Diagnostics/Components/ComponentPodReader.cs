@@ -1,0 +1,47 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Reads a Pod of the Helm release of a set, or a Pod with a client agent.</summary>
+internal sealed class ComponentPodReader(PetSetObservation set)
+{
+    private readonly ComponentDetector detector = new(set.Workload);
+    private readonly PodStateReader stateReader = new(set.ObservedAt);
+    private readonly AgentPodRules agentRules = new(set);
+
+    public ComponentPod Read(JsonElement pod)
+    {
+        PodState state = stateReader.Read(pod);
+        if (detector.FindAgentContainer(pod) is { } name)
+        {
+            state = agentRules.Evaluate(state, ReadAgent(pod, name));
+        }
+
+        string role = detector.IsInRelease(pod) ? ComponentDetector.GetRole(pod) : ObservedComponent.Client;
+        return new ComponentPod(state, role, HasSucceeded: pod.Text("status", "phase") == "Succeeded");
+    }
+
+    private AgentContainer ReadAgent(JsonElement pod, string name)
+    {
+        List<string> addresses =
+        [
+            pod.Text("status", "podIP"),
+            .. pod.Items("status", "podIPs").Select(static address => address.Text("ip")),
+        ];
+        JsonElement container = pod.Items("spec", "containers").First(item => item.Text("name") == name);
+        if (container.Items("ports").Any(static port => port.Count("hostPort") > 0))
+        {
+            addresses.Add(pod.Text("status", "hostIP"));
+        }
+
+        JsonElement status = pod.Items("status", "containerStatuses").FirstOrDefault(item => item.Text("name") == name);
+        return new AgentContainer(name, addresses)
+        {
+            IsRunning = status.Find("state", "running") is not null,
+            IsReady = status.Is("ready"),
+            Problem = stateReader.DescribeContainerProblem(status),
+            IsBesideApplication = !detector.IsInRelease(pod) && pod.Items("spec", "containers").Count() > 1,
+        };
+    }
+}

@@ -1,0 +1,82 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>Decides whether a Pod with a client agent works as a part of Consul.</summary>
+internal sealed class AgentPodRules(PetSetObservation set)
+{
+    // The names and addresses of the clients that are alive. Null if there can be more.
+    private readonly HashSet<string>? liveClients = FindLiveClients(set);
+
+    // Consul Enterprise lists only one partition and one segment.
+    public static bool ShowsAllMembers(PetSetObservation set) =>
+        set.Consul is { FilteredByAcls: false, Members: [_, ..] members }
+        && !members.Any(static member => member.IsEnterprise);
+
+    /// <summary>Returns the state of a Pod in which only the agent counts, and not an application beside it.</summary>
+    public PodState Evaluate(PodState pod, AgentContainer agent)
+    {
+        if (agent.IsRunning)
+        {
+            pod = pod with { Container = agent.Name, Problem = null, IsReady = agent.IsReady };
+            return IsLost(pod, agent) ? MarkAsLost(pod) : pod;
+        }
+
+        if (!agent.IsBesideApplication)
+        {
+            return pod;
+        }
+
+        if (agent.Problem is null)
+        {
+            return pod with { HasApplicationFault = true };
+        }
+
+        return pod with
+        {
+            Container = agent.Name,
+            Problem = agent.Problem,
+        };
+    }
+
+    private static HashSet<string>? FindLiveClients(PetSetObservation set)
+    {
+        if (!ShowsAllMembers(set))
+        {
+            return null;
+        }
+
+        return set.Consul!.Members.Where(static member =>
+                member is { Status: ConsulMemberStatus.Alive, IsServer: false }
+            )
+            .SelectMany(static member => new[] { member.Name, member.Address })
+            .ToHashSet();
+    }
+
+    private bool IsLost(PodState pod, AgentContainer agent) =>
+        liveClients is not null && !liveClients.Contains(pod.Name) && !liveClients.Overlaps(agent.Addresses);
+
+    // An agent without a readiness probe does not show when it lost the servers.
+    private PodState MarkAsLost(PodState pod)
+    {
+        DateTimeOffset serversStarted = set.Pods.Min(static server => server.RunningSince) ?? pod.Since;
+        return pod with
+        {
+            IsLostAgent = true,
+            Since = pod.IsReady && serversStarted > pod.Since ? serversStarted : pod.Since,
+        };
+    }
+}
+
+/// <summary>The container of a Pod that runs a client agent.</summary>
+/// <param name="Addresses">Those of its Pod, and with a host port also that of its node.</param>
+internal sealed record AgentContainer(string Name, IReadOnlyList<string> Addresses)
+{
+    public bool IsRunning { get; init; }
+
+    public bool IsReady { get; init; }
+
+    /// <summary>Why it does not run. Null if its status shows no fault.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>Whether its Pod has other containers, and is not a part of the Helm release.</summary>
+    public bool IsBesideApplication { get; init; }
+}
