@@ -227,6 +227,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         bool areAclsOff = settings.IfRead() is { HasAcls: false };
         ServiceLogs logs = await new ServiceLogReader(reads).ReadAsync(service, areAclsOff);
         string[] names = service.IsMissing && catalog.Instances.Count == 0 ? await reads.ListServiceNamesAsync() : [];
+        MeshNames meshNames = await new MeshNameReader(reads).ReadAsync(service, source);
 
         // The logins come last, because the list of all tokens ends ReadAhead.
         ServiceLogins logins = areAclsOff ? ServiceLogins.None : await new LoginReader(reads, service).ReadAsync(logs);
@@ -234,6 +235,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         {
             CreationFailures = await creationFailures,
             Components = await components,
+            MeshNames = meshNames,
         };
     }
 

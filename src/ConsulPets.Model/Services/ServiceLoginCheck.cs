@@ -100,7 +100,7 @@ internal static class ServiceLoginCheck
                 grant is { PoliciesAndRoles: [], Services: [_, ..] }
                 && !grant.Services.Contains(view.Name, StringComparer.OrdinalIgnoreCase)
             );
-            return isForOtherService && !view.IsSynced
+            return isForOtherService && view.NeedsServiceIdentity
                 ? DescribeWrongIdentity(view, pod, grants[0]!.Services[0])
                 : null;
         }
@@ -163,7 +163,7 @@ internal static class ServiceLoginCheck
         bool isForOtherService = matchingRules.All(rule =>
             rule.Type == "service" && !view.Name.Equals(rule.ResolveName(pod), StringComparison.OrdinalIgnoreCase)
         );
-        return isForOtherService && !view.IsSynced && pod is { IsInjected: true, IsReady: false }
+        return isForOtherService && view.NeedsServiceIdentity && pod is { IsInjected: true, IsReady: false }
             ? DescribeWrongIdentity(view, pod, matchingRules[0].ResolveName(pod))
             : null;
     }

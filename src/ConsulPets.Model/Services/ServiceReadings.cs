@@ -27,6 +27,8 @@ internal sealed record ServiceReadings(
     /// <summary>Only read if an instance is missing.</summary>
     public Reading<ObservedComponents> Components { get; init; } = new(ObservedFailure.NotApplicable);
 
+    public MeshNames MeshNames { get; init; } = new(null, null);
+
     /// <summary>Null without -Deep and -FromPod.</summary>
     public TrafficReadings? Traffic { get; init; }
 }

@@ -247,9 +247,12 @@ internal static class ServiceRegistrationCheck
         }
 
         bool needsProxy = pod is { IsInjected: true, IsReady: true } && instance is { Kind: "", SyncOrigin: null };
-        if (needsProxy && !mayHaveProxy && view.IsComplete)
+        if (needsProxy && !mayHaveProxy && view.IsComplete && view.MeshNames.Destination is null)
         {
-            return CreateFailure("has no sidecar proxy in the catalog, so the mesh cannot reach it. Replace its Pod.");
+            string remedy = instance.Pod is null
+                ? "Unless its Pod is in the mesh under another name, replace the Pod."
+                : "Replace its Pod.";
+            return CreateFailure($"has no sidecar proxy in the catalog, so the mesh cannot reach it. {remedy}");
         }
 
         // A container need not declare its ports, and a service that only calls others needs none.

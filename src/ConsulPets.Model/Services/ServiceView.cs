@@ -110,6 +110,8 @@ internal sealed class ServiceView
 
     public bool IsInMesh => service.Catalog.IsInMesh(service.Pods);
 
+    public bool HasInjectedPod => service.Pods.Found.Any(static pod => pod.IsInjected);
+
     public bool NeedsNoRegistration => service.NeedsNoRegistration;
 
     public bool IsVirtual => service.IsVirtual;
@@ -132,6 +134,11 @@ internal sealed class ServiceView
     /// <summary>Whether catalog sync registers the Pods, so that they need neither a sidecar nor a token.</summary>
     public bool IsSynced =>
         (SyncedName is not null && !IsInMesh) || Instances.Any(static instance => instance.SyncOrigin is not null);
+
+    public MeshNames MeshNames => readings.MeshNames;
+
+    /// <summary>Whether the tokens of the sidecars must be for this service, and not for another name.</summary>
+    public bool NeedsServiceIdentity => !IsSynced && MeshNames.Destination is null;
 
     public IReadOnlyList<string> CatalogNames => readings.CatalogNames;
 

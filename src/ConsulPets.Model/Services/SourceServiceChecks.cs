@@ -23,6 +23,11 @@ internal static class SourceServiceChecks
             return CheckVerdict.Skipped("No intention applies to a connection without mutual TLS.");
         }
 
+        if (FindIntentionName(view, source) is { } meshName)
+        {
+            return CheckVerdict.Skipped($"Intentions apply to the name in the mesh, which is '{meshName}'.");
+        }
+
         if (source.Intentions is null)
         {
             return CheckVerdict.Unknown("Cannot read the intentions.");
@@ -88,12 +93,45 @@ internal static class SourceServiceChecks
             { Proxies: [] } when view.IsPermissive => CheckVerdict.Passed(
                 $"'{source}' has no sidecar, but the mutual TLS of '{view.Name}' is permissive."
             ),
+            { Proxies: [] } when view.MeshNames.Source is { } meshName => CheckVerdict.Failed(
+                $"'{source}' has no proxy, but its Pod is in the mesh as '{meshName}'. Specify that name with -From.",
+                SuggestCallTest(view, view.Name, meshName)
+            ),
             { Proxies: [] } => CheckVerdict.Failed(
                 $"'{source}' has no sidecar, so it cannot connect through the mesh. Inject its Pods.",
                 testSource
             ),
             _ => CheckProxies(view, source, source.Proxies),
         };
+    }
+
+    // In both cases, the link Upstream fails because of the wrong name.
+    private static string? FindIntentionName(ServiceView view, SourceView source)
+    {
+        bool hasUpstream = (source.Proxies ?? [])
+            .SelectMany(static proxy => proxy.Upstreams)
+            .Any(upstream => upstream.Target.Service == view.Name && upstream.Port > 0);
+        return hasUpstream && view.IsComplete ? view.MeshNames.Destination : view.MeshNames.Source;
+    }
+
+    private static Suggestion.Show SuggestCallTest(ServiceView view, string name, string source) =>
+        new($"Test-ConsulService {name} -From {source} -PetSet {view.Set.Workload.Name}");
+
+    private static CheckVerdict DescribeMissingProxy(ServiceView view, SourceView source)
+    {
+        string problem = $"'{view.Name}' has no proxy, so the mesh cannot reach it.";
+        if (view.MeshNames.Destination is { } meshName)
+        {
+            return CheckVerdict.Failed(
+                $"{problem} Its Pod is in the mesh as '{meshName}'. Use that name in the upstream.",
+                SuggestCallTest(view, meshName, source.Name)
+            );
+        }
+
+        string remedy = view.HasInjectedPod
+            ? "Its Pod is already injected, so check whether the Pod has another name in the mesh."
+            : "Inject its Pods, or link it to a terminating gateway.";
+        return CheckVerdict.Failed($"{problem} {remedy}", null);
     }
 
     private static CheckVerdict? CheckNamespaces(ServiceView view, SourceView source)
@@ -155,10 +193,8 @@ internal static class SourceServiceChecks
         int port = proxies.Max(GetFirstUpstreamPort);
         if (view is { Proxies: [], IsVirtual: false, IsComplete: true })
         {
-            string detail =
-                $"'{view.Name}' has no proxy, so the mesh cannot reach it. "
-                + "Inject its Pods, or link it to a terminating gateway.";
-            return new CheckVerdict(port > 0 ? CheckResult.Failed : CheckResult.Warning, detail, null, []);
+            CheckVerdict fault = DescribeMissingProxy(view, source);
+            return port > 0 ? fault : fault with { Result = CheckResult.Warning };
         }
 
         CatalogInstance? proxyWithoutUpstream = proxies.FirstOrDefault(proxy =>
