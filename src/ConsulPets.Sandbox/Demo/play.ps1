@@ -5,6 +5,14 @@ $ErrorActionPreference = 'Stop'
 . "$PSScriptRoot/session.ps1" @PSBoundParameters
 $PSDefaultParameterValues['*-ConsulPet*:TimeoutSeconds'] = 90
 $PSDefaultParameterValues['Find-StalePet:InformationAction'] = 'Continue'
+$PSDefaultParameterValues['Find-StalePet:IntervalSeconds'] = 2
+
+# Autopilot promotes servers every 10 seconds. With these settings, a lost server can return before the next round.
+$serverConfig = $PSDefaultParameterValues['New-ConsulPetSet:ServerConfig']
+$serverConfig.ports = @{ serf_wan = -1 }
+$serverConfig.performance.leave_drain_time = '100ms'
+$serverConfig.autopilot.server_stabilization_time = '1s'
+
 $keystroke = [Console]::IsOutputRedirected ? 0 : 8
 
 foreach ($line in Get-Content "$PSScriptRoot/story.ps1") {
