@@ -70,6 +70,7 @@ public class ModelCheckTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Gates))]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Some_history_breaks_a_rule_without_a_gate(OperationGate gate)
     {
         var watch = Stopwatch.StartNew();

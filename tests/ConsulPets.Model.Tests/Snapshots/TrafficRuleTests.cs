@@ -57,6 +57,7 @@ public sealed class TrafficRuleTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void No_selection_order_or_rejection_opens_traffic_that_both_states_deny(bool hasIds, bool hasPermissions)
     {
         int prevented = 0;

@@ -60,6 +60,7 @@ public sealed class PodStreamTests
     }
 
     [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task The_proxy_streams_large_bodies_without_buffering_them()
     {
         const int Megabytes = 100;

@@ -32,6 +32,7 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
     [InlineData("0.4/upload.json")]
     [InlineData("0.5/backup.json")]
     [InlineData("0.5/upload.json")]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Suggested_command_ends_the_warning_and_keeps_the_settings(string recording)
     {
         AddCronJob(recording);
@@ -72,6 +73,7 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
     [InlineData("vault", """ "Address":"http://127.0.0.1:8200","Token":"t" """, false)]
     [InlineData("consul", WithToken, false)]
     [InlineData("aws-pca", "", false)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Check_warns_only_if_the_temporary_server_can_log_in_to_Vault(
         string provider,
         string settings,

@@ -6,7 +6,6 @@ public sealed class HazardTests
 {
     public static TheoryData<string> Hazards => [.. HazardTable.Rows.Select(static hazard => hazard.Name)];
 
-    /// <summary>To save time, the quick tier runs only the first command of each cell.</summary>
     public static TheoryData<string, string, int> Cells()
     {
         var cells = new TheoryData<string, string, int>();
@@ -14,9 +13,7 @@ public sealed class HazardTests
         {
             foreach ((int index, Cell cell) in hazard.Cells.Index().Where(static entry => entry.Item is TestedCell))
             {
-                Array.ForEach(Tier.IsQuick ? cell.Commands[..1] : cell.Commands, command =>
-                    cells.Add(hazard.Name, command, index)
-                );
+                Array.ForEach(cell.Commands, command => cells.Add(hazard.Name, command, index));
             }
         }
 
@@ -38,6 +35,7 @@ public sealed class HazardTests
 
     [Theory]
     [MemberData(nameof(Cells))]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task Command_does_what_its_cell_says(string hazard, string command, int cell)
     {
         await using HazardSet set = await HazardSet.StartAsync();

@@ -44,6 +44,7 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
     [Theory]
     [InlineData(true, "Passed")]
     [InlineData(false, "Warning")]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Temporary_selector_is_a_fault_only_if_nobody_renews_the_Lease(bool isRenewed, string result)
     {
         StartRestart();

@@ -57,6 +57,7 @@ public sealed partial class TestConsulServiceTests
 
     [Theory]
     [MemberData(nameof(FaultNames))]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Link_with_a_fault_does_not_pass_when_a_read_fails(string fault)
     {
         string link = fault.Split(':')[0];
