@@ -10,14 +10,20 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, JsonElement Values)
 {
+    /// <summary>The status of the revision from which the next upgrade starts.</summary>
+    public const string Deployed = "status=deployed";
+
+    /// <summary>The status of the revision that Helm is applying.</summary>
+    public const string Pending = "status in (pending-upgrade,pending-rollback)";
+
     public long? Number { get; init; }
 
     /// <summary>Returns the revisions, with the oldest one first. None if they cannot be read.</summary>
-    /// <param name="onlyDeployed">Whether to return only the revision from which the next upgrade starts.</param>
+    /// <param name="status">A selector for the status. Null for all revisions.</param>
     public static async Task<IReadOnlyList<HelmRevision>> ListAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
-        bool onlyDeployed,
+        string? status,
         CancellationToken cancellationToken
     )
     {
@@ -29,9 +35,9 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
         try
         {
             string selector = $"owner=helm,name={workload.Release}";
-            if (onlyDeployed)
+            if (status is not null)
             {
-                selector += ",status=deployed";
+                selector += $",{status}";
             }
             IReadOnlyList<JsonElement> secrets = await cluster.Api.ListAsync(
                 KubernetesResource.Secrets,

@@ -32,47 +32,19 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         }
 
         JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
-        (JsonObject? helmWorkload, JsonElement values) = await ReadHelmReleaseAsync(cancellationToken);
-        JsonObject source = helmWorkload
-            ?? (InfersFromFieldOwners ? InferSource(liveWorkload) : JsonObject.Create(liveWorkload)!);
-        JsonObject plannedWorkload = JsonObject.Create(liveWorkload)!;
-        foreach (JsonObject set in (JsonObject[])[source, plannedWorkload])
+        var release = await ReadHelmReleaseAsync(HelmRevision.Deployed, cancellationToken);
+        SourceDifferences differences = Compare(liveWorkload, release, template, replicas);
+        if (release.Workload is null || differences.Values.Count == 0)
         {
-            // Ignore the annotations, because the operation state in them can be unreadable. Fill in a missing storage
-            // class, because the comparison would otherwise accept any class.
-            set["metadata"]!.AsObject().Remove("annotations");
-            foreach (JsonObject claim in set.ObjectsAt("spec.volumeClaimTemplates[].spec"))
-            {
-                claim["storageClassName"] ??= "null";
-            }
+            return differences;
         }
 
-        plannedWorkload["spec"]!["template"] = JsonObject.Create(
-            template ?? liveWorkload.GetProperty("spec").GetProperty("template")
-        );
-        if (replicas is not null)
-        {
-            plannedWorkload["spec"]!["replicas"] = replicas;
-        }
-
-        IEnumerable<ConsulPetSetDifference> differences = ObjectDifferences.Between(
-            (workload.Namespace, workload.Name),
-            resource,
-            JsonSerializer.SerializeToElement(plannedWorkload),
-            source
-        );
-        IReadOnlyList<string> valuesToSet = HelmValues.GetValuesToSet(
-            differences,
-            GetConsulContainer(liveWorkload).Text("name"),
-            workload.IsFromChart,
-            values
-        );
-        bool isSourceReadable = helmWorkload is not null;
-        bool hasFieldsToRelease = CreateReleasePatch(liveWorkload, helmWorkload) is not null;
-        return new SourceDifferences(workload.DeploymentTool, valuesToSet, isSourceReadable, hasFieldsToRelease)
-        {
-            IsOfChart = workload.IsFromChart,
-        };
+        // Helm marks a revision as deployed only after its hooks and waits, which can take minutes.
+        var pendingRelease = await ReadHelmReleaseAsync(HelmRevision.Pending, cancellationToken);
+        bool hasPendingValues =
+            pendingRelease.Workload is not null
+            && Compare(liveWorkload, pendingRelease, template, replicas).Values.Count == 0;
+        return hasPendingValues ? differences with { Values = [] } : differences;
     }
 
     /// <summary>
@@ -88,7 +60,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
 
         try
         {
-            (JsonObject? helmWorkload, _) = await ReadHelmReleaseAsync(cancellationToken);
+            (JsonObject? helmWorkload, _) = await ReadHelmReleaseAsync(HelmRevision.Deployed, cancellationToken);
             await PatchWithRetriesAsync(resource, workload.Name, liveWorkload =>
                 CreateReleasePatch(liveWorkload, helmWorkload)
             );
@@ -130,6 +102,56 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             kind == resource
                 ? new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken)
                 : cluster.Api.TryMergeAsync(kind, workload.Namespace, name, patch, cancellationToken);
+    }
+
+    private SourceDifferences Compare(
+        JsonElement liveWorkload,
+        (JsonObject? Workload, JsonElement Values) release,
+        JsonElement? template,
+        int? replicas
+    )
+    {
+        (JsonObject? helmWorkload, JsonElement values) = release;
+        JsonObject source = helmWorkload
+            ?? (InfersFromFieldOwners ? InferSource(liveWorkload) : JsonObject.Create(liveWorkload)!);
+        JsonObject plannedWorkload = JsonObject.Create(liveWorkload)!;
+        foreach (JsonObject set in (JsonObject[])[source, plannedWorkload])
+        {
+            // Ignore the annotations, because the operation state in them can be unreadable. Fill in a missing storage
+            // class, because the comparison would otherwise accept any class.
+            set["metadata"]!.AsObject().Remove("annotations");
+            foreach (JsonObject claim in set.ObjectsAt("spec.volumeClaimTemplates[].spec"))
+            {
+                claim["storageClassName"] ??= "null";
+            }
+        }
+
+        plannedWorkload["spec"]!["template"] = JsonObject.Create(
+            template ?? liveWorkload.GetProperty("spec").GetProperty("template")
+        );
+        if (replicas is not null)
+        {
+            plannedWorkload["spec"]!["replicas"] = replicas;
+        }
+
+        IEnumerable<ConsulPetSetDifference> differences = ObjectDifferences.Between(
+            (workload.Namespace, workload.Name),
+            resource,
+            JsonSerializer.SerializeToElement(plannedWorkload),
+            source
+        );
+        IReadOnlyList<string> valuesToSet = HelmValues.GetValuesToSet(
+            differences,
+            GetConsulContainer(liveWorkload).Text("name"),
+            workload.IsFromChart,
+            values
+        );
+        bool isSourceReadable = helmWorkload is not null;
+        bool hasFieldsToRelease = CreateReleasePatch(liveWorkload, helmWorkload) is not null;
+        return new SourceDifferences(workload.DeploymentTool!, valuesToSet, isSourceReadable, hasFieldsToRelease)
+        {
+            IsOfChart = workload.IsFromChart,
+        };
     }
 
     // The image and the size stay with this module until the tool's source has the same value. The conflict keeps the
@@ -189,13 +211,14 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
     }
 
     private async Task<(JsonObject? Workload, JsonElement Values)> ReadHelmReleaseAsync(
+        string status,
         CancellationToken cancellationToken
     )
     {
         IReadOnlyList<HelmRevision> revisions = await HelmRevision.ListAsync(
             cluster,
             workload,
-            onlyDeployed: true,
+            status,
             cancellationToken
         );
         if (revisions is not [var revision])

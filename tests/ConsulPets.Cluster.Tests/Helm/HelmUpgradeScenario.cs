@@ -9,6 +9,30 @@ public sealed class HelmUpgradeScenario
     public void Helm_and_the_module_take_turns_without_a_conflict(ClusterKind cluster) =>
         Parallel.ForEach(Tier.IsAll ? Helm.Programs : Helm.Programs[..1], program => TakeTurns(cluster, program));
 
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Set_has_the_values_of_an_upgrade_that_still_runs_its_hooks(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "pending");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: false, Helm.Programs[0]).Install(shell);
+        string values = $"server.updatePartition=99,global.image={ns.Cluster.OtherConsulImage}";
+        new Helm(ns, Helm.Programs[0]).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set {values}");
+        SetStatus("v1", "deployed");
+
+        SetStatus("v2", "pending-upgrade");
+        Assert.Equal("The set has the values of the Helm release 'consul'.", Source(shell));
+
+        SetStatus("v2", "failed");
+        Assert.StartsWith("The set differs from its source.", Source(shell), StringComparison.Ordinal);
+
+        void SetStatus(string revision, string status) =>
+            ns.Api.Patch(
+                "secrets",
+                $"sh.helm.release.v1.consul.{revision}",
+                $$"""{ "metadata": { "labels": { "status": "{{status}}" } } }"""
+            );
+    }
+
     private static void TakeTurns(ClusterKind cluster, string program)
     {
         using var ns = new TestNamespace(cluster, "turns");

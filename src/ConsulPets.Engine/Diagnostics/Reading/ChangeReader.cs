@@ -110,7 +110,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
     )
     {
         IReadOnlyList<HelmRevision>? history = await cluster.ReadOptionalAsync(
-            timeoutToken => HelmRevision.ListAsync(cluster, workload, onlyDeployed: false, timeoutToken),
+            timeoutToken => HelmRevision.ListAsync(cluster, workload, status: null, timeoutToken),
             cancellationToken
         );
         return [.. changes.Select(change => change.IsByHelm ? WithValues(change) : change)];

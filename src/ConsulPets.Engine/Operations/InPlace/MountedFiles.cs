@@ -53,7 +53,7 @@ internal sealed class MountedFiles(
         Task<JsonElement?[]> mapsTask = Task.WhenAll(names.Select(FindMapAsync));
         bool needsHistory = pods.Any(pod => FindChecksum(pod) != FindChecksum(template));
         IReadOnlyList<HelmRevision> history = needsHistory
-            ? await HelmRevision.ListAsync(cluster, workload, onlyDeployed: false, cancellationToken)
+            ? await HelmRevision.ListAsync(cluster, workload, status: null, cancellationToken)
             : [];
         JsonElement?[] maps = await mapsTask;
         Dictionary<string, JsonElement> mapsByName = maps.OfType<JsonElement>().ToDictionary(static map => map.Name());

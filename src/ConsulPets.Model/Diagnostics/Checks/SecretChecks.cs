@@ -106,6 +106,9 @@ internal static class SecretChecks
             null when subject.Observation.Consul is null => CheckVerdict.Skipped("Cannot read Consul's state."),
             null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
             { Failure: { IsDenied: true } denial } => subject.ReportUnreadable("the gossip keys", denial),
+            { Failure: { } failure } when IsCausedByStoppedMember(subject, failure) => CheckVerdict.Skipped(
+                "The gossip keys were not compared, because a member did not answer while a Pod of Consul is down."
+            ),
             { Failure: { } failure } => CheckVerdict.Warning(
                 $"The gossip keys cannot be compared. {Phrases.EndWithPeriod(failure.Message)}",
                 null
@@ -128,6 +131,15 @@ internal static class SecretChecks
                 .Passed("The Secret contains the gossip key in use.")
                 .NameUnread(CertificateChecks.RotationPart, subject.Surroundings.Rotations.GossipKey),
         };
+
+    // Consul asks every member, also one whose stop gossip has not noticed yet. Other checks report that Pod.
+    private static bool IsCausedByStoppedMember(CheckSubject subject, ObservedFailure failure)
+    {
+        bool isServerDown = subject.Observation.Pods.Any(static pod => !pod.Ready || pod.Deleting);
+        bool isAgentDown = subject.Surroundings.Components.Shows(static components => components.IsAgentDown);
+        return failure.Message.Contains("nodes reported success", StringComparison.Ordinal)
+            && (isServerDown || isAgentDown);
+    }
 
     /// <summary>Without an agent token, ACLs prevent a server from completing its entry in the catalog.</summary>
     public static CheckVerdict CheckAgentTokens(CheckSubject subject)

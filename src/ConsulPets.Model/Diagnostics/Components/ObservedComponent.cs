@@ -116,5 +116,8 @@ internal sealed record ObservedComponents(IReadOnlyList<ObservedComponent> Items
 
     public Reading<InjectionResult> Injection { get; init; } = new(ObservedFailure.NotApplicable);
 
+    public bool IsAgentDown =>
+        Items.Any(static item => item.Role == ObservedComponent.Client && item.WorkingCount < item.Pods.Count);
+
     public ObservedComponent? Injector => Items.FirstOrDefault(static item => item.Role == ObservedComponent.Injector);
 }

@@ -1,0 +1,34 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+public class GossipKeyCheckTests
+{
+    [Theory]
+    [InlineData("4/5 nodes reported success", false, "Skipped")]
+    [InlineData("4/5 nodes reported success", true, "Warning")]
+    [InlineData("1/5 nodes reported failure", false, "Warning")]
+    public void Silent_member_is_no_warning_while_an_agent_is_down(string error, bool isAgentReady, string result)
+    {
+        var pod = new PodState("default", "client-a", "uid", "consul") { IsReady = isAgentReady, Since = Given.Now };
+        var agents = new ObservedComponent(
+            new WorkloadId("DaemonSet", "default", "client"),
+            ObservedComponent.Client,
+            [pod]
+        );
+        CheckInput input = CheckInput
+            .Healthy()
+            .WithSurroundings(surroundings =>
+                surroundings with
+                {
+                    GossipKeys = new(
+                        new ObservedFailure(ErrorId.ConsulRequestFailed, $"dc1 (LAN) error: {error}", "Retry.")
+                    ),
+                    Components = new(new ObservedComponents([agents])),
+                }
+            );
+
+        Assert.Equal(result, input["GossipKey"].Result);
+    }
+}
