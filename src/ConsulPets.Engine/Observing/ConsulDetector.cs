@@ -107,8 +107,7 @@ internal static partial class ConsulDetector
 
     // Its entry point starts a server by default.
     public static bool IsBitnami(JsonElement container) =>
-        ImageReference.Parse(container.Text("image")) is { IsConsul: true } image
-        && image.Repository.Contains("bitnami", StringComparison.Ordinal);
+        ImageReference.Parse(container.Text("image")).IsBitnami;
 
     private static bool HasServerOption(string commandLine) =>
         AgentRegex().IsMatch(commandLine) && ServerOptionRegex().IsMatch(commandLine);

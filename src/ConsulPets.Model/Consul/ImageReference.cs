@@ -13,6 +13,8 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
     /// <summary>Whether the image has the name of HashiCorp's images, whose tags are versions of Consul.</summary>
     public bool IsConsul => Name is "consul" or "consul-enterprise" or "consul-fips" or "consul-enterprise-fips";
 
+    public bool IsBitnami => IsConsul && Repository.Contains("bitnami", StringComparison.Ordinal);
+
     public bool IsEnterprise => Words.Any(static word => word is "enterprise" or "ent");
 
     public bool IsFips => Words.Any(static word => word.StartsWith("fips", StringComparison.Ordinal));

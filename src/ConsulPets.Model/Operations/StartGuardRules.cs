@@ -20,6 +20,21 @@ internal static class StartGuardRules
             && OperationPreview.CreatePlan(fullRollout, view.Observation).NewPods.Count == view.Workload.Replicas;
     }
 
+    /// <summary>Refuses to replace the Pods for a guard that their image would never run.</summary>
+    public static PlanRefusal? CheckImage(ObservedWorkload workload, string image)
+    {
+        if (workload.HasStartGuard || !ImageReference.Parse(image).IsBitnami)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.InvalidArgument,
+            $"The start guard cannot work with {image}, because Bitnami's image starts Consul by its full path.",
+            $"Omit -StartGuard. For what commands do without the guard, see {ServerStart.Guide}."
+        );
+    }
+
     /// <summary>
     /// Returns whether an update without -StartGuard leaves the guard out. A set that has both the guard and scripts
     /// has them on request.

@@ -22,12 +22,22 @@ public sealed class GuardScriptScenario
     }
 
     [Scenario(ClusterKind.Sandbox)]
-    public void Earlier_script_is_no_drift_and_stays_until_the_user_renews_it(ClusterKind cluster)
+    public void Script_of_0_7_0_is_no_drift_and_stays_until_the_user_renews_it(ClusterKind cluster) =>
+        AssertScriptStays(cluster, ReadRecordedScript());
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Script_of_0_7_1_is_no_drift_and_stays_until_the_user_renews_it(ClusterKind cluster)
+    {
+        string path = Repository.PathOf("tests", "released", "0.7", "start-guard-0.7.1.txt");
+        AssertScriptStays(cluster, File.ReadAllText(path));
+    }
+
+    private static void AssertScriptStays(ClusterKind cluster, string earlierScript)
     {
         using var ns = new TestNamespace(cluster, "oldguard");
         using var folder = new SavedData();
         using Shell shell = ns.OperatorShell();
-        shell.Set("earlier", EarlierScript());
+        shell.Set("earlier", earlierScript);
         shell.Set("export", Path.Combine(folder.Path, "consul.yaml"));
         shell.Bootstrap("consul", $"-Replicas 1 -Annotation @{{ '{Annotation}' = $earlier }}");
         Dictionary<string, string> pods = ns.Api.PodUids();
@@ -35,13 +45,14 @@ public sealed class GuardScriptScenario
 
         shell.None("Compare-ConsulPetSet consul @kube");
         shell.Bootstrap("consul", "-Replicas 1");
+        shell.Ok("New-ConsulPetSet @kube -Manifest $export");
         shell.Ok("Update-ConsulPetSet consul @kube -StartGuard");
         shell.Ok("Update-ConsulPetSet consul @kube -StartGuard -Image $other");
         shell.Ok("Update-ConsulPetSet consul @kube -Image $image");
         Assert.Empty(ns.ReplacedPods(pods));
 
         shell.Ok($"Update-ConsulPetSet consul @kube -Annotation @{{ '{Annotation}' = $null }}");
-        Assert.NotEqual(EarlierScript(), ScriptOf(ns.Api.Get("pods", "consul-0")));
+        Assert.NotEqual(earlierScript, ScriptOf(ns.Api.Get("pods", "consul-0")));
         shell.None("Compare-ConsulPetSet consul @kube -Manifest $export");
     }
 
@@ -68,7 +79,7 @@ public sealed class GuardScriptScenario
         Assert.Equal(0, ns.Restarts("consul-0"));
     }
 
-    private static string EarlierScript()
+    private static string ReadRecordedScript()
     {
         string path = Repository.PathOf("tests", "released", "0.7", "open.json");
         using var recording = JsonDocument.Parse(File.ReadAllText(path));

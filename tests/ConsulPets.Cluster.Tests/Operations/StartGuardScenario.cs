@@ -68,7 +68,7 @@ public sealed class StartGuardScenario
         ns.Api.Run("consul-0", "chmod", "500", "/dev/shm/consulpets-guard");
         const string Recovery =
             "cd /consul/data/raft; touch peers.json; consul agent -help 2>&1; echo $?; rm peers.json";
-        Assert.Matches("^==> The guard has failed.*\n1$", ns.Api.Run("consul-0", "sh", "-c", Recovery));
+        Assert.Matches("^==> A recovery keeps all data only.*\n1$", ns.Api.Run("consul-0", "sh", "-c", Recovery));
         ns.Crash("consul-0");
         Assert.StartsWith("guard=none memory=1", ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
         Assert.Equal(

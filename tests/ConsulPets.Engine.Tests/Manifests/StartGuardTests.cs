@@ -28,6 +28,14 @@ public sealed class StartGuardTests
     }
 
     [Fact]
+    public void Script_has_no_comments_no_indentation_and_no_words_that_raise_alerts()
+    {
+        string script = StartGuard.RemoveFrom(template)!;
+        Assert.DoesNotMatch(@"\n[#\s]", script);
+        Assert.DoesNotMatch("(?i)fail|error|fatal|panic|warn|lose", script);
+    }
+
+    [Fact]
     public void Script_has_nothing_that_Flux_substitutes_or_that_looks_like_a_secret()
     {
         string script = StartGuard.RemoveFrom(template)!;

@@ -55,6 +55,13 @@ public sealed class GuardAndScriptsTests : RevisionsTest
         Assert.Equal(isRemoved, Plans(parameters, "start guard is removed"));
     }
 
+    [Fact]
+    public void Guard_is_refused_for_an_image_whose_entry_point_bypasses_it()
+    {
+        AddRevision("bitnamilegacy/consul:1.21.4", Settings, AllServers);
+        Refused("Update-ConsulPetSet consul -StartGuard", "InvalidArgument");
+    }
+
     private bool Plans(string parameters, string change) =>
         Question($"Update-ConsulPetSet consul {parameters}").Contains(change, StringComparison.Ordinal);
 }

@@ -20,7 +20,11 @@ internal static class StartGuard
     private static readonly string[] EarlierScriptHashes =
     [
         "D89BB5CBBFBA1EB3EFA8C61FD86465BED98AAA710014E1B5E1A4B4C977B20385", // 0.7.0
+        "CFBA5A8A071347DCB19969790373C26ED1A66CC88798910D5D3F3E3735C47921", // 0.7.1
+        "D33094F550D21DE6614C436DF22F5A10D7C9D1685B3D783B26CEBA8D68B3EE01", // 0.7.1, with a comment for ShellCheck
     ];
+
+    private static readonly string Script = ReadCompactScript();
 
     /// <summary>
     /// Adds what a template lacks of the guard. A script that is there stays, so a new version of the module causes no
@@ -33,7 +37,7 @@ internal static class StartGuard
         JsonNode annotations = template["metadata"]!["annotations"]!;
         if (string.IsNullOrWhiteSpace((string?)annotations[ServerStart.Annotation]))
         {
-            annotations[ServerStart.Annotation] = ShellScript.Read("start-guard.sh");
+            annotations[ServerStart.Annotation] = Script;
         }
 
         var field = new JsonObject
@@ -167,10 +171,19 @@ internal static class StartGuard
         return PodTemplateEditor.CreatePatch(workload, template);
     }
 
+    // Log collectors such as Fluent Bit attach the annotations of a Pod to each of its log records.
+    private static string ReadCompactScript()
+    {
+        string[] lines = ShellScript.Read("start-guard.sh").Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        string shebang = lines[0];
+        string commands = string.Join('\n', lines.Where(static line => !line.StartsWith('#')));
+        return $"{shebang}\n{commands}\n";
+    }
+
     private static bool IsReleasedScript(string? script)
     {
         string hash = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(script ?? string.Empty)));
-        return EarlierScriptHashes.Contains(hash) || script == ShellScript.Read("start-guard.sh");
+        return EarlierScriptHashes.Contains(hash) || script == Script;
     }
 
     private static bool IsMounted(JsonObject template) =>

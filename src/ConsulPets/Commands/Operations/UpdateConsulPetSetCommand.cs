@@ -103,6 +103,11 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
 
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        if (StartGuard)
+        {
+            StartGuardRules.CheckImage(workload, Image ?? workload.Image)?.Throw(workload.FullName);
+        }
+
         bool changesGuard = IsBound(nameof(StartGuard)) && !NeedsGuardPatch(workload);
         TemplateChange change = PodSettingParameters.ReadForUpdate(this) with
         {
