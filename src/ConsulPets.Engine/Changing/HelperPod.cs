@@ -59,6 +59,7 @@ internal static class HelperPod
         JsonObject spec = source.Copy(InheritedFields);
 
         // Rules about other Pods would keep it away from the nodes of the servers.
+        spec.Remove(PodSetting.TopologySpread.Field);
         if (source.Find("affinity", "nodeAffinity") is not null)
         {
             spec["affinity"] = source.GetProperty("affinity").Copy("nodeAffinity");

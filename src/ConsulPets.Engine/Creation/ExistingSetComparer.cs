@@ -253,6 +253,8 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
 
     private IEnumerable<SettingDifference> ComparePodSettings(TemplateChange change)
     {
+        change = SpreadConstraints.AddSelector(change, liveWorkload["spec"]!["selector"]!);
+
         // A new set has its own labels, whatever the user specifies.
         var labelsToIgnore = new JsonObject(
             PetSetLabels.GetAll(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null))

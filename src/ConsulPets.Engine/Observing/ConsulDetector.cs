@@ -106,8 +106,7 @@ internal static partial class ConsulDetector
             .Any(static variable => variable.Text("name") == "CONSUL_AGENT_MODE" && variable.Text("value") == "client");
 
     // Its entry point starts a server by default.
-    public static bool IsBitnami(JsonElement container) =>
-        ImageReference.Parse(container.Text("image")).IsBitnami;
+    public static bool IsBitnami(JsonElement container) => ImageReference.Parse(container.Text("image")).IsBitnami;
 
     private static bool HasServerOption(string commandLine) =>
         AgentRegex().IsMatch(commandLine) && ServerOptionRegex().IsMatch(commandLine);

@@ -13,10 +13,12 @@ internal static class PlacementReader
             workload.TextOrNull("status", "currentRevision")
         );
 
-    public static ObservedPlacement ParsePlacement(JsonElement workload)
+    public static ObservedPlacement ParsePlacement(JsonElement workload) => ParseTemplate(workload.Template());
+
+    public static ObservedPlacement ParseTemplate(JsonElement template)
     {
-        JsonElement spec = workload.PodSpec();
-        Dictionary<string, string> labels = workload.Template().Labels();
+        JsonElement spec = template.Find("spec") ?? default;
+        Dictionary<string, string> labels = template.Labels();
         return new ObservedPlacement
         {
             NodeSelector = spec.Map("nodeSelector"),
@@ -91,7 +93,12 @@ internal static class PlacementReader
             yield return new SpreadingRule(
                 constraint.Text("whenUnsatisfiable") == "ScheduleAnyway" ? SpreadingForm.Preferred : SpreadingForm.Even,
                 constraint.Text("topologyKey")
-            );
+            )
+            {
+                IsSpreadConstraint = true,
+                MinDomains = (int)(constraint.Number("minDomains") ?? 1),
+                MaxSkew = (int)(constraint.Number("maxSkew") ?? 1),
+            };
         }
 
         foreach (JsonElement weightedTerm in antiAffinity.Items("preferredDuringSchedulingIgnoredDuringExecution"))

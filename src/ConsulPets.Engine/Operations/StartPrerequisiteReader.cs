@@ -73,7 +73,8 @@ internal sealed class StartPrerequisiteReader(
                 GetDesiredTemplate(workloadJson),
                 cancellationToken
             ),
-            CheckNodesAsync(set, PlacementReader.ParsePlacement(workloadJson), cancellationToken)
+            CheckNodesAsync(set, PlacementReader.ParsePlacement(workloadJson), cancellationToken),
+            CheckNewSpreadAsync(set.Workload, workloadJson, cancellationToken)
         );
         return StartGuard.CheckScriptExists(set.Workload, GetDesiredTemplate(workloadJson))
             ?? refusals.OfType<PlanRefusal>().FirstOrDefault();
@@ -132,20 +133,40 @@ internal sealed class StartPrerequisiteReader(
             return null;
         }
 
-        IReadOnlyList<JsonElement>? nodes = await cluster.TryAsync("cannot count the nodes", () =>
-            cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken)
-        );
-        if (nodes is null)
+        ObservedNode[]? nodes = await TryReadNodesAsync(cancellationToken);
+        return nodes is null ? null : ResizeRefusals.CheckNodes(set, operation.Replicas.Value, placement, nodes);
+    }
+
+    private async Task<PlanRefusal?> CheckNewSpreadAsync(
+        ObservedWorkload workload,
+        JsonElement workloadJson,
+        CancellationToken cancellationToken
+    )
+    {
+        if (operation.Kind != OperationKind.Update || operation.Waivers.Preflight)
         {
             return null;
         }
 
-        return ResizeRefusals.CheckNodes(
-            set,
-            operation.Replicas.Value,
-            placement,
-            [.. nodes.Select(PlacementReader.ParseNode)]
+        ObservedPlacement placement = PlacementReader.ParseTemplate(GetDesiredTemplate(workloadJson));
+        IEnumerable<SpreadingRule> newRules = placement.Rules.Except(
+            PlacementReader.ParsePlacement(workloadJson).Rules
         );
+        if (!newRules.Any(static rule => rule.Form == SpreadingForm.Even))
+        {
+            return null;
+        }
+
+        ObservedNode[]? nodes = await TryReadNodesAsync(cancellationToken);
+        return nodes is null ? null : PlacementRules.CheckSpreadConstraints(workload, placement, nodes);
+    }
+
+    private async Task<ObservedNode[]?> TryReadNodesAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<JsonElement>? nodes = await cluster.TryAsync("cannot count the nodes", () =>
+            cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken)
+        );
+        return nodes?.Select(PlacementReader.ParseNode).ToArray();
     }
 
     private JsonElement GetDesiredTemplate(JsonElement workloadJson) =>

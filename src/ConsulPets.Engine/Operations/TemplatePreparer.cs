@@ -40,6 +40,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             newMap = oldName == newName ? null : configMap;
         }
 
+        change = SpreadConstraints.AddSelector(change, JsonObject.Create(workloadJson)!["spec"]!["selector"]!);
         JsonObject newTemplate = PodTemplateEditor.Apply(template, change, mapNames);
         if (change.ReadyWhenVoting && !workload.IsReadyWhenVoting)
         {

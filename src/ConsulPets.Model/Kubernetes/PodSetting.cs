@@ -63,6 +63,14 @@ internal sealed record PodSetting(
         "server.extraLabels",
         "label"
     );
+    public static readonly PodSetting TopologySpread = new(
+        "TopologySpread",
+        "spec",
+        "topologySpreadConstraints",
+        PodValueKind.Json,
+        "server.topologySpreadConstraints",
+        "topology spread"
+    );
 
     public static readonly IReadOnlyList<PodSetting> All =
     [
@@ -70,6 +78,7 @@ internal sealed record PodSetting(
         Resources,
         new("NodeSelector", "spec", "nodeSelector", PodValueKind.Map, "server.nodeSelector", "node selector"),
         new("Toleration", "spec", "tolerations", PodValueKind.Json, "server.tolerations", "tolerations"),
+        TopologySpread,
         Label,
         new("Annotation", "metadata", "annotations", PodValueKind.Entries, "server.annotations", "annotation"),
         new(

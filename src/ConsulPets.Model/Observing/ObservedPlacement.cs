@@ -48,7 +48,25 @@ internal sealed record ObservedPlacement
     public IReadOnlyList<SpreadingRule> Rules { get; init; } = [];
 }
 
-internal sealed record SpreadingRule(SpreadingForm Form, string TopologyKey);
+internal sealed record SpreadingRule(SpreadingForm Form, string TopologyKey)
+{
+    /// <summary>Whether the rule is a topology spread constraint, and not anti-affinity.</summary>
+    public bool IsSpreadConstraint { get; init; }
+
+    /// <summary>With fewer values of the topology key, each value accepts only <see cref="MaxSkew"/> Pods.</summary>
+    public int MinDomains { get; init; }
+
+    public int MaxSkew { get; init; }
+
+    /// <summary>Returns how many Pods the rule allows if the topology key has this many values.</summary>
+    public int GetMaxPods(int domainCount) =>
+        Form switch
+        {
+            SpreadingForm.Required => domainCount,
+            SpreadingForm.Even when domainCount < MinDomains => domainCount * MaxSkew,
+            _ => int.MaxValue,
+        };
+}
 
 internal enum SpreadingForm
 {

@@ -20,8 +20,8 @@ internal sealed record Waivers
     public bool GitOps { get; init; }
 
     /// <summary>
-    /// Whether servers stop although no Pod has tried the image and the configuration files, or their license has
-    /// ended.
+    /// Whether servers stop although no Pod has tried the image and the configuration files, their license has ended,
+    /// or a new topology spread needs more nodes.
     /// </summary>
     public bool Preflight { get; init; }
 

@@ -26,6 +26,9 @@ public abstract class ListCompleter(IEnumerable<string> values) : IArgumentCompl
 /// </summary>
 public sealed class NoCompleter() : ListCompleter([]);
 
+/// <summary>Completes the short names of -TopologySpread.</summary>
+public sealed class TopologySpreadCompleter() : ListCompleter(Manifests.SpreadConstraints.KeysByShortName.Keys);
+
 /// <summary>Completes the names of checks.</summary>
 public sealed class CheckCompleter() : ListCompleter(Names)
 {

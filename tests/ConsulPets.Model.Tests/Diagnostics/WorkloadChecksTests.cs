@@ -401,7 +401,7 @@ public class WorkloadChecksTests
             "Spread",
             CheckResult.Warning,
             "run on the same node worker-1",
-            null
+            "Update-ConsulPetSet consul -TopologySpread Node -Force -WhatIf"
         ),
         ["no budget"] = (
             static a => a.Budgets(),

@@ -122,7 +122,7 @@ internal static class ExpectedObjects
             ReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
             PrefersZones = PlacementReader
                 .ParsePlacement(item)
-                .Rules.Any(static rule => rule.TopologyKey == PlacementRules.ZoneLabel),
+                .Rules.Any(static rule => !rule.IsSpreadConstraint && rule.TopologyKey == PlacementRules.ZoneLabel),
             HasGuard = item.Template().Annotations().ContainsKey(ServerStart.Annotation),
             HasSettingsOverlay = SettingsOverlay.IsIn(podSpec),
             HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),

@@ -35,7 +35,11 @@ internal static class PodTemplate
             ["labels"] = PetSetLabels.ToJson(specification.Labels, PetSetLabels.GetSelector(specification.Name)),
         };
         var template = new JsonObject { ["metadata"] = metadata, ["spec"] = BuildPodSpec(specification) };
-        foreach ((PodSetting setting, JsonNode value) in specification.Template.OrderedValues)
+        TemplateChange settings = SpreadConstraints.AddSelector(
+            specification.Template,
+            BuildSelector(specification.Name)
+        );
+        foreach ((PodSetting setting, JsonNode value) in settings.OrderedValues)
         {
             if (setting != PodSetting.Label)
             {
@@ -259,6 +263,9 @@ internal static class PodTemplate
         return volumes;
     }
 
+    private static JsonObject BuildSelector(string setName) =>
+        new() { ["matchLabels"] = PetSetLabels.ToJson(PetSetLabels.GetSelector(setName)) };
+
     // A preference, because a requirement would prevent servers from starting if the cluster has fewer nodes than
     // servers.
     private static JsonObject BuildAntiAffinity(string setName, string[] topologyKeys)
@@ -266,14 +273,7 @@ internal static class PodTemplate
         IEnumerable<JsonNode> terms = topologyKeys.Select(key => new JsonObject
         {
             ["weight"] = 100,
-            ["podAffinityTerm"] = new JsonObject
-            {
-                ["topologyKey"] = key,
-                ["labelSelector"] = new JsonObject
-                {
-                    ["matchLabels"] = PetSetLabels.ToJson(PetSetLabels.GetSelector(setName)),
-                },
-            },
+            ["podAffinityTerm"] = new JsonObject { ["topologyKey"] = key, ["labelSelector"] = BuildSelector(setName) },
         });
         return new()
         {

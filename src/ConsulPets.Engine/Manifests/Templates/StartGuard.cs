@@ -174,7 +174,9 @@ internal static class StartGuard
     // Log collectors such as Fluent Bit attach the annotations of a Pod to each of its log records.
     private static string ReadCompactScript()
     {
-        string[] lines = ShellScript.Read("start-guard.sh").Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        string[] lines = ShellScript
+            .Read("start-guard.sh")
+            .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         string shebang = lines[0];
         string commands = string.Join('\n', lines.Where(static line => !line.StartsWith('#')));
         return $"{shebang}\n{commands}\n";

@@ -295,7 +295,7 @@ internal static partial class PodCauses
     // With one of these reasons, the node of the volume can still exist and accept the Pod later.
     [GeneratedRegex(
         @"unschedulable|Insufficient|Too many|taint(?! \{node-role\.kubernetes\.io/)|"
-            + "Pod's node affinity|anti-affinity|free ports|volume count",
+            + "Pod's node affinity|anti-affinity|topology spread|free ports|volume count",
         RegexOptions.CultureInvariant
     )]
     private static partial Regex TemporaryObstaclePattern();

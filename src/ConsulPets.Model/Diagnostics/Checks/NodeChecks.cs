@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
+using ConsulPets.Manifests;
 
 namespace ConsulPets.Diagnostics;
 
@@ -18,8 +20,7 @@ internal static class NodeChecks
         ObservedPlacement placement = subject.Surroundings.Placement;
         if (subject.Workload.IsCreatedByModule)
         {
-            var defaultZoneRule = new SpreadingRule(SpreadingForm.Preferred, PlacementRules.ZoneLabel);
-            placement = placement with { Rules = [.. placement.Rules.Where(rule => rule != defaultZoneRule)] };
+            placement = placement with { Rules = [.. placement.Rules.Where(static rule => !IsZonePreference(rule))] };
         }
         if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out ObservedFailure? failure))
         {
@@ -62,6 +63,9 @@ internal static class NodeChecks
         );
     }
 
+    private static bool IsZonePreference(SpreadingRule rule) =>
+        rule is { Form: SpreadingForm.Preferred, TopologyKey: PlacementRules.ZoneLabel };
+
     // Five servers in three zones survive the loss of a zone.
     private static bool SurvivesLossOfDomain(SpreadingRule rule, int domainCount, int replicas)
     {
@@ -101,11 +105,49 @@ internal static class NodeChecks
             + $"and would fail together.{DescribeZoneRisk(subject)}";
         if (freeNode is null)
         {
-            return CheckVerdict.Warning(detail, null, names);
+            return SuggestMoreNodes(subject, detail, names);
         }
 
         Suggestion? fix = subject.HasFailedPod ? null : new Suggestion.Restart([names[^1]]);
         return CheckVerdict.Warning($"{detail} {freeNode.Name} has no server.", fix, names);
+    }
+
+    // The command is a preview, because only the user knows whether an autoscaler exists and the volumes can move.
+    private static CheckVerdict SuggestMoreNodes(CheckSubject subject, string detail, string[] servers)
+    {
+        ObservedWorkload workload = subject.Workload;
+
+        // The parameter would replace the constraints that the set has.
+        if (subject.Surroundings.Placement.Rules.Any(static rule => rule.IsSpreadConstraint))
+        {
+            const string Limit = "To require more nodes, raise 'minDomains' of a topology spread over nodes.";
+            return CheckVerdict.Warning($"{detail} {Limit}", null, servers);
+        }
+
+        if (workload.DeploymentTool is { } tool)
+        {
+            string field = workload.IsFromChart ? PodSetting.TopologySpread.HelmValue : PodSetting.TopologySpread.Field;
+            string remedy =
+                $"If you have an autoscaler and movable volumes, set '{field}' with 'minDomains' in {tool}.";
+            return CheckVerdict.Warning($"{detail} {remedy}", null, servers);
+        }
+
+        JsonNode value = "Node";
+        if (workload.Replicas > SpreadConstraints.DefaultMinDomains)
+        {
+            value = new JsonObject { ["topologyKey"] = "Node", ["minDomains"] = workload.Replicas };
+        }
+
+        var change = new Suggestion.Change(ShellCommand.CreateParameter(PodSetting.TopologySpread.Parameter, value));
+        return CheckVerdict.Warning(detail, CanReplacePods(subject) ? new Suggestion.Preview(change) : null, servers);
+    }
+
+    private static bool CanReplacePods(CheckSubject subject)
+    {
+        (string status, _) = PetSetHealth.Evaluate(subject.Observation, subject.Matcher);
+        return status == PetSetStatus.Healthy
+            && !subject.Workload.HasOperation
+            && SuggestionRules.FindRefusal(new Suggestion.Restart(), subject.Observation) is null;
     }
 
     private static ObservedNode? FindFreeNode(CheckSubject subject)
@@ -180,7 +222,11 @@ internal static class NodeChecks
             );
         }
 
-        return CheckVerdict.Warning($"{detail} Some servers share a {unit}.{unavailableNote}", fix, names);
+        string effect =
+            rule.GetMaxPods(domainCount) < subject.Workload.Replicas
+                ? "The topology spread can keep a new Pod Pending."
+                : $"Some servers share a {unit}.";
+        return CheckVerdict.Warning($"{detail} {effect}{unavailableNote}", fix, names);
     }
 
     private static Suggestion.Show SuggestShowNodes(ObservedNode[] unavailableNodes)

@@ -139,9 +139,10 @@ internal static class ColdStartCheck
 
         ObservedNode[] availableNodes = [.. nodes.Where(node => PlacementRules.CanScheduleOn(node, placement))];
         int maxPods = availableNodes.Length == 0 ? 0 : int.MaxValue;
-        foreach (SpreadingRule rule in placement.Rules.Where(static rule => rule.Form == SpreadingForm.Required))
+        foreach (SpreadingRule rule in placement.Rules)
         {
-            maxPods = Math.Min(maxPods, PlacementRules.CountTopologyDomains(rule, availableNodes));
+            int domainCount = PlacementRules.CountTopologyDomains(rule, availableNodes);
+            maxPods = Math.Min(maxPods, rule.GetMaxPods(domainCount));
         }
         int majority = RaftQuorum.Majority(subject.Workload.Replicas);
         return maxPods < majority && subject.Workload.Kind == PetSetKind.StatefulSet

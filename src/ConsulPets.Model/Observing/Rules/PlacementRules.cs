@@ -27,6 +27,32 @@ internal static class PlacementRules
     public static int CountTopologyDomains(SpreadingRule rule, IEnumerable<ObservedNode> nodes) =>
         nodes.Select(node => node.Labels.GetValueOrDefault(rule.TopologyKey)).OfType<string>().Distinct().Count();
 
+    /// <summary>Refuses topology spread constraints that leave a server without a node.</summary>
+    public static PlanRefusal? CheckSpreadConstraints(
+        ObservedWorkload workload,
+        ObservedPlacement placement,
+        IEnumerable<ObservedNode> nodes
+    )
+    {
+        ObservedNode[] availableNodes = [.. nodes.Where(node => CanScheduleOn(node, placement))];
+        foreach (SpreadingRule rule in placement.Rules.Where(static rule => rule.IsSpreadConstraint))
+        {
+            int domainCount = CountTopologyDomains(rule, availableNodes);
+            if (rule.GetMaxPods(domainCount) < workload.Replicas)
+            {
+                return new PlanRefusal(
+                    ErrorId.PodRejected,
+                    $"A server of '{workload.Name}' would stay Pending. The topology spread asks for "
+                        + $"{Phrases.Count(rule.MinDomains, "value")} of {rule.TopologyKey}, "
+                        + $"and the suitable nodes have {Phrases.Count(domainCount, "value")}.",
+                    "Add nodes, or change -TopologySpread. If an autoscaler adds nodes, use -Force."
+                );
+            }
+        }
+
+        return null;
+    }
+
     // Kubernetes adds these taints to nodes that are not ready or cordoned.
     private static bool IsTemporary(ObservedTaint taint) =>
         taint.Key

@@ -109,6 +109,12 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     [Parameter(ParameterSetName = ValuesSet)]
     [Parameter(ParameterSetName = RowSet)]
+    [ArgumentCompleter(typeof(TopologySpreadCompleter))]
+    [ValidateNotNull]
+    public object[] TopologySpread { get; set; } = [];
+
+    [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNull]
     public Hashtable Label { get; set; } = [];
 

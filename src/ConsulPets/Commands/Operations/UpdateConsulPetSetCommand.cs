@@ -51,6 +51,11 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
     public Hashtable[]? Toleration { get; set; }
 
     [Parameter(ParameterSetName = TemplateSet)]
+    [ArgumentCompleter(typeof(TopologySpreadCompleter))]
+    [ValidateNotNull]
+    public object[]? TopologySpread { get; set; }
+
+    [Parameter(ParameterSetName = TemplateSet)]
     [ValidateNotNull]
     public Hashtable Label { get; set; } = [];
 

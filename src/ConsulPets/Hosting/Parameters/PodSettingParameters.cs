@@ -23,7 +23,9 @@ internal static class PodSettingParameters
 
     /// <summary>Returns what the plan says about the values.</summary>
     public static IEnumerable<string> GetNotes(TemplateChange change) =>
-        Quantity.DescribeMistypedRequests(change.Values.GetValueOrDefault(PodSetting.Resources));
+        Quantity
+            .DescribeMistypedRequests(change.Values.GetValueOrDefault(PodSetting.Resources))
+            .Concat(SpreadConstraints.GetNotes(change));
 
     private static TemplateChange Read(Func<string, object?> getArgument, bool isNew)
     {
@@ -70,6 +72,6 @@ internal static class PodSettingParameters
             Quantity.CheckResources(value);
         }
 
-        return value;
+        return setting == PodSetting.TopologySpread ? SpreadConstraints.Parse(value.AsArray()) : value;
     }
 }
