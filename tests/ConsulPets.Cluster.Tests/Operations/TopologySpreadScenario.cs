@@ -12,7 +12,8 @@ public sealed class TopologySpreadScenario
     {
         using var ns = new TestNamespace(cluster, "spread");
         using var folder = new SavedData();
-        using Shell shell = ns.Shell();
+        using var roles = new AppliedRoles(ns);
+        using Shell shell = roles.Shell("operator");
         shell.Set("export", Path.Combine(folder.Path, "consul.yaml"));
         shell.Set("node", ClusterApi.NameOf(ns.Api.Get("/api/v1/nodes").At("items")[0]));
         shell.Bootstrap("consul", $"-NodeSelector @{{ 'kubernetes.io/hostname' = $node }} {ShortTimers}");
