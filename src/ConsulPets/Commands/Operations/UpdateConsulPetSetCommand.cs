@@ -51,6 +51,11 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
     public Hashtable[]? Toleration { get; set; }
 
     [Parameter(ParameterSetName = TemplateSet)]
+    [ArgumentCompleter(typeof(TopologySpreadCompleter))]
+    [ValidateNotNull]
+    public object[]? TopologySpread { get; set; }
+
+    [Parameter(ParameterSetName = TemplateSet)]
     [ValidateNotNull]
     public Hashtable Label { get; set; } = [];
 
@@ -103,6 +108,11 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
 
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        if (StartGuard)
+        {
+            StartGuardRules.CheckImage(workload, Image ?? workload.Image)?.Throw(workload.FullName);
+        }
+
         bool changesGuard = IsBound(nameof(StartGuard)) && !NeedsGuardPatch(workload);
         TemplateChange change = PodSettingParameters.ReadForUpdate(this) with
         {
