@@ -282,7 +282,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         return body();
     }
 
-    private Task<bool> OnPipelineThreadAsync(Action action) =>
+    private protected Task<bool> OnPipelineThreadAsync(Action action) =>
         OnPipelineThreadAsync(() =>
         {
             action();

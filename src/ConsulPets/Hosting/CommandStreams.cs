@@ -30,13 +30,14 @@ internal static class CommandStreams
     }
 
     /// <summary>Returns whether PowerShell formats the results for a reader, because nothing else takes them.</summary>
-    public static bool AreResultsDisplayed(PSCmdlet cmdlet)
-    {
-        object? pipe = ReadProperty(cmdlet.CommandRuntime, "OutputPipe");
-        object? nextCommand = ReadProperty(pipe, "DownstreamCmdlet");
-        return ReadProperty(nextCommand, "CommandInfo")
-            is CommandInfo { Name: "Out-Default" or "Out-Host" or "Format-Table" };
-    }
+    public static bool AreResultsDisplayed(PSCmdlet cmdlet) =>
+        AreResultsSentToHost(cmdlet) || FindNextCommandName(cmdlet) == "Format-Table";
+
+    /// <summary>
+    /// Returns whether the results go straight to the screen. Those of Format-Table can go to a file.
+    /// </summary>
+    public static bool AreResultsSentToHost(PSCmdlet cmdlet) =>
+        FindNextCommandName(cmdlet) is "Out-Default" or "Out-Host";
 
     /// <summary>Returns whether a later command in the pipeline has this type.</summary>
     public static bool IsPipedTo<TCommand>(PSCmdlet cmdlet)
@@ -62,6 +63,13 @@ internal static class CommandStreams
         object? context = ReadProperty(cmdlet.CommandRuntime, "Context");
         bool isCalledByHost = cmdlet.MyInvocation.ScriptLineNumber == 0;
         return isCalledByHost || ReadProperty(context, "PropagateExceptionsToEnclosingStatementBlock") is not false;
+    }
+
+    private static string? FindNextCommandName(PSCmdlet cmdlet)
+    {
+        object? pipe = ReadProperty(cmdlet.CommandRuntime, "OutputPipe");
+        object? nextCommand = ReadProperty(pipe, "DownstreamCmdlet");
+        return (ReadProperty(nextCommand, "CommandInfo") as CommandInfo)?.Name;
     }
 
     private static bool HasOwnRedirection(PSCmdlet cmdlet)

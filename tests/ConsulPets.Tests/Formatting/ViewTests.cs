@@ -36,7 +36,7 @@ public sealed class ViewTests
     [InlineData("Get-ConsulMember @kube")]
     [InlineData("Get-ConsulRaftPeer @kube")]
     [InlineData("Find-StalePet @kube -IntervalSeconds 2")]
-    [InlineData("Test-ConsulPetSet @kube")]
+    [InlineData("Test-ConsulPetSet @kube 6>$null")]
     public async Task Tables_fit_100_columns_without_truncated_values(string command)
     {
         await using FakeShell fake = await FakeShell.StartAsync();

@@ -2,6 +2,7 @@ using System.Management.Automation;
 using ConsulPets.Completion;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
+using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 using ConsulPets.Reports;
 
@@ -12,6 +13,7 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSetCheck), typeof(bool))]
 public sealed class TestConsulPetSetCommand : PetSetCmdlet
 {
+    private readonly List<ReportedSet> reportedSets = [];
     private int setCount;
     private int healthyCount;
     private bool hasFailed;
@@ -54,6 +56,30 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
         {
             await WriteAsync(!hasFailed && setCount > 0 && healthyCount == setCount);
         }
+        else
+        {
+            await OnPipelineThreadAsync(ShowSummary);
+        }
+    }
+
+    // The summary is in no stream, because scripts expect one information record for each set.
+    private void ShowSummary()
+    {
+        if (IsCaptured || !CommandStreams.AreResultsSentToHost(this))
+        {
+            return;
+        }
+
+        bool ignoresInformation = CommandStreams.GetInformationPreference(this) == ActionPreference.Ignore;
+        if (ignoresInformation || CommandStreams.IsInformationRedirected(this))
+        {
+            return;
+        }
+
+        foreach (string line in CheckSummary.Format(Host, reportedSets))
+        {
+            Host.UI.WriteLine(line);
+        }
     }
 
     private async Task CheckAsync(ClusterConnection cluster, ObservedWorkload set)
@@ -67,7 +93,9 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
         }
         if (!Quiet)
         {
-            await InformAsync(new ReportedSet(set.FullName, checks, State: null).Verdict);
+            var reportedSet = new ReportedSet(set.FullName, checks, State: null);
+            reportedSets.Add(reportedSet);
+            await InformAsync(reportedSet.Verdict);
             await WriteAllAsync(checks);
         }
     }

@@ -1,0 +1,48 @@
+namespace ConsulPets.Tests.Formatting;
+
+/// <summary>What a terminal of 100 columns and 30 lines shows when Test-ConsulPetSet ends.</summary>
+public sealed class CheckSummaryTests : FakeShellTest
+{
+    private const string Test = "Test-ConsulPetSet consul @kube";
+
+    [Fact]
+    public void Screen_ends_with_the_verdict()
+    {
+        string[] lines = Shell.Show(Test).TrimEnd().Split('\n');
+        Assert.EndsWith(lines[0], string.Join(' ', lines[1..]), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Fixes_of_three_findings_stay_visible()
+    {
+        Set.Cluster.Remove("default", "poddisruptionbudgets", "consul");
+        Set.AddClaim(7);
+        Set.Consul.SetMinQuorum(1);
+
+        // The prompt takes the last line.
+        IEnumerable<char[]> rows = Shell.Show(Test).Split('\n').SelectMany(static line => line.PadRight(1).Chunk(100));
+        string screen = string.Concat(rows.TakeLast(29).Select(static row => new string(row)));
+
+        ShellResult fixes = Shell.Ok($"({Test})[0..2].Fix");
+        Assert.All(fixes.Output, fix => Assert.Contains($"> {fix}", screen, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("6>$null", 0)]
+    [InlineData("-InformationAction Ignore", 0)]
+    [InlineData("6>&1", 1)]
+    [InlineData("| ForEach-Object Name", 1)]
+    [InlineData(">$null", 1)]
+    public void Verdict_is_not_repeated_if_a_script_takes_it_or_the_results(string suffix, int count) =>
+        Assert.Equal(
+            count,
+            Shell
+                .Show($"{Test} {suffix}")
+                .Split('\n')
+                .Count(static line => line.StartsWith("default/consul ", StringComparison.Ordinal))
+        );
+
+    [Fact]
+    public void Information_stream_has_only_the_verdict() =>
+        Assert.Single(Shell.Ok($"& {{ {Test} -InformationVariable records | Out-Host; $records }}").Output);
+}
