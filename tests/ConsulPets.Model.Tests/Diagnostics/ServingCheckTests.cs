@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
@@ -246,6 +247,51 @@ public class ServingCheckTests
         ObservedServing serving = Fine with { Services = new([Headless, Client with { Servers = [server] }]) };
 
         Assert.Equal(result, Check(serving).Result);
+    }
+
+    [Fact]
+    public void Services_are_not_called_faultless_during_an_operation()
+    {
+        ObservedServing serving = Fine with { Services = new([Headless, Client with { Servers = ["consul-1"] }]) };
+
+        ConsulPetSetCheck check = Input(serving).Unfinished(OperationKind.Update, 3, 3)["Serving"];
+
+        Assert.Equal(CheckResult.Passed, check.Result);
+        Assert.DoesNotContain("no fault", check.Detail, StringComparison.Ordinal);
+        Assert.Contains("whether the Services select all servers", check.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "consul-1", false)]
+    [InlineData(true, "consul-7", true)]
+    [InlineData(false, "consul-1", true)]
+    public void Abandoned_selector_needs_kubectl_only_in_an_outage_or_without_a_rollout(
+        bool hasRollout,
+        string server,
+        bool needsKubectl
+    )
+    {
+        var selector = new TemporarySelector(
+            Client.Name,
+            new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = server }
+        );
+        CheckInput input = Input(
+            Fine with
+            {
+                Services = new([Headless, Client with { Servers = [server], Temporary = selector }]),
+                Selector = selector,
+                IsSelectorAbandoned = true,
+            }
+        );
+        if (hasRollout)
+        {
+            input = input.Unfinished(OperationKind.Update, 3, 3);
+        }
+
+        string fixes = string.Join('\n', input.Run().Select(static check => check.Fix));
+
+        Assert.Equal(needsKubectl, fixes.Contains("kubectl patch", StringComparison.Ordinal));
+        Assert.Equal(hasRollout, fixes.Contains("Update-ConsulPetSet", StringComparison.Ordinal));
     }
 
     private static ConsulPetSetCheck Check(ObservedServing serving) => Input(serving)["Serving"];

@@ -3,6 +3,9 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Finds a client Service or headless Service whose selector leaves out some of the servers.</summary>
 internal static class PinnedServiceRule
 {
+    /// <summary>Returns false during a rollout, in which the Pods can have different labels.</summary>
+    public static bool CanCheck(PetSetObservation set) => !set.Workload.HasOperation && !PetSetHealth.IsUpdating(set);
+
     /// <param name="clientService">
     /// Null if the module has not created one. Other Services can be meant for one server.
     /// </param>
@@ -12,8 +15,7 @@ internal static class PinnedServiceRule
         string? clientService
     )
     {
-        // During a rollout, the Pods can have different labels.
-        if (set.Workload.HasOperation || PetSetHealth.IsUpdating(set))
+        if (!CanCheck(set))
         {
             return null;
         }

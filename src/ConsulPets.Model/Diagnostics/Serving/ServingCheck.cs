@@ -21,7 +21,7 @@ internal static class ServingCheck
             CheckCpu(subject),
             CheckReads(subject),
             CheckBlockedEndpoints(set, serving),
-            routes.CheckAbandonedSelector(),
+            PreferUnfinishedRollout(subject, routes.CheckAbandonedSelector()),
             routes.FindProblem(),
             LimitRules.CheckRateLimits(set, subject.Surroundings.Loads.Items),
             LimitRules.CheckConnections(set, serving),
@@ -29,7 +29,7 @@ internal static class ServingCheck
         ];
         return Array.Find(problems, static problem => problem?.Result == CheckResult.Failed)
             ?? Array.Find(problems, static problem => problem is not null)
-            ?? NameUnreadParts(subject, Summarize(serving, lines));
+            ?? NameUnreadParts(subject, Summarize(set, serving, lines));
     }
 
     /// <summary>Returns the servers that must answer. Other checks report those that are not healthy.</summary>
@@ -39,6 +39,32 @@ internal static class ServingCheck
             && pod is { Running: true, Ready: true, Deleting: false, IsOutsideService: false }
             && !new Clues(set, new()).IsUnhealthy(pod)
         );
+
+    // A rollout that continues restores the selector. The patch remains the fix if applications cannot wait for that,
+    // or if the check 'Operation' does not suggest a rollout.
+    private static CheckVerdict? PreferUnfinishedRollout(CheckSubject subject, CheckVerdict? selectorProblem)
+    {
+        if (
+            selectorProblem is not { Result: CheckResult.Warning }
+            || subject.Workload.Operation is not { PausedAfter: null }
+        )
+        {
+            return selectorProblem;
+        }
+
+        CheckVerdict operation = OperationChecks.CheckOperation(subject);
+        Suggestion? fix = new FixFilter(subject).Apply("Operation", isSymptom: false, operation).Fix;
+        if (fix is not (Suggestion.Update or Suggestion.Undo or Suggestion.Restart or Suggestion.Protect))
+        {
+            return selectorProblem;
+        }
+
+        return selectorProblem with
+        {
+            Detail = $"{selectorProblem.Detail} The command that the check 'Operation' suggests restores the selector.",
+            Fix = fix,
+        };
+    }
 
     private static CheckVerdict? CheckCpu(CheckSubject subject)
     {
@@ -150,7 +176,11 @@ internal static class ServingCheck
             recoveryTime is null || line.Last.Time >= recoveryTime.Value + LateErrorWindow;
     }
 
-    private static CheckVerdict Summarize(ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
+    private static CheckVerdict Summarize(
+        PetSetObservation set,
+        ObservedServing serving,
+        IReadOnlyList<RepeatedLine> lines
+    )
     {
         if (serving.Reads.Count == 0)
         {
@@ -165,6 +195,7 @@ internal static class ServingCheck
             { Selector: { } selector } =>
                 $"Until the operation continues, the Service '{selector.Service}' has the temporary "
                     + $"selector {selector}.",
+            _ when !PinnedServiceRule.CanCheck(set) => null,
             _ => "The Services have no fault.",
         };
         string?[] sentences =
@@ -184,6 +215,10 @@ internal static class ServingCheck
             : subject
                 .RecentLogs.NameGaps(verdict)
                 .NameUnread("the Services", subject.Surroundings.Serving.Services)
+                .NameUnread(
+                    "whether the Services select all servers during this change",
+                    !PinnedServiceRule.CanCheck(subject.Observation)
+                )
                 .NameUnread("the refused requests", subject.Surroundings.Loads.UnreadPods)
                 .NameUnread("the connections and the CPU", subject.Surroundings.Serving.ServersWithoutUsage);
 
