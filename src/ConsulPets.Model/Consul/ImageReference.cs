@@ -13,6 +13,9 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
     /// <summary>Whether the image has the name of HashiCorp's images, whose tags are versions of Consul.</summary>
     public bool IsConsul => Name is "consul" or "consul-enterprise" or "consul-fips" or "consul-enterprise-fips";
 
+    /// <summary>Whether the whole name looks like a tag, such as <c>1.22.0</c>.</summary>
+    public bool IsBareVersion => Tag is null && Digest is null && Parse($":{Repository}").Version is not null;
+
     public bool IsEnterprise => Words.Any(static word => word is "enterprise" or "ent");
 
     public bool IsFips => Words.Any(static word => word.StartsWith("fips", StringComparison.Ordinal));

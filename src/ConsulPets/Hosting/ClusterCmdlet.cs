@@ -6,6 +6,7 @@ using ConsulPets.Completion;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Sessions;
 using ConsulPets.Loading;
+using ConsulPets.Operations;
 using ConsulPets.Sessions;
 
 namespace ConsulPets.Hosting;
@@ -235,6 +236,28 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         {
             LogVerbose(text);
             remarks.Enqueue(text);
+        }
+    }
+
+    /// <summary>
+    /// Points out a version in place of an image. An image can have such a name, so a warning could stop a script that
+    /// works.
+    /// </summary>
+    private protected async Task NoteBareVersionAsync(string image, string currentImage)
+    {
+        if (ImageRules.DescribeBareVersion(image, currentImage) is not { } note)
+        {
+            return;
+        }
+
+        // A line above a plan would scroll away.
+        if (await OnPipelineThreadAsync(IsWhatIf))
+        {
+            AddRemark(note);
+        }
+        else
+        {
+            await InformAsync(note, isLogged: true);
         }
     }
 

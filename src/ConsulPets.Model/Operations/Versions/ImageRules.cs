@@ -173,8 +173,7 @@ internal static class ImageRules
         ImageReference specifiedImage = ImageReference.Parse(image);
         foreach (ImageReference currentImage in currentImages.Select(ImageReference.Parse))
         {
-            bool isTag =
-                specifiedImage is { Tag: null, Digest: null } && ImageReference.Parse($":{image}").Version is not null;
+            bool isTag = specifiedImage.IsBareVersion;
             bool isSimilar =
                 Spelling.Distance(specifiedImage.Name.ToLowerInvariant(), currentImage.Name)
                 <= Math.Min(MaxEditDistance, currentImage.Name.Length / 3);
@@ -193,6 +192,19 @@ internal static class ImageRules
         }
 
         return null;
+    }
+
+    /// <summary>Returns a note if the user has specified a version instead of an image, otherwise null.</summary>
+    /// <param name="currentImage">The image of the set, or the default image.</param>
+    public static string? DescribeBareVersion(string image, string currentImage)
+    {
+        if (!ImageReference.Parse(image).IsBareVersion || ImageReference.Parse(currentImage).IsBareVersion)
+        {
+            return null;
+        }
+
+        return $"'{image}' looks like a version, but Kubernetes reads it as the name of an image, which probably "
+            + $"does not exist. For that version of Consul, specify: -Image {SuggestImage(image, [currentImage])}";
     }
 
     // The worst result has the lowest rank. Each criterion matters only if those before it are equal.

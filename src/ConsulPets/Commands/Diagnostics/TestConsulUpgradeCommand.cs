@@ -25,6 +25,11 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
+        if (!Quiet)
+        {
+            await NoteBareVersionAsync(Image, workload.Image);
+        }
+
         cluster = WithProgress(cluster, $"Trying {Image} for {workload.FullName}");
         ConsulPetSetCheck[] checks = [];
         await new StepRunner(cluster, workload, "The test of an upgrade of").RunAsync(

@@ -128,6 +128,11 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             AddRemark(note);
         }
 
+        if (Image is not null)
+        {
+            await NoteBareVersionAsync(Image, workload.Image);
+        }
+
         if (change.ServerConfigJson is not null)
         {
             await CheckServerConfigAsync(change.ServerConfigJson, Image ?? workload.Image);
