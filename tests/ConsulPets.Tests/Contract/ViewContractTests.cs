@@ -33,6 +33,12 @@ public sealed class ViewContractTests
                 .. type.GetProperties().Select(static property => property.Name),
                 .. aliases.GetValueOrDefault(type.FullName!, []),
             ];
+            if (view.Element("Name")!.Value == "ConsulApiInstance")
+            {
+                // These objects have the fields of Consul's JSON.
+                known = ["Node", "Service", "Checks"];
+            }
+
             IEnumerable<XElement> headings = view.Elements("TableControl")
                 .Concat(view.Elements("ListControl"))
                 .Descendants("Label");

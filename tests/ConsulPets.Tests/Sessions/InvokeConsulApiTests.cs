@@ -34,6 +34,28 @@ public sealed class InvokeConsulApiTests : FakeShellTest
     }
 
     [Fact]
+    public void Instances_are_shown_as_a_table_and_keep_their_properties()
+    {
+        const string Command = "Invoke-ConsulApi health/service/shop @kube";
+        const string Json = """
+            [{"Node":{"Node":"n1","Address":"10.0.0.1"},"Service":{"ID":"shop-1","Address":"","Port":80},
+            "Checks":[{"Name":"serf","Status":"passing"},{"Name":"http","Status":"critical"}]},
+            {"Node":{"Node":"n2"},"Service":{"ID":"shop-2","Address":"fd00::2","Port":80},
+            "Checks":[{"Name":"serf","Status":"passing"}]}]
+            """;
+        Server.On("GET", ".*/v1/health/service/shop", 200, Json);
+
+        Assert.Matches(
+            @"n1 +shop-1 10.0.0.1:80 +critical: http\nn2 +shop-2 \[fd00::2\]:80 +1 passing",
+            Shell.Show(Command)
+        );
+        Assert.Equal(
+            ["Node", "Service", "Checks"],
+            Shell.Ok(Command).Output[0].Properties.Select(static property => property.Name)
+        );
+    }
+
+    [Fact]
     public void Redirects_are_not_followed()
     {
         Server.On("GET", Key, call => Redirect(call, "/elsewhere"));

@@ -5,6 +5,7 @@ using System.Security;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;
@@ -67,10 +68,16 @@ internal static class ApiContent
 
     /// <summary>
     /// Returns a result with its exact values. If it has text that a terminal or a CI runner would interpret, it gets a
-    /// view that neutralizes this text.
+    /// view that neutralizes this text. An instance of a service gets a table.
     /// </summary>
     public static object WithSafeView(object item)
     {
+        if (InstanceText.IsInstance(item))
+        {
+            // The first type name stays, because exports and Get-Member show it.
+            PSObject.AsPSObject(item).TypeNames.Add("ConsulPets.ConsulApiResponse#Instance");
+        }
+
         if (!HasUnsafeText(item))
         {
             return item;
