@@ -55,6 +55,12 @@ public sealed class GuardAndScriptsTests : RevisionsTest
         Assert.Equal(isRemoved, Plans(parameters, "start guard is removed"));
     }
 
+    [Theory]
+    [InlineData("-Label @{ team = 'a' }", "label team")]
+    [InlineData("-StartGuard", "start guard")]
+    public void New_Pods_are_explained_by_the_requested_change(string parameters, string cause) =>
+        Assert.True(Plans(parameters, $"with a new Pod, because the {cause} changes"));
+
     private bool Plans(string parameters, string change) =>
         Question($"Update-ConsulPetSet consul {parameters}").Contains(change, StringComparison.Ordinal);
 }

@@ -99,13 +99,14 @@ internal sealed class PodComparison(
             );
         }
 
+        // A plan names the first reason. The start guard comes last, because an update adds the guard when another
+        // change needs new Pods anyway.
+        IEnumerable<SetupDifference> differences = SetupDifference
+            .FindBetween(TemplateSetup.Flatten(before, null), TemplateSetup.Flatten(after, null))
+            .OrderBy(static difference => difference.Key == SetupKey.Guard ? 1 : 0);
+
         // The names of single values do not show everything, for example not the order of a list.
-        return change
-            .With(
-                SetupDifference.FindBetween(TemplateSetup.Flatten(before, null), TemplateSetup.Flatten(after, null)),
-                null
-            )
-            .With(UpdateMethod.NewPod, "the Pod template changes");
+        return change.With(differences, null).With(UpdateMethod.NewPod, "the Pod template changes");
     }
 
     // Returns a template without what a running Pod can change.
