@@ -22,7 +22,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             workload,
             static set => new WaitVerdict(
                 set.Workload.ControllerIsCurrent,
-                "the controller has not seen the newest specification",
+                "waiting for Kubernetes to see the change to the servers",
                 false
             ),
             "was not processed by its controller",

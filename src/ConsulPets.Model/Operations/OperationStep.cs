@@ -126,8 +126,23 @@ public enum OperationStepKind
 /// <param name="Action">What happens to the target, for example <c>restart</c>.</param>
 internal sealed record OperationStep(OperationStepKind Kind, string Target, string Action)
 {
-    /// <summary>The text that users see while the step runs.</summary>
+    /// <summary>What the step does. It completes "cannot".</summary>
     public string Description { get; init; } = $"{Action} {Target}";
+
+    /// <summary>The text that users see while the step runs. It says what the write means for the servers.</summary>
+    public string ProgressText =>
+        Kind switch
+        {
+            OperationStepKind.AnnotateOperation => "record the state of the servers",
+            OperationStepKind.FreezePartition => "keep Kubernetes from replacing servers",
+            OperationStepKind.WriteTemplate => "prepare the change for the servers",
+            OperationStepKind.LowerPartition => "record which servers have the update",
+            OperationStepKind.PauseCleanup => "keep Autopilot from removing servers that restart",
+            OperationStepKind.ResumeCleanup => "let Autopilot remove dead servers again",
+            OperationStepKind.SetUpgradeMigration when Number == 0 => "let updated servers keep their votes",
+            OperationStepKind.SetUpgradeMigration => "let Autopilot choose voters by version again",
+            _ => Description,
+        };
 
     /// <summary>The reason that a plan shows, if it is not the order of the servers.</summary>
     public string? Reason { get; init; }

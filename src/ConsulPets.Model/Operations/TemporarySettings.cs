@@ -81,7 +81,10 @@ internal static class TemporarySettings
             );
         }
 
-        return OperationDecision.Wait(OperationGate.Controller, "the controller has not completed the rollout yet");
+        return OperationDecision.Wait(
+            OperationGate.Controller,
+            "waiting for Kubernetes to report all servers as ready"
+        );
     }
 
     public static OperationStep? PauseCleanup(OperationView view) =>

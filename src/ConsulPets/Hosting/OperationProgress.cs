@@ -20,7 +20,7 @@ internal sealed class OperationProgress(
         new(cluster with { OnWaiting = Show, OnWritten = step => cmdlet.LogVerbose($"{activity}: written: {step}") })
         {
             OnObserved = UpdateCount,
-            OnStep = step => Show(step.Description),
+            OnStep = step => Show(step.ProgressText),
         };
 
     private void UpdateCount(OperationObservation observation, OperationDecision decision)
@@ -35,7 +35,7 @@ internal sealed class OperationProgress(
         if (newCount != completedServers)
         {
             completedServers = newCount;
-            Show(decision.Step?.Description ?? decision.Message);
+            Show(decision.Step?.ProgressText ?? decision.Message);
         }
     }
 

@@ -71,7 +71,7 @@ public class WaitRulesTests
     [InlineData(WaitCondition.Stable, "healthy", "")]
     [InlineData(WaitCondition.Stable, "old revision", "")]
     [InlineData(WaitCondition.Stable, "no leader", "Raft has no leader yet")]
-    [InlineData(WaitCondition.Stable, "not current", "the controller has not processed the latest change")]
+    [InlineData(WaitCondition.Stable, "not current", "Kubernetes has not seen the change to the servers yet")]
     [InlineData(WaitCondition.Stable, "a pod too few", "2 of 3 Pods exist")]
     [InlineData(WaitCondition.Stable, "a pod ends", "2 of 3 Pods exist")]
     [InlineData(WaitCondition.Stable, "a pod too many", "4 of 3 Pods exist")]

@@ -292,6 +292,23 @@ public class OperationPlannerTests
         );
     }
 
+    [Fact]
+    public void Progress_says_what_a_step_or_a_wait_means_for_the_servers()
+    {
+        OperationObservation unseenChange = Change(Start(Restart, Observe()), static set =>
+            set.Workload(static workload => workload with { ControllerIsCurrent = false })
+        );
+
+        Assert.Equal(
+            "keep Kubernetes from replacing servers",
+            OperationPlanner.Decide(Update, Observe()).Step!.ProgressText
+        );
+        Assert.Equal(
+            "waiting for Kubernetes to see the change to the servers",
+            OperationPlanner.Decide(Restart, unseenChange).Message
+        );
+    }
+
     [Theory]
     [InlineData("the controller is behind", OperationGate.Controller)]
     [InlineData("a pod stops", OperationGate.Pods)]

@@ -329,7 +329,7 @@ internal static class WaitRules
     {
         if (!observation.Workload.ControllerIsCurrent)
         {
-            return "the controller has not processed the latest change";
+            return "Kubernetes has not seen the change to the servers yet";
         }
 
         int replicas = observation.Workload.Replicas;

@@ -28,7 +28,7 @@ internal static class HealthGates
     /// </summary>
     public static Blocker? CheckControllerIsCurrent(OperationView view) =>
         view.IsGateEnabled(OperationGate.Controller) && !view.Workload.ControllerIsCurrent
-            ? Blocker.Wait(OperationGate.Controller, "the controller has not processed the latest change yet")
+            ? Blocker.Wait(OperationGate.Controller, "waiting for Kubernetes to see the change to the servers")
             : null;
 
     /// <summary>Waits until all servers have restarted and are healthy voters again.</summary>

@@ -49,7 +49,7 @@ internal static class TurnGates
         // A Pod that is lost below the partition returns with the previous template.
         if (view.Pods.Count(static pod => !pod.Deleting) < view.Workload.Replicas)
         {
-            return Blocker.Wait(OperationGate.Controller, "the controller has not recreated all Pods yet");
+            return Blocker.Wait(OperationGate.Controller, "a server is waiting for its new Pod");
         }
 
         return UpdateWithoutRestartGates.CheckChangedServers(view);

@@ -32,7 +32,7 @@ internal static class CanaryPlanner
 
         if (operation.Canary && view.IsStatefulSet && pod is null or { Deleting: true })
         {
-            return OperationDecision.Wait(OperationGate.Controller, $"the controller has not recreated {canary} yet");
+            return OperationDecision.Wait(OperationGate.Controller, $"{canary} is waiting for its new Pod");
         }
 
         bool isPauseRequested = operation.Canary || state.StoppedAfter != canary;

@@ -44,7 +44,7 @@ internal static class RolloutPlanner
         {
             return OperationDecision.Wait(
                 OperationGate.Controller,
-                "the controller has not reported the revisions of the Pods yet"
+                "waiting for Kubernetes to list the outdated servers"
             );
         }
 
@@ -124,7 +124,7 @@ internal static class RolloutPlanner
         {
             return OperationDecision.Wait(
                 OperationGate.Controller,
-                $"the controller has not noticed the new revision of {lowestPod.Name} yet"
+                $"{lowestPod.Name} is getting the update (waiting for Kubernetes)"
             );
         }
 

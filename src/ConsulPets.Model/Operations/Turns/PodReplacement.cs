@@ -99,14 +99,14 @@ internal static class PodReplacement
             || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true };
         return isControllerWaiting
             ? Delete(view, pod)
-            : OperationDecision.Wait(OperationGate.Controller, $"the controller has not replaced {pod.Name} yet");
+            : OperationDecision.Wait(OperationGate.Controller, $"waiting for Kubernetes to stop {pod.Name}");
     }
 
     public static OperationDecision ReplaceWithOnDelete(OperationView view, string server)
     {
         if (view.Pods.FirstOrDefault(pod => pod.Name == server) is not { } pod)
         {
-            return OperationDecision.Wait(OperationGate.Controller, $"the controller has not recreated {server} yet");
+            return OperationDecision.Wait(OperationGate.Controller, $"{server} is waiting for its new Pod");
         }
 
         if (!view.IsPending(pod))
