@@ -31,13 +31,16 @@ internal static class CommandStreams
 
     /// <summary>Returns whether PowerShell formats the results for a reader, because nothing else takes them.</summary>
     public static bool AreResultsDisplayed(PSCmdlet cmdlet) =>
-        AreResultsSentToHost(cmdlet) || FindNextCommandName(cmdlet) == "Format-Table";
+        FindNextCommandName(cmdlet) is "Out-Default" or "Out-Host" or "Format-Table";
 
     /// <summary>
     /// Returns whether the results go straight to the screen. Those of Format-Table can go to a file.
     /// </summary>
-    public static bool AreResultsSentToHost(PSCmdlet cmdlet) =>
-        FindNextCommandName(cmdlet) is "Out-Default" or "Out-Host";
+    public static bool AreResultsSentToHost(PSCmdlet cmdlet)
+    {
+        bool areDiscarded = ReadProperty(ReadProperty(cmdlet.CommandRuntime, "OutputPipe"), "NullPipe") is true;
+        return !areDiscarded && FindNextCommandName(cmdlet) is "Out-Default" or "Out-Host";
+    }
 
     /// <summary>Returns whether a later command in the pipeline has this type.</summary>
     public static bool IsPipedTo<TCommand>(PSCmdlet cmdlet)
