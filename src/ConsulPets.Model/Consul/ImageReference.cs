@@ -15,6 +15,9 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
 
     public bool IsBitnami => IsConsul && Repository.Contains("bitnami", StringComparison.Ordinal);
 
+    /// <summary>Whether the whole name looks like a tag, such as <c>1.22.0</c>.</summary>
+    public bool IsBareVersion => Tag is null && Digest is null && Parse($":{Repository}").Version is not null;
+
     public bool IsEnterprise => Words.Any(static word => word is "enterprise" or "ent");
 
     public bool IsFips => Words.Any(static word => word.StartsWith("fips", StringComparison.Ordinal));
