@@ -62,7 +62,7 @@ public sealed class AutopilotScenario
         Parallel.For(0, 2, writerIndex =>
         {
             using Shell shell = ns.Shell();
-            string parameter = writerIndex == 0 ? "-MaxTrailingLogs $value" : "-LastContactThreshold \"${value}ms\"";
+            string parameter = writerIndex == 0 ? "-MaxTrailingLogs $value" : "-LastContactThreshold \"${value}s\"";
             for (int value = 301; value <= 310; value++)
             {
                 ShellResult result = shell.Run($"Set-ConsulAutopilot consul @kube {parameter}", ("value", value));
@@ -72,7 +72,7 @@ public sealed class AutopilotScenario
         });
         Assert.All(last, static value => Assert.True(value > 0));
         Assert.Equal(
-            [$"LastContactThreshold = {last[1]}ms", $"MaxTrailingLogs = {last[0]}"],
+            [$"LastContactThreshold = 5m{last[1] - 300}s", $"MaxTrailingLogs = {last[0]}"],
             Lines(Settings(ns), "LastContactThreshold", "MaxTrailingLogs")
         );
     }

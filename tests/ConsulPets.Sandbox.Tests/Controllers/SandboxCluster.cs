@@ -21,7 +21,7 @@ internal sealed class SandboxCluster : IAsyncDisposable
 
     public SandboxCluster()
     {
-        Registry = new ObjectRegistry(new ObjectStore(), TimeProvider.System);
+        Registry = new ObjectRegistry(new ObjectStore(), new StoppedClock());
         Context = new ControllerContext
         {
             Registry = Registry,
@@ -171,6 +171,14 @@ internal sealed class SandboxCluster : IAsyncDisposable
         await Task.WhenAll(tasks);
         stopSource.Dispose();
         Directory.Delete(folder, recursive: true);
+    }
+
+    /// <summary>Keeps the heartbeats of nodes from growing old on a slow machine. Its timers are real.</summary>
+    private sealed class StoppedClock : TimeProvider
+    {
+        private readonly DateTimeOffset now = DateTimeOffset.UtcNow;
+
+        public override DateTimeOffset GetUtcNow() => now;
     }
 
     private sealed class FakeKubelet(SandboxCluster cluster)
