@@ -23,7 +23,7 @@ internal static class Mutations
     ];
 
     /// <summary>Fails instead of hanging. The limit is far above the time that any test needs.</summary>
-    public static Task<T> RunWithTimeoutAsync<T>(Func<T> work) => Task.Run(work).WaitAsync(TimeSpan.FromSeconds(60));
+    public static Task<T> RunWithTimeoutAsync<T>(Func<T> work) => Task.Run(work).WaitAsync(DeadlineClock.HangLimit);
 
     public static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
 

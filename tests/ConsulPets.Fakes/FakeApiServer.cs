@@ -133,6 +133,17 @@ public sealed class FakeApiServer : IAsyncDisposable
             await RouteAsync(call.Request, call.Context);
         });
 
+    /// <summary>Never answers matching requests. When the first arrives, these timeouts of the test expire.</summary>
+    public void TimeOut(string method, string pathPattern, params TimeSpan[] timeouts)
+    {
+        DeadlineClock clock = DeadlineClock.Use();
+        AddRoute(faults, method, pathPattern, int.MaxValue, call =>
+        {
+            Array.ForEach(timeouts, clock.Expire);
+            return Task.Delay(Timeout.Infinite, call.Context.RequestAborted);
+        });
+    }
+
     /// <summary>Breaks the connection at the next matching requests.</summary>
     public void DropConnection(int count, string method, string pathPattern) =>
         AddRoute(faults, method, pathPattern, count, static call =>
@@ -155,7 +166,7 @@ public sealed class FakeApiServer : IAsyncDisposable
             waiters.Add((match, count, completion));
         }
 
-        await completion.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await completion.Task.WaitAsync(DeadlineClock.HangLimit);
     }
 
     public async ValueTask DisposeAsync()
@@ -190,6 +201,10 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     private void Listen(KestrelServerOptions kestrel)
     {
+        // By default, Kestrel disconnects a client that is slow for a few seconds.
+        kestrel.Limits.MinRequestBodyDataRate = null;
+        kestrel.Limits.MinResponseDataRate = null;
+        kestrel.Limits.RequestHeadersTimeout = DeadlineClock.HangLimit;
         if (options.UnixSocket is { } socket)
         {
             kestrel.ListenUnixSocket(socket);
@@ -201,7 +216,11 @@ public sealed class FakeApiServer : IAsyncDisposable
             if (!options.PlainHttp)
             {
                 listen.UseHttps(
-                    new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(CreateTlsOptions()) }
+                    new TlsHandshakeCallbackOptions
+                    {
+                        OnConnection = _ => ValueTask.FromResult(CreateTlsOptions()),
+                        HandshakeTimeout = DeadlineClock.HangLimit,
+                    }
                 );
             }
         });

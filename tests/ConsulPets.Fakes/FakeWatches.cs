@@ -41,7 +41,7 @@ public sealed class FakeWatches
                 nextWatch = watchOpened.Task;
             }
 
-            await nextWatch.WaitAsync(TimeSpan.FromSeconds(30));
+            await nextWatch.WaitAsync(DeadlineClock.HangLimit);
         }
     }
 

@@ -17,6 +17,9 @@ public sealed class TestClock : TimeProvider
     /// <summary>Creates a clock whose timers fire at once.</summary>
     public static TestClock Skipping() => new(skipsDelays: true);
 
+    /// <summary>Creates a clock that starts at the real time, and whose timers fire at once.</summary>
+    public static TestClock SkippingFromNow() => new(skipsDelays: true) { ticks = DateTimeOffset.UtcNow.Ticks };
+
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override long GetTimestamp() => Interlocked.Read(ref ticks);

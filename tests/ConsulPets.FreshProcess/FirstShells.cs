@@ -52,7 +52,7 @@ internal static class FirstShells
     }
 
     private static void WaitUntil(Func<bool> condition) =>
-        Xunit.Assert.True(SpinWait.SpinUntil(condition, TimeSpan.FromSeconds(30)));
+        Xunit.Assert.True(SpinWait.SpinUntil(condition, TimeSpan.FromMinutes(2)));
 
     private static IDictionary GetCache(string name)
     {

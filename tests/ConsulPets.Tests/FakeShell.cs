@@ -10,6 +10,7 @@ public sealed class FakeShell : IAsyncDisposable
         Server = server;
         Set = new FakePetSet(server, replicas, name);
         Shell = Shell.RentFromPool(server.KubeConfig);
+        Shell.Host.Clock = TestClock.SkippingFromNow();
     }
 
     public FakeApiServer Server { get; }

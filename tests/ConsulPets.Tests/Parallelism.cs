@@ -1,9 +1,8 @@
 using ConsulPets.Fakes;
 using ConsulPets.Tests.Hazards;
-using ConsulPets.Tests.Hosting;
 using Xunit.Abstractions;
 
-// Some tests wait for a time limit of the product. Meanwhile, others can use the processor.
+// Some tests wait for another process or for the real time. Meanwhile, others can use the processor.
 [assembly: CollectionBehavior(MaxParallelThreads = 4)]
 [assembly: TestCollectionOrderer("ConsulPets.Tests.LongestFirst", "ConsulPets.Tests")]
 
@@ -16,7 +15,7 @@ public sealed class AloneInTheEnvironment;
 /// <summary>Starts the longest classes first, so that none runs alone at the end.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly string[] LongestClasses = [nameof(HazardTests), nameof(TimeoutTests)];
+    private static readonly string[] LongestClasses = [nameof(HazardTests)];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
         testCollections.OrderBy(GetRank);

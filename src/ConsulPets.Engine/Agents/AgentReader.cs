@@ -190,8 +190,7 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         PodCommand command = cluster.CreatePodCommand(set.Workload, pod);
         for (int attempt = 1; ; attempt++)
         {
-            using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            timeoutSource.CancelAfter(CommandTimeout);
+            using var timeoutSource = new Deadline(CommandTimeout, cancellationToken);
             try
             {
                 return await command.ReadAsync(["sh", "-c", .. scriptAndArguments], timeoutSource.Token);

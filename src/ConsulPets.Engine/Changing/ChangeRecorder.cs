@@ -81,7 +81,7 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
     // The token is new, because a canceled command writes its last Event too.
     private async Task TryRecordAsync(Func<CancellationToken, Task> write)
     {
-        using var timeoutSource = new CancellationTokenSource(WriteTimeout, cluster.Clock);
+        using var timeoutSource = new CancellationTokenSource(WriteTimeout, Deadline.Clock);
         try
         {
             await write(timeoutSource.Token);

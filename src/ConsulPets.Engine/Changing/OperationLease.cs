@@ -49,8 +49,8 @@ internal sealed class OperationLease : IAsyncDisposable
         !disposalSource.IsCancellationRequested
         && (
             lossSource.IsCancellationRequested
-            || cluster.Clock.GetElapsedTime(renewedAt) >= Duration
-            || cluster.Clock.GetUtcNow().UtcTicks - renewedAtUtcTicks >= Duration.Ticks
+            || Deadline.Clock.GetElapsedTime(renewedAt) >= Duration
+            || Deadline.Clock.GetUtcNow().UtcTicks - renewedAtUtcTicks >= Duration.Ticks
         );
 
     private string Name => GetName(workload);
@@ -176,7 +176,7 @@ internal sealed class OperationLease : IAsyncDisposable
         TimeSpan pause = RenewalInterval;
         while (true)
         {
-            await Task.Delay(pause, cluster.Clock, disposalSource.Token)
+            await Task.Delay(pause, Deadline.Clock, disposalSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (disposalSource.IsCancellationRequested || HasExpired)
             {
@@ -184,10 +184,10 @@ internal sealed class OperationLease : IAsyncDisposable
             }
 
             // A request that hangs must not outlive the Lease, because another operator can take it over then.
-            TimeSpan remainingTime = Duration - cluster.Clock.GetElapsedTime(renewedAt);
+            TimeSpan remainingTime = Duration - Deadline.Clock.GetElapsedTime(renewedAt);
             using var deadline = new CancellationTokenSource(
                 remainingTime > TimeSpan.Zero ? remainingTime : TimeSpan.Zero,
-                cluster.Clock
+                Deadline.Clock
             );
             using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(
                 disposalSource.Token,
@@ -224,7 +224,7 @@ internal sealed class OperationLease : IAsyncDisposable
             if (
                 isLost
                 || (!isRenewed && deadline.IsCancellationRequested)
-                || cluster.Clock.GetElapsedTime(renewedAt) >= Duration
+                || Deadline.Clock.GetElapsedTime(renewedAt) >= Duration
             )
             {
                 return;
@@ -237,8 +237,8 @@ internal sealed class OperationLease : IAsyncDisposable
     // Returns false if another command has written the Lease.
     private async Task<bool> TryWriteAsync(JsonElement? currentLease, CancellationToken cancellationToken)
     {
-        long requestedAt = cluster.Clock.GetTimestamp();
-        DateTimeOffset time = cluster.Clock.GetUtcNow();
+        long requestedAt = Deadline.Clock.GetTimestamp();
+        DateTimeOffset time = Deadline.Clock.GetUtcNow();
         string now = time.ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
         bool isRenewal = IsHolder(currentLease);
         string? acquireTime = isRenewal ? currentLease?.TextOrNull("spec", "acquireTime") : null;
@@ -269,7 +269,7 @@ internal sealed class OperationLease : IAsyncDisposable
     private async Task ReleaseAsync()
     {
         // The token is new, because a canceled command releases the Lease too.
-        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(5), cluster.Clock);
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(5), Deadline.Clock);
         for (int attempt = 0; attempt < ReleaseAttempts; attempt++)
         {
             try

@@ -171,7 +171,7 @@ internal sealed class TemporaryPod(ClusterConnection cluster)
     // The token is new, because a canceled command deletes the Pod too.
     private async Task CleanUpAsync(string namespaceName, string name)
     {
-        using var timeoutSource = new CancellationTokenSource(DeletionTimeout, cluster.Clock);
+        using var timeoutSource = new CancellationTokenSource(DeletionTimeout, Deadline.Clock);
         for (int attempt = 0; attempt < DeletionAttempts; attempt++)
         {
             try

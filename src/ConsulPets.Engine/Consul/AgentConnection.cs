@@ -22,10 +22,10 @@ internal sealed partial class AgentConnection(
     private const string AnonymousToken = "";
     private const int ChunkBytes = 128 * 1024;
 
-    public string Name => name;
-
     /// <summary>The longest time without data in the body of a response.</summary>
-    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
+
+    public string Name => name;
 
     public Action? OnResponse { get; set; }
 
@@ -242,8 +242,7 @@ internal sealed partial class AgentConnection(
 
         HttpClient client = await getClient(cancellationToken);
         RequestPrecondition.Enforce();
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
+        using var deadline = new Deadline(timeout, cancellationToken);
         try
         {
             OnRequest?.Invoke(request);
@@ -309,8 +308,7 @@ internal sealed partial class AgentConnection(
 
         async Task<int> ReadAsync()
         {
-            using var idleTimeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            idleTimeoutSource.CancelAfter(IdleTimeout);
+            using var idleTimeoutSource = new Deadline(IdleTimeout, cancellationToken);
             try
             {
                 return await body.ReadAsync(chunk, idleTimeoutSource.Token);
@@ -394,8 +392,7 @@ internal sealed partial class AgentConnection(
     private static HttpSender CreateSender(HttpClient client, TimeSpan timeout) =>
         async (request, cancellationToken) =>
         {
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            deadline.CancelAfter(timeout);
+            using var deadline = new Deadline(timeout, cancellationToken);
             return await client.SendAsync(request, deadline.Token);
         };
 

@@ -56,7 +56,7 @@ internal sealed partial class ConsulClient
         using HttpResponseMessage response = await agent.SendAsync(
             request,
             HttpCompletionOption.ResponseHeadersRead,
-            agent.IdleTimeout,
+            AgentConnection.IdleTimeout,
             cancellationToken
         );
         if (!response.IsSuccessStatusCode)

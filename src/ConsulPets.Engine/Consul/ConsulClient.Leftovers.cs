@@ -126,8 +126,7 @@ internal sealed partial class ConsulClient
             ListTimeout,
             cancellationToken
         );
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(ListTimeout);
+        using var deadline = new Deadline(ListTimeout, cancellationToken);
         try
         {
             if (!response.IsSuccessStatusCode)

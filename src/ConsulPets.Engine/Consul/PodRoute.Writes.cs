@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ConsulPets.Engine.Consul;
 
 // Consul sees the API server's address behind the proxy, and 127.0.0.1 behind a port-forward.
@@ -27,7 +25,7 @@ internal sealed partial class PodRoute
         }
 
         // Consul closes the connection of a large request that it refuses, and its response gets lost.
-        bool hasRecentWrite = lastAcceptedWriteAt is { } time && Stopwatch.GetElapsedTime(time) < ResponseValidity;
+        bool hasRecentWrite = lastAcceptedWriteAt is { } time && Deadline.Clock.GetElapsedTime(time) < ResponseValidity;
         if (!hasRecentWrite && request.Content is { Headers.ContentLength: null or > SmallBodyBytes })
         {
             await SendEmptyTransactionAsync(cancellationToken);
@@ -94,7 +92,7 @@ internal sealed partial class PodRoute
 
         if (!await RestrictedWriteException.IsRestrictedAsync(response, cancellationToken))
         {
-            lastAcceptedWriteAt = Stopwatch.GetTimestamp();
+            lastAcceptedWriteAt = Deadline.Clock.GetTimestamp();
             return response;
         }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Runtime.CompilerServices;
 
@@ -60,7 +59,8 @@ internal sealed partial class PodRoute : HttpMessageHandler
     /// <summary>The root of Consul's API behind the Pod proxy.</summary>
     public Uri ProxyAddress => proxy.BaseAddress!;
 
-    private bool HasRecentResponse => lastResponseAt is { } time && Stopwatch.GetElapsedTime(time) < ResponseValidity;
+    private bool HasRecentResponse =>
+        lastResponseAt is { } time && Deadline.Clock.GetElapsedTime(time) < ResponseValidity;
 
     /// <summary>
     /// Returns the route to a Pod. It lasts as long as the connection and the Pod, and starts with what worked last in
@@ -136,7 +136,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
         using var firstAttemptCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<HttpResponseMessage> sendTask = SendAsync(usedPortForward, request, firstAttemptCancellation.Token);
         await ((Task)sendTask)
-            .WaitAsync(SlowRequestTime, cancellationToken)
+            .WaitAsync(SlowRequestTime, Deadline.Clock, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A server that answered a moment ago and refuses now is restarting.
@@ -178,7 +178,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
         copy.Version = usePortForward || isLarge ? HttpVersion.Version11 : HttpVersion.Version20;
         HttpResponseMessage response = await GetClient(usePortForward)
             .SendAsync(copy, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-        lastResponseAt = Stopwatch.GetTimestamp();
+        lastResponseAt = Deadline.Clock.GetTimestamp();
         return response;
     }
 
@@ -199,7 +199,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
     private async Task ProbeAsync(bool usedPortForward)
     {
         Task<bool> currentRouteProbe = RespondsAsync(usedPortForward, AgentHttpClient.ConnectTimeout);
-        if (await SucceedsFirstAsync(currentRouteProbe, Task.Delay(ProbeTimeout)))
+        if (await SucceedsFirstAsync(currentRouteProbe, Task.Delay(ProbeTimeout, Deadline.Clock)))
         {
             return;
         }
@@ -235,7 +235,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
     private async Task<string?> FindProblemAsync(bool usePortForward, TimeSpan timeout)
     {
-        using var timeoutSource = new CancellationTokenSource(timeout);
+        using var timeoutSource = new CancellationTokenSource(timeout, Deadline.Clock);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Client.BaseAddress!, "v1/status/leader"));
         try
         {

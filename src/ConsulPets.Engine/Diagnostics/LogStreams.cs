@@ -91,20 +91,20 @@ internal static class LogStreams
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        using var idleCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var idleCancellation = new Deadline(Timeout.InfiniteTimeSpan, cancellationToken);
         await using IAsyncEnumerator<string> lines = open(idleCancellation.Token)
             .GetAsyncEnumerator(idleCancellation.Token);
         while (true)
         {
             try
             {
-                idleCancellation.CancelAfter(IdleTimeout);
+                idleCancellation.Restart(IdleTimeout);
                 if (!await lines.MoveNextAsync())
                 {
                     yield break;
                 }
 
-                idleCancellation.CancelAfter(Timeout.InfiniteTimeSpan);
+                idleCancellation.Restart(Timeout.InfiniteTimeSpan);
             }
             catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
             {

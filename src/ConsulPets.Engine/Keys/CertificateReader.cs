@@ -150,8 +150,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         CancellationToken cancellationToken
     )
     {
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(Timeout);
+        using var timeoutSource = new Deadline(Timeout, cancellationToken);
         try
         {
             Stream stream = await new PodPort(

@@ -148,8 +148,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         CancellationToken cancellationToken
     )
     {
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(timeout);
+        using var timeoutSource = new Deadline(timeout, cancellationToken);
         if (credentials.Authorization is { } authorization)
         {
             request.Headers.Remove("Authorization");

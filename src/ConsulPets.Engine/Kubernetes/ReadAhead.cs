@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ConsulPets.Engine.Kubernetes;
 
 internal delegate Task<HttpResponseMessage> HttpSender(HttpRequestMessage request, CancellationToken cancellationToken);
@@ -37,7 +35,10 @@ internal sealed class ReadAhead : IDisposable
         foreach ((object key, Func<CancellationToken, Task<HttpResponseMessage>> send) in history.Reads)
         {
             Task<HttpResponseMessage> response = send(cancellationToken);
-            Task<long> arrival = response.ContinueWith(static _ => Stopwatch.GetTimestamp(), TaskScheduler.Default);
+            Task<long> arrival = response.ContinueWith(
+                static _ => Deadline.Clock.GetTimestamp(),
+                TaskScheduler.Default
+            );
             earlyReads.Add((key, response, arrival));
         }
     }
@@ -83,7 +84,7 @@ internal sealed class ReadAhead : IDisposable
     }
 
     private static bool IsTooOld(Task<long> arrival) =>
-        arrival.IsCompleted && Stopwatch.GetElapsedTime(arrival.Result) > MaxResponseAge;
+        arrival.IsCompleted && Deadline.Clock.GetElapsedTime(arrival.Result) > MaxResponseAge;
 
     private Task<HttpResponseMessage>? TakeEarlyResponse(object target, HttpRequestMessage request, HttpSender send)
     {

@@ -111,8 +111,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     )
         where T : class
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout ?? Timeout.InfiniteTimeSpan);
+        using var deadline = new Deadline(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken);
         try
         {
             T? value = await read(timeout is null ? cancellationToken : deadline.Token);

@@ -81,7 +81,8 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
                 cluster.OnDetail?.Invoke($"watch of {resource.QualifiedName}: {exception.Message}");
             }
 
-            await Task.Delay(RestartDelay, cluster.Clock, watchCancellation.Token)
+            // A test that skipped this pause would use up the time of the command that waits meanwhile.
+            await Task.Delay(RestartDelay, Deadline.Clock, watchCancellation.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

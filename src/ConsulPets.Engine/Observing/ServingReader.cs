@@ -54,11 +54,11 @@ internal sealed class ServingReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Attempt? lastAttempt = lastAttempts.GetValueOrDefault(PodIdentity.FromPod(pod));
 
         // A distant or busy server gets more time in the second attempt.
-        timeoutSource.CancelAfter(lastAttempt is null ? FirstAttemptTimeout : Timeout.InfiniteTimeSpan);
+        TimeSpan timeout = lastAttempt is null ? FirstAttemptTimeout : Timeout.InfiniteTimeSpan;
+        using var timeoutSource = new Deadline(timeout, cancellationToken);
         ObservedReads reads;
         try
         {

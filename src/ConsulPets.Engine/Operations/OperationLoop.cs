@@ -83,7 +83,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         }
         catch (OperationCanceledException) when (operation.InPlace && userToken.IsCancellationRequested)
         {
-            using var timeoutSource = new CancellationTokenSource(CancellationTimeout);
+            using var timeoutSource = new CancellationTokenSource(CancellationTimeout, Deadline.Clock);
             await CancelAsync(timeoutSource.Token);
             throw;
         }

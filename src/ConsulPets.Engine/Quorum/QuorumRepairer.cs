@@ -145,7 +145,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             return;
         }
 
-        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(5), clock);
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(5), Deadline.Clock);
         try
         {
             await new RaftFolder(cluster.Api, workload, podWithPeersFile).RemovePeersFileAsync(timeoutSource.Token);

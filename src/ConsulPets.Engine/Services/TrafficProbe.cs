@@ -216,8 +216,7 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
         CancellationToken cancellationToken
     )
     {
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(CommandTimeout);
+        using var timeoutSource = new Deadline(CommandTimeout, cancellationToken);
         var command = new PodCommand(cluster.Api.Connection, pod.Namespace(), pod.Name(), container.Text("name"));
         try
         {

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ConsulPets.Engine.Sessions;
 
 /// <summary>
@@ -31,7 +29,7 @@ internal sealed class ApiShortcut(
             return null;
         }
 
-        if (request.IsWrite && Stopwatch.GetElapsedTime(foundAt) > PodRoute.ResponseValidity)
+        if (request.IsWrite && Deadline.Clock.GetElapsedTime(foundAt) > PodRoute.ResponseValidity)
         {
             return null;
         }
@@ -58,7 +56,7 @@ internal sealed class ApiShortcut(
     {
         (AgentConnection Agent, long Found) currentServer = (
             await server.PinAsync(cancellationToken),
-            Stopwatch.GetTimestamp()
+            Deadline.Clock.GetTimestamp()
         );
         try
         {

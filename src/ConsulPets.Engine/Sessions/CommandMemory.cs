@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace ConsulPets.Engine.Sessions;
 
@@ -12,7 +11,7 @@ internal sealed class CommandMemory
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
     private static readonly ConcurrentDictionary<object, CommandMemory> Entries = new();
 
-    private long lastUsedAt = Stopwatch.GetTimestamp();
+    private long lastUsedAt = Deadline.Clock.GetTimestamp();
 
     public ReadHistory Reads { get; } = new();
 
@@ -32,9 +31,9 @@ internal sealed class CommandMemory
         CommandMemory memory = Entries.AddOrUpdate(
             key,
             static _ => new(),
-            static (_, entry) => Stopwatch.GetElapsedTime(entry.lastUsedAt) < Lifetime ? entry : new()
+            static (_, entry) => Deadline.Clock.GetElapsedTime(entry.lastUsedAt) < Lifetime ? entry : new()
         );
-        memory.lastUsedAt = Stopwatch.GetTimestamp();
+        memory.lastUsedAt = Deadline.Clock.GetTimestamp();
         return memory;
     }
 }

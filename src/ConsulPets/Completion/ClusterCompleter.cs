@@ -96,20 +96,20 @@ public abstract class ClusterCompleter : IArgumentCompleter
         string folder = new SessionState().Path.CurrentFileSystemLocation.ProviderPath;
         (Type, CompletionScope, string) key = (GetType(), scope, folder);
         CacheEntry? entry = Cache.GetValueOrDefault(key);
-        if (entry is null || TimeProvider.System.GetElapsedTime(entry.RequestedAt) > CacheTime)
+        if (entry is null || Deadline.Clock.GetElapsedTime(entry.RequestedAt) > CacheTime)
         {
-            entry = new CacheEntry(TimeProvider.System.GetTimestamp(), Task.Run(() => TryRequestAsync(scope, folder)));
+            entry = new CacheEntry(Deadline.Clock.GetTimestamp(), Task.Run(() => TryRequestAsync(scope, folder)));
             Cache[key] = entry;
         }
 
-        return entry.Names.Wait(MaxWait) ? entry.Names.Result : [];
+        return entry.Names.Wait(Deadline.GetRealTimeout(MaxWait)) ? entry.Names.Result : [];
     }
 
     // A completer cannot report an error. The command itself does.
     private async Task<IReadOnlyList<string>> TryRequestAsync(CompletionScope scope, string folder)
     {
         UserFile.CurrentFolder = folder;
-        using var timeout = new CancellationTokenSource(RequestTimeout);
+        using var timeout = new CancellationTokenSource(RequestTimeout, Deadline.Clock);
         try
         {
             return await RequestAsync(scope, timeout.Token);

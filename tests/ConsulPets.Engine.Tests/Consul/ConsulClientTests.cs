@@ -26,7 +26,8 @@ public class ConsulClientTests
     [Fact]
     public async Task Health_has_times_of_the_local_clock()
     {
-        DateTimeOffset there = DateTimeOffset.UtcNow.AddMinutes(6);
+        DateTimeOffset start = DateTimeOffset.UtcNow;
+        DateTimeOffset there = start.AddMinutes(6);
         var agent = new CannedAgent(
             200,
             $$"""{"Servers":[{"StableSince":"{{there.AddSeconds(-30):O}}"},{"StableSince":"0001-01-01T00:00:00Z"}]}"""
@@ -35,7 +36,7 @@ public class ConsulClientTests
             Date = there,
         };
         IReadOnlyList<ObservedServerHealth> servers = await agent.Client.ReadHealthAsync(Token);
-        Assert.InRange((DateTimeOffset.UtcNow - servers[0].StableSince!.Value).TotalSeconds, 25, 60);
+        Assert.InRange(servers[0].StableSince!.Value.AddSeconds(30), start, DateTimeOffset.UtcNow.AddSeconds(1));
         Assert.Equal(DateTimeOffset.MinValue, servers[1].StableSince);
     }
 

@@ -82,20 +82,32 @@ public sealed class LargeBodyTests : FakeClusterTest
             await (isStalled ? Task.Delay(Timeout.Infinite, call.Context.RequestAborted) : arrived.Task);
             call.Context.Abort();
         });
-        AgentConnection agent = Agent(via, http, isStalled ? TimeSpan.FromMilliseconds(200) : TimeSpan.FromMinutes(1));
+        AgentConnection agent = Agent(via, http);
+        DeadlineClock clock = DeadlineClock.Use();
         using var target = new MemoryStream();
         ConsulPetsException failure = await FailsAsync(ErrorId.PodUnreachable, () =>
-            new ConsulClient(agent).SaveSnapshotAsync(stale: false, target, _ => arrived.TrySetResult(), default)
+            new ConsulClient(agent).SaveSnapshotAsync(stale: false, target, OnReceived, default)
         );
         Assert.Contains("after 1000 bytes", failure.Message, StringComparison.Ordinal);
         Assert.Equal(isStalled, failure.Message.Contains("no more data", StringComparison.Ordinal));
+
+        void OnReceived(long bytes)
+        {
+            if (bytes < 1000)
+            {
+                return;
+            }
+
+            arrived.SetResult();
+            if (isStalled)
+            {
+                clock.Expire(TimeSpan.FromMinutes(1));
+            }
+        }
     }
 
-    private static AgentConnection Agent(ConsulRoute via, HttpClient http, TimeSpan? longestSilence = null) =>
-        new("consul-0", via, _ => Task.FromResult(http), "secret")
-        {
-            IdleTimeout = longestSilence ?? TimeSpan.FromMinutes(1),
-        };
+    private static AgentConnection Agent(ConsulRoute via, HttpClient http) =>
+        new("consul-0", via, _ => Task.FromResult(http), "secret");
 
     private HttpClient Client(ConsulRoute via) =>
         via switch

@@ -6,6 +6,8 @@ public sealed class PodRouteTests : FakeClusterTest
 {
     private const string Proxy = ".*/proxy/.*";
     private const string Restricted = "Access is restricted";
+    private static readonly TimeSpan SlowRequestTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
     private FakeApiServer agent = null!;
     private FakePortForward forward = null!;
 
@@ -26,7 +28,7 @@ public sealed class PodRouteTests : FakeClusterTest
     [Fact]
     public async Task Port_forward_replaces_a_proxy_that_does_not_respond_for_all_servers()
     {
-        Lab.Server.Delay("*", Proxy, new TaskCompletionSource().Task);
+        Lab.Server.TimeOut("*", Proxy, SlowRequestTime, ProbeTimeout);
         Assert.True((await Lab.ObserveAsync()).Consul!.HasLeader);
         int tried = ProxyRequests().Count();
         Assert.Equal(3, (await Lab.ObserveAsync(new ConsulReadOptions(EveryServer: true))).Servers.Count);
@@ -45,7 +47,7 @@ public sealed class PodRouteTests : FakeClusterTest
     [Fact]
     public async Task First_write_is_sent_only_through_the_connection_that_works()
     {
-        Lab.Server.Delay("*", Proxy, new TaskCompletionSource().Task);
+        Lab.Server.TimeOut("*", Proxy, SlowRequestTime, ProbeTimeout);
         agent.On("PUT", "/v1/agent/reload", 200, string.Empty);
         ObservedWorkload set = await Lab.WorkloadAsync();
         await Lab.Cluster.Agent(set, (await Lab.Observer.ReadPodsAsync(set, Token))[0]).ReloadAsync(Token);

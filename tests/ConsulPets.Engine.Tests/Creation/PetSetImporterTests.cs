@@ -11,7 +11,8 @@ public sealed class PetSetImporterTests
     [Fact]
     public async Task Import_writes_nothing_after_it_has_lost_its_Lease()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
+        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
+        DeadlineClock clock = DeadlineClock.Use();
         ObservedWorkload workload = await lab.WorkloadAsync();
         var importer = new PetSetImporter(lab.Cluster);
         ImportChanges changes = await importer.PlanAsync(workload, Token);
@@ -21,6 +22,7 @@ public sealed class PetSetImporterTests
             lab.Set.Cluster.Change("default", "leases", "consul-consulpets", static lease =>
                 lease["spec"]!["holderIdentity"] = "somebody else"
             );
+            clock.Expire(LeaseRenewalInterval);
 
             // The request ends when the command has noticed.
             await Task.Delay(Timeout.Infinite, call.Context.RequestAborted)

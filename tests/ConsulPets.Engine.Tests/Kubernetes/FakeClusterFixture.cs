@@ -15,7 +15,7 @@ internal sealed class FakeClusterFixture : IAsyncDisposable
         Api = new KubernetesApi(Connection);
         Cluster = new ClusterConnection(Api)
         {
-            Clock = clock ?? TimeProvider.System,
+            Clock = clock ?? TestClock.SkippingFromNow(),
             OnDetail = Details.Add,
             OnWarning = Warnings.Add,
             Route = new SessionRoute(Api, Guid.NewGuid(), null, "secret", null),
@@ -37,6 +37,8 @@ internal sealed class FakeClusterFixture : IAsyncDisposable
     public System.Collections.Concurrent.ConcurrentBag<string> Details { get; } = [];
 
     public System.Collections.Concurrent.ConcurrentBag<string> Warnings { get; } = [];
+
+    public static TimeSpan LeaseRenewalInterval => TimeSpan.FromSeconds(5);
 
     public static CancellationToken Token => CancellationToken.None;
 

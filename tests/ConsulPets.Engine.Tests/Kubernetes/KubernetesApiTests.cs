@@ -262,7 +262,7 @@ public class KubernetesApiTests : FakeClusterTest
     [Fact]
     public async Task Request_to_a_silent_Pod_times_out()
     {
-        Lab.Server.Delay("GET", ".*/proxy/.*", new TaskCompletionSource().Task);
+        Lab.Server.TimeOut("GET", ".*/proxy/.*", TimeSpan.FromMilliseconds(50));
         using var request = new HttpRequestMessage(HttpMethod.Get, "v1/agent/self");
         ConsulPetsException exception = await FailsAsync(ErrorId.PodUnreachable, () =>
             Agent(Lab.Api)

@@ -177,8 +177,7 @@ public class KubernetesConnectionTests
     public async Task Silent_server_is_reported_as_unreachable_and_a_canceled_request_as_canceled()
     {
         await using FakeApiServer server = await StartAsync(new FakeApiServerOptions());
-        var never = new TaskCompletionSource();
-        server.Delay("GET", "/slow", never.Task);
+        server.TimeOut("GET", "/slow", TimeSpan.FromMilliseconds(50));
         using KubernetesConnection connection = FakeClusterFixture.Connect(server.KubeConfig);
         using var slow = new HttpRequestMessage(HttpMethod.Get, "slow");
         await FailsAsync(ErrorId.ClusterUnreachable, () =>
@@ -189,7 +188,6 @@ public class KubernetesConnectionTests
         Task call = connection.SendAsync(again, TimeSpan.FromSeconds(30), cancelled.Token);
         await cancelled.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
-        never.SetResult();
     }
 
     [Fact]

@@ -26,9 +26,11 @@ public sealed class PodCommandTests : FakeClusterTest
     public async Task Command_with_input_fails_if_its_end_is_never_reported()
     {
         var done = new TaskCompletionSource();
+        DeadlineClock clock = DeadlineClock.Use();
         Lab.Server.On("GET", ".*/pods/consul-0/exec", async call =>
         {
             using WebSocket socket = await call.Context.WebSockets.AcceptWebSocketAsync("v4.channel.k8s.io");
+            clock.Expire(TimeSpan.FromMilliseconds(100));
             await done.Task;
         });
         using var input = new MemoryStream(new byte[16 << 20]);

@@ -59,7 +59,7 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
         Assert.InRange(kubelet.PeakConnections, 1, AgentHttpClient.MaxPortForwards);
         http.Dispose();
         Assert.True(
-            SpinWait.SpinUntil(() => kubelet.OpenConnections == 0, TimeSpan.FromSeconds(10)),
+            SpinWait.SpinUntil(() => kubelet.OpenConnections == 0, DeadlineClock.HangLimit),
             $"{kubelet.OpenConnections} connections are left"
         );
         Assert.Equal(ErrorId.PodUnreachable, (await Assert.ThrowsAsync<ConsulPetsException>(LeaderAsync)).ErrorId);
@@ -70,7 +70,7 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
     {
         await LeaderAsync();
         kubelet.BreakAll();
-        Assert.True(SpinWait.SpinUntil(() => kubelet.OpenConnections == 0, TimeSpan.FromSeconds(10)));
+        Assert.True(SpinWait.SpinUntil(() => kubelet.OpenConnections == 0, DeadlineClock.HangLimit));
         Assert.Equal(200, (await LeaderAsync()).Status);
         Assert.Equal(2, kubelet.TotalConnections);
     }

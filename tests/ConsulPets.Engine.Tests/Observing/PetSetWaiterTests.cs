@@ -38,12 +38,12 @@ public class PetSetWaiterTests
         var missing = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         ClusterConnection cluster = lab.Cluster with { OnWaiting = text => missing.TrySetResult(text) };
         Task<PetSetObservation> wait = WaitAsync(cluster, await lab.WorkloadAsync(), seconds: 60);
-        Assert.Equal("consul-1 runs, but is not ready", await missing.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal("consul-1 runs, but is not ready", await missing.Task.WaitAsync(DeadlineClock.HangLimit));
         await lab.Server.Watches.WaitUntilOpenedAsync(watched);
         System.Text.Json.Nodes.JsonObject pod = lab.Set.Cluster.Find("default", "pods", "consul-1")!;
         pod["status"]!["conditions"]![0]!["status"] = "True";
         lab.Server.Watches.Push(watched, "MODIFIED", lab.Set.Cluster.Put("pods", pod));
-        await wait.WaitAsync(TimeSpan.FromSeconds(30));
+        await wait.WaitAsync(DeadlineClock.HangLimit);
     }
 
     [Fact]
@@ -110,13 +110,9 @@ public class PetSetWaiterTests
             lab.Server.DropConnection(1, "GET", "/api/v1/namespaces/default/pods");
         }
 
-        await using ClusterEvents events = new ClusterEvents(
-            lab.Cluster with
-            {
-                Clock = TestClock.Skipping(),
-            },
-            "default"
-        ).Watch(KubernetesResource.Pods, null, null);
+        DeadlineClock.Use().Expire(TimeSpan.FromSeconds(1));
+        await using var events = new ClusterEvents(lab.Cluster, "default");
+        events.Watch(KubernetesResource.Pods, null, null);
         await lab.Server.Watches.WaitUntilOpenedAsync("pods");
         if (how == "it ends")
         {
@@ -125,7 +121,7 @@ public class PetSetWaiterTests
         }
 
         lab.Set.SetReady("consul-1", true);
-        await events.WaitForNextAsync(Timeout.InfiniteTimeSpan, Token).WaitAsync(TimeSpan.FromSeconds(30));
+        await events.WaitForNextAsync(Timeout.InfiniteTimeSpan, Token).WaitAsync(DeadlineClock.HangLimit);
         Assert.True(
             how != "it is gone"
                 || lab.Details.Any(static detail => detail.Contains("too old", StringComparison.Ordinal))

@@ -88,16 +88,16 @@ public class WorkloadReaderTests
     [Theory]
     [InlineData(30, true)]
     [InlineData(90, false)]
-    public void Last_exit_counts_until_the_present_run_is_longer(int seconds, bool counts)
+    public void Last_exit_counts_until_the_present_run_is_longer(int minutes, bool counts)
     {
         JsonNode pod = JsonNode.Parse(
             """
             {"metadata":{"name":"p"},"spec":{"containers":[{"name":"c","image":"consul"}]},"status":{"containerStatuses":[{"name":"c","state":{"running":{}},
-              "lastState":{"terminated":{"exitCode":1,"startedAt":"2026-11-22T20:00:00Z","finishedAt":"2026-11-22T20:01:02Z"}}}]}}
+              "lastState":{"terminated":{"exitCode":1,"startedAt":"2026-11-22T20:00:00Z","finishedAt":"2026-11-22T21:02:00Z"}}}]}}
             """
         )!;
-        pod["status"]!["containerStatuses"]![0]!["state"]!["running"]!["startedAt"] = DateTimeOffset.UtcNow.AddSeconds(
-            -seconds
+        pod["status"]!["containerStatuses"]![0]!["state"]!["running"]!["startedAt"] = DateTimeOffset.UtcNow.AddMinutes(
+            -minutes
         );
         Assert.Equal(counts, WorkloadReader.ParsePod(Json(pod)).LastExit is not null);
     }

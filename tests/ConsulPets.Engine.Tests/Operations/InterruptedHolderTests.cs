@@ -14,6 +14,7 @@ public sealed class InterruptedHolderTests : FakeClusterTest
     public async Task Command_that_was_frozen_beyond_its_Lease_sends_no_request(bool isAsleep, bool isForConsul)
     {
         ObservedWorkload workload = await Lab.WorkloadAsync();
+        DeadlineClock.Use(clock);
         ClusterConnection cluster = Lab.Cluster with { Clock = clock };
         ConsulClient agent = cluster.Agent(workload, (await cluster.Observer.ReadPodsAsync(workload, Token))[0]);
 
@@ -38,6 +39,7 @@ public sealed class InterruptedHolderTests : FakeClusterTest
     public async Task Command_that_has_lost_its_Lease_leaves_the_helper_Pod_to_the_next_holder()
     {
         ObservedWorkload workload = await Lab.WorkloadAsync();
+        DeadlineClock.Use(clock);
         ClusterConnection cluster = Lab.Cluster with { Clock = clock };
 
         await new StepRunner(cluster, workload, "The test of").RunAsync(

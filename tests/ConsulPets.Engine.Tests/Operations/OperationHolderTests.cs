@@ -40,10 +40,12 @@ public class OperationHolderTests : FakeClusterTest
         {
             OnRequest = _ => ObjectDisposedException.ThrowIf(++requests > 2, this),
         };
-        ClusterConnection cluster = Lab.Cluster with { Api = api, Clock = TestClock.Skipping() };
+        ClusterConnection cluster = Lab.Cluster with { Api = api };
+        DeadlineClock clock = DeadlineClock.Use();
         OperationLease lease = await OperationLease.TakeAsync(cluster, await Lab.WorkloadAsync(), waits: false, Token);
+        clock.Expire(LeaseRenewalInterval);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            Task.Delay(TimeSpan.FromSeconds(20), lease.LossToken)
+            Task.Delay(DeadlineClock.HangLimit, lease.LossToken)
         );
         await Assert.ThrowsAsync<ObjectDisposedException>(() => lease.DisposeAsync().AsTask());
     }

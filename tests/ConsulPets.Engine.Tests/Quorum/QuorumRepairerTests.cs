@@ -430,6 +430,7 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
     [Fact]
     public async Task Cleanup_keeps_the_peers_file_and_warns_if_the_Lease_is_lost()
     {
+        DeadlineClock.Use(clock);
         FakeSurvivors servers = LoseLeader(0, 42, 0);
 
         await FailsAsync(ErrorId.LeaseLost, () =>
@@ -444,6 +445,7 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
     [Fact]
     public async Task Cleanup_keeps_the_peers_file_if_the_Lease_ends_during_the_last_wait()
     {
+        DeadlineClock.Use(clock);
         FakeSurvivors servers = LoseLeader(0, 42, 0);
         Annotate("consul-1");
         servers.PeersFiles["consul-1"] = "[]";

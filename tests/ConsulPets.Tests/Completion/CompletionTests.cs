@@ -37,6 +37,7 @@ public sealed class CompletionTests : FakeShellTest
     {
         var answer = new TaskCompletionSource();
         Server.Delay("GET", ".*", answer.Task);
+        DeadlineClock.Use().Expire(TimeSpan.FromMilliseconds(450));
         string line = $"Get-ConsulPetSet -KubeConfig '{Server.KubeConfig}' -Namespace de";
         Assert.Empty(Shell.Complete(line));
 
@@ -44,6 +45,7 @@ public sealed class CompletionTests : FakeShellTest
         Assert.Empty(Shell.Complete(line));
 
         answer.SetResult();
+        DeadlineClock.Use();
         AssertCompletes(line, "default");
         Assert.Single(Server.Requests);
     }
@@ -70,14 +72,5 @@ public sealed class CompletionTests : FakeShellTest
             )
         );
 
-    // On a busy machine, the first answer can be too late for the first attempt.
-    private void AssertCompletes(string line, params string[] expected)
-    {
-        string[] completed = [];
-        SpinWait.SpinUntil(
-            () => (completed = Shell.Complete(line)).Length > 0 || expected.Length == 0,
-            TimeSpan.FromSeconds(10)
-        );
-        Assert.Equal(expected, completed);
-    }
+    private void AssertCompletes(string line, params string[] expected) => Assert.Equal(expected, Shell.Complete(line));
 }

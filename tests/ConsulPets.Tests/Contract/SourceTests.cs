@@ -25,6 +25,15 @@ public sealed partial class SourceTests
     [Fact]
     public void Observing_only_reads() => Assert.Empty(Lines("src/ConsulPets.Engine/Observing", Write().IsMatch));
 
+    /// <summary>Tests cannot stop a timer that does not use a clock, so it would expire on a slow machine.</summary>
+    [Fact]
+    public void Timeouts_of_the_Engine_use_a_clock() =>
+        Assert.Contains(
+            "Deadline.cs",
+            Assert.Single(Lines("src/ConsulPets.Engine", RealTimeout().IsMatch)),
+            StringComparison.Ordinal
+        );
+
     private static IEnumerable<string> Lines(string folder, Func<string, bool> isWrong) =>
         Directory
             .EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories)
@@ -41,6 +50,9 @@ public sealed partial class SourceTests
         RegexOptions.CultureInvariant
     )]
     private static partial Regex UnguardedCallback();
+
+    [GeneratedRegex(@"\.CancelAfter\(|new CancellationTokenSource\([^,]+\);", RegexOptions.CultureInvariant)]
+    private static partial Regex RealTimeout();
 
     [GeneratedRegex(@"^(?!\s*//).*run: (kubectl |\w+-(Consul|StalePet))", RegexOptions.CultureInvariant)]
     private static partial Regex PlainCommand();

@@ -24,6 +24,7 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
     [Fact]
     public async Task Only_changes_are_written_and_failed_requests_do_not_end_the_command()
     {
+        Shell.Host.Clock = TimeProvider.System;
         Set.Consul.Leader = null;
         Server.FailNext(
             100,
@@ -57,6 +58,7 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
     [Fact]
     public void Server_without_a_Pod_is_listed_and_a_timeout_is_an_error_only_with_a_condition()
     {
+        Shell.Host.Clock = TimeProvider.System;
         Set.RecreatesPods = false;
         Set.Cluster.Remove("default", "pods", "consul-1");
         dynamic state = Shell.Ok("Watch-ConsulPetSet consul @kube | ForEach-Object { $_; break }")[0];

@@ -123,7 +123,7 @@ public sealed class ViewTests
         Assert.Equal(show("$items"), show(Copy));
 
         // The age can change between the two.
-        string show(string script) => Regex.Replace(fake.Shell.Show(script, ("items", items)), @"\s+\d+s\b", " 0s");
+        string show(string script) => Regex.Replace(fake.Shell.Show(script, ("items", items)), @"\s+\d+[sm]\b", " 0s");
     }
 
     [Fact]

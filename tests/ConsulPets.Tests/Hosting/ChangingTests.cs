@@ -115,10 +115,11 @@ public sealed class ChangingTests : FakeShellTest
     [Fact]
     public void Wait_shows_and_completes_its_progress()
     {
+        Shell.Host.Clock = TimeProvider.System;
         Set.Consul.Leader = null;
         using PowerShell waiting = Shell.Create("Wait-ConsulPetSet consul @kube -For Leader");
         IAsyncResult run = waiting.BeginInvoke();
-        Assert.True(SpinWait.SpinUntil(() => Shell.Host.Progress.Count > 0, TimeSpan.FromSeconds(20)));
+        Assert.True(SpinWait.SpinUntil(() => Shell.Host.Progress.Count > 0, DeadlineClock.HangLimit));
         Assert.Contains("no leader", Shell.Host.Progress[0].StatusDescription, StringComparison.Ordinal);
         Set.Consul.Change(static consul => consul.Leader = consul.Peers[0].NodeId);
         waiting.EndInvoke(run);
@@ -133,6 +134,7 @@ public sealed class ChangingTests : FakeShellTest
     [InlineData("New-ConsulPetSet other @kube -Confirm:$false")]
     public async Task Ctrl_C_stops_a_command_that_waits(string command)
     {
+        Shell.Host.Clock = TestClock.Frozen();
         var never = new TaskCompletionSource();
         bool waitsByItself =
             command.StartsWith("Wait", StringComparison.Ordinal)
@@ -154,7 +156,7 @@ public sealed class ChangingTests : FakeShellTest
                 ? request.Path.EndsWith("/agent/members", StringComparison.Ordinal)
                 : System.Text.RegularExpressions.Regex.IsMatch(request.Path, "/apis/policy$|/eviction$|/agent/members$")
         );
-        await Task.Run(running.Stop).WaitAsync(TimeSpan.FromSeconds(30));
+        await Task.Run(running.Stop).WaitAsync(DeadlineClock.HangLimit);
         int sent = Server.Requests.Count;
         never.SetResult();
 

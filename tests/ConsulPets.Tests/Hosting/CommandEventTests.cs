@@ -77,6 +77,7 @@ public sealed class CommandEventTests : FakeShellTest
     [Fact]
     public async Task Ctrl_C_is_recorded()
     {
+        Shell.Host.Clock = TimeProvider.System;
         Set.RecreatesPods = false;
         using PowerShell running = Shell.Create($"{Restart} -Wait");
         running.BeginInvoke();

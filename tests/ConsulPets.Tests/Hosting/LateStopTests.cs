@@ -27,8 +27,6 @@ public sealed class LateStopTests : SnapshotFilesTest
         Server.Delay("POST", ".*/events", lastEvent.Task);
         response.SetResult();
 
-        // The command waits only 5 seconds for this Event. After an await of ReceivedAsync, the test might wait longer
-        // for a thread.
         Assert.True(
             SpinWait.SpinUntil(
                 () =>

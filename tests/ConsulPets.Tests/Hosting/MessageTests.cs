@@ -1,5 +1,7 @@
 using System.Management.Automation;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Hosting;
 
@@ -56,18 +58,21 @@ public sealed class MessageTests : FakeShellTest
         Assert.Contains("stopped at 2 of 3", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Contains("run the command again", Shell.Host.Screen, StringComparison.OrdinalIgnoreCase);
 
-        static bool HasCount(ProgressRecord record) =>
-            record.StatusDescription.StartsWith("2 of 3, 0:", StringComparison.Ordinal);
+        static bool HasCount(ProgressRecord record) => Regex.IsMatch(record.StatusDescription, @"^2 of 3, \d:");
     }
 
     [Fact]
     public void Progress_shows_the_elapsed_time_while_nothing_happens()
     {
+        Shell.Host.Clock = TestClock.Frozen();
         Set.Consul.Leader = null;
-        Shell.Run("Wait-ConsulPetSet consul @kube -For Leader -TimeoutSeconds 3");
-        Assert.Contains(Shell.Host.Progress, static record =>
-            record.StatusDescription.Contains("0:02", StringComparison.Ordinal)
-        );
+        using PowerShell running = Shell.Create("Wait-ConsulPetSet consul @kube -For Leader");
+        running.BeginInvoke();
+        Assert.True(SpinWait.SpinUntil(() => Shell.Host.Progress.Any(ShowsTwoSecondsOrMore), DeadlineClock.HangLimit));
+        running.Stop();
+
+        static bool ShowsTwoSecondsOrMore(ProgressRecord record) =>
+            Regex.IsMatch(record.StatusDescription, @"^(?!0:0[01])\d:\d\d");
     }
 
     [Fact]

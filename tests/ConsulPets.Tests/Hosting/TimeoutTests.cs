@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Hosting;
 
@@ -18,7 +19,11 @@ public sealed class TimeoutTests : FakeShellTest
             Server.KubeConfig,
             Regex.Replace(File.ReadAllText(Server.KubeConfig), @"https?://[\w.]+:\d+", address)
         );
+        TimeSpan connectTimeout = TimeSpan.FromSeconds(seconds);
+        DeadlineClock clock = DeadlineClock.Use();
+        clock.Expire(connectTimeout);
         string message = Assert.Single(Shell.Run(command, ("address", address)).Errors).Exception.Message;
         Assert.Contains($"no response within {seconds} seconds", message, StringComparison.Ordinal);
+        Assert.All(clock.Timeouts, timeout => Assert.True(timeout > connectTimeout));
     }
 }

@@ -118,9 +118,7 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
     public void Revisions_are_completed_with_the_newest_first()
     {
         AddRevision(New, Settings, AllServers);
-        string[] offered = [];
         string line = $"Undo-ConsulPetSet consul -KubeConfig '{Server.KubeConfig}' -ToRevision ";
-        SpinWait.SpinUntil(() => (offered = Shell.Complete(line)).Length > 0, TimeSpan.FromSeconds(10));
-        Assert.Equal(["2", "1"], offered);
+        Assert.Equal(["2", "1"], Shell.Complete(line));
     }
 }

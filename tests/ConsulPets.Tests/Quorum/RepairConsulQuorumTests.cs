@@ -8,19 +8,19 @@ public sealed class RepairConsulQuorumTests : FakeShellTest
     {
         Set.Consul.Leader = null;
         Server.FailNext(3, "GET", ".*/v1/agent/self", 500, "No cluster leader");
-        Task election = Task.Run(() =>
+        int reportCount = 0;
+        Server.Interceptor = call =>
         {
-            SpinWait.SpinUntil(
-                () =>
-                    Server.Requests.Count(static request =>
-                        request.Path.EndsWith("agent/self", StringComparison.Ordinal)
-                    ) >= 3,
-                TimeSpan.FromMinutes(1)
-            );
-            Set.Consul.Leader = Set.Consul.Peers[0].NodeId;
-        });
+            bool isReport = call.Request.Path.EndsWith("agent/self", StringComparison.Ordinal);
+            if (isReport && Interlocked.Increment(ref reportCount) > 3)
+            {
+                Set.Consul.Leader = Set.Consul.Peers[0].NodeId;
+            }
+
+            return null;
+        };
         Shell.Ok("Repair-ConsulQuorum consul @kube -Confirm:$false");
-        Assert.True(election.IsCompleted);
+        Assert.NotNull(Set.Consul.Leader);
         Assert.Empty(Server.Writes);
     }
 

@@ -222,15 +222,7 @@ public sealed partial class TestConsulServiceTests : FakeShellTest
     [InlineData("w", "web")]
     [InlineData("-Pod sh", "shop/web-1")]
     public void Names_are_completed(string typed, string expected) =>
-        Assert.True(
-            SpinWait.SpinUntil(
-                () =>
-                    Shell
-                        .Complete($"Test-ConsulService -KubeConfig '{Server.KubeConfig}' {typed}")
-                        .SequenceEqual([expected]),
-                TimeSpan.FromMinutes(1)
-            )
-        );
+        Assert.Equal([expected], Shell.Complete($"Test-ConsulService -KubeConfig '{Server.KubeConfig}' {typed}"));
 
     [Fact]
     public void Gateway_needs_an_intention_for_the_target_of_a_redirect()

@@ -83,8 +83,8 @@ public sealed class InvokeConsulApiTests : FakeShellTest
         Assert.Equal(2L, (long)report[0].Services["Web"]);
         Server.On("GET", Key, 429, "rate limit exceeded");
         Assert.Equal("ConsulBusy", Invoke("kv/a -FullResponse").ErrorId);
-        Server.Delay("GET", Key, new TaskCompletionSource().Task);
-        Assert.Equal("PodUnreachable", Invoke("kv/a -TimeoutSeconds 1").ErrorId);
+        Server.TimeOut("GET", Key, TimeSpan.FromSeconds(7));
+        Assert.Equal("PodUnreachable", Invoke("kv/a -TimeoutSeconds 7").ErrorId);
     }
 
     [UnixFact]

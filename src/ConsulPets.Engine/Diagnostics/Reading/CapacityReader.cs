@@ -208,8 +208,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     private static HttpSender CreateSender(PodCommand command, string folder) =>
         async (_, cancellationToken) =>
         {
-            using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            timeoutSource.CancelAfter(CommandTimeout);
+            using var timeoutSource = new Deadline(CommandTimeout, cancellationToken);
             string output = await command.ReadAsync(["sh", "-c", Script, folder], timeoutSource.Token);
             return new HttpResponseMessage { Content = new StringContent(output) };
         };

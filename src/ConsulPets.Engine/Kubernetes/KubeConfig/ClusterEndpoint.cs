@@ -70,12 +70,12 @@ internal sealed record ClusterEndpoint(
     {
         var handler = new SocketsHttpHandler
         {
-            ConnectTimeout = ConnectTimeout,
+            ConnectTimeout = Deadline.GetRealTimeout(ConnectTimeout),
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
             // With HTTP/2, all requests share a connection, so a dead one must be noticed. These are the times of
             // kubectl.
             KeepAlivePingDelay = TimeSpan.FromSeconds(30),
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(15),
+            KeepAlivePingTimeout = Deadline.GetRealTimeout(TimeSpan.FromSeconds(15)),
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             EnableMultipleHttp2Connections = true,
             InitialHttp2StreamWindowSize = 1024 * 1024,

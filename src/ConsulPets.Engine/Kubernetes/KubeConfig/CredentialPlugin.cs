@@ -56,7 +56,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         string problem;
         try
         {
-            await Task.WhenAll(exit, output).WaitAsync(timeout);
+            await Task.WhenAll(exit, output).WaitAsync(timeout, Deadline.Clock);
             if (process.ExitCode == 0)
             {
                 return await output;
@@ -71,7 +71,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         }
 
         // A browser that the plugin started can keep the pipe open.
-        await Task.WhenAny(errorReader, Task.Delay(TimeSpan.FromSeconds(10)));
+        await Task.WhenAny(errorReader, Task.Delay(TimeSpan.FromSeconds(10), Deadline.Clock));
         throw CreateError(string.IsNullOrWhiteSpace(errorOutput) ? problem : $"{problem}: {errorOutput.Trim()}");
 
         // A plugin that writes something and keeps running waits for a person, for example with a code to sign in.

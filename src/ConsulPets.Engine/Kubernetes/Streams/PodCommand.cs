@@ -57,8 +57,8 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
                 query,
                 cancellationToken
             );
-            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            void OnProgress() => cancellation.CancelAfter(Input is null ? Timeout.InfiniteTimeSpan : IdleTimeout);
+            using var cancellation = new Deadline(Timeout.InfiniteTimeSpan, cancellationToken);
+            void OnProgress() => cancellation.Restart(Input is null ? Timeout.InfiniteTimeSpan : IdleTimeout);
             OnProgress();
             Task sendTask = Input is null
                 ? Task.CompletedTask

@@ -276,8 +276,7 @@ internal sealed class InPlaceWriter(
     /// <returns>The output.</returns>
     private async Task<string> RunScriptAsync(string[] arguments, Action? onOutput, CancellationToken cancellationToken)
     {
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(CommandTimeout);
+        using var timeoutSource = new Deadline(CommandTimeout, cancellationToken);
         try
         {
             var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod.Name, pod.Container)
