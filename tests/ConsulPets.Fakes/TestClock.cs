@@ -8,6 +8,7 @@ public sealed class TestClock : TimeProvider
     private readonly bool skipsDelays;
     private long ticks = new DateTimeOffset(2026, 11, 22, 20, 0, 0, TimeSpan.Zero).Ticks;
     private long sleepTicks;
+    private long ticksPerReading;
 
     private TestClock(bool skipsDelays) => this.skipsDelays = skipsDelays;
 
@@ -17,15 +18,19 @@ public sealed class TestClock : TimeProvider
     /// <summary>Creates a clock whose timers fire at once.</summary>
     public static TestClock Skipping() => new(skipsDelays: true);
 
-    /// <summary>Creates a clock that starts at the real time, and whose timers fire at once.</summary>
-    public static TestClock SkippingFromNow() => new(skipsDelays: true) { ticks = DateTimeOffset.UtcNow.Ticks };
+    /// <summary>
+    /// Creates a clock that starts at the real time, and whose timers fire at once. It never reports the same time of
+    /// day twice, because that time makes the name of an Event unique.
+    /// </summary>
+    public static TestClock SkippingFromNow() =>
+        new(skipsDelays: true) { ticks = DateTimeOffset.UtcNow.Ticks, ticksPerReading = TimeSpan.TicksPerMicrosecond };
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override long GetTimestamp() => Interlocked.Read(ref ticks);
 
     public override DateTimeOffset GetUtcNow() =>
-        new(Interlocked.Read(ref ticks) + Interlocked.Read(ref sleepTicks), TimeSpan.Zero);
+        new(Interlocked.Read(ref ticks) + Interlocked.Add(ref sleepTicks, ticksPerReading), TimeSpan.Zero);
 
     /// <summary>
     /// Lets time pass without a timer, as for a stopped process. While a computer sleeps, its timestamps do not advance
