@@ -146,11 +146,11 @@ internal sealed class OperationObserver(
         );
         Task<(OperationObservation, string)> setTask = ReadSetAsync(workload, cancellationToken);
         await ((Task)setTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        long observedAt = cluster.Clock.GetTimestamp();
+        long observedAt = Deadline.Clock.GetTimestamp();
 
         IReadOnlyDictionary<string, ServerUpdate> updates = await updatesTask;
         (OperationObservation observation, string resourceVersion) = await setTask;
-        if (cluster.Clock.GetElapsedTime(observedAt) > OperationObservation.MaxAge)
+        if (Deadline.Clock.GetElapsedTime(observedAt) > OperationObservation.MaxAge)
         {
             (observation, resourceVersion) = await ReadSetAsync(workload, cancellationToken);
         }

@@ -53,6 +53,12 @@ internal sealed record ObservedServer
 
     public string? NodeId => Member?.NodeId;
 
+    /// <summary>Returns whether it reports each voter as alive.</summary>
+    public bool SeesAllVoters(IEnumerable<ObservedPeer> peers) =>
+        peers
+            .Where(static peer => peer.IsVoter)
+            .All(voter => AliveMemberIds is not null && AliveMemberIds.Contains(voter.Id));
+
     /// <summary>Returns a setting that is a whole number. Null if it is unknown.</summary>
     public int? FindIntegerSetting(string setting) =>
         int.TryParse(Settings.GetValueOrDefault(setting), CultureInfo.InvariantCulture, out int number) ? number : null;

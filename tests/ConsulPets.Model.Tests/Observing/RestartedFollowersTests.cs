@@ -26,6 +26,10 @@ public class RestartedFollowersTests
     public void Server_that_is_not_a_peer_is_not_back() =>
         Assert.Empty(Find(Follower with { Member = Given.Member("consul-2", id: "removed") }));
 
+    [Fact]
+    public void Server_that_does_not_see_the_other_voters_is_not_back() =>
+        Assert.Empty(Find(Follower with { AliveMemberIds = [Given.Id("consul-2")] }));
+
     [Theory]
     [InlineData(4, 1000)]
     [InlineData(5, 749)]
@@ -39,6 +43,7 @@ public class RestartedFollowersTests
             Peers = 3,
             Leader = Given.Healthy().Consul!.Leader!.Address,
             Member = Given.Member(name),
+            AliveMemberIds = [.. Given.Healthy().Consul!.Peers!.Select(static peer => peer.Id)],
             Log = new RaftLog(5, 1000),
             Start = new ServerStart(IsGuarded: true, SoftLimit: null),
         };

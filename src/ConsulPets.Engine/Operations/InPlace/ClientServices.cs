@@ -74,7 +74,10 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     {
         // The Pod is marked first and unmarked last, so a temporary selector without a marked Pod is never in use.
         string? podLabel = step.OnlyServer is null ? "false" : null;
-        if (!await MarkPodAsync(step, isOutside: true, podLabel, cancellationToken))
+        var podWriter = new ServerPodWriter(cluster.Api, workload, step.Target);
+        Task<bool> markTask = podWriter.PatchAsync(CreateMark(step, isOutside: true, podLabel), cancellationToken);
+        await Task.WhenAll(markTask, ListClientServicesAsync(cancellationToken));
+        if (!await markTask)
         {
             return false;
         }
@@ -109,18 +112,21 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     /// <returns>False if the Pod no longer exists.</returns>
     public async Task<bool> RestoreServerAsync(OperationStep step, ObservedPod pod, CancellationToken cancellationToken)
     {
-        await cluster.TryAsync(
+        string? podLabel = pod.HasServingLabel == false ? ServiceLabel.ServingValue : null;
+        JsonObject patch = CreateMark(step, isOutside: false, podLabel);
+        var podWriter = new ServerPodWriter(cluster.Api, workload, step.Target);
+        Task<PodPreview?> previewTask = podWriter.CheckAsync(patch, cancellationToken);
+        Task selectorTask = cluster.TryAsync(
             "cannot restore the selector",
             () => SetSelectorAsync(null, null, cancellationToken),
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );
-        return await MarkPodAsync(
-            step,
-            isOutside: false,
-            label: pod.HasServingLabel == false ? ServiceLabel.ServingValue : null,
-            cancellationToken
-        );
+        await Task.WhenAll(selectorTask, previewTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        await selectorTask;
+        PodPreview? preview = await previewTask;
+        return preview is not null && await podWriter.SendAsync(preview, patch, cancellationToken);
     }
 
     private static bool UsesLabel(JsonElement service) =>
@@ -202,12 +208,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     }
 
     /// <param name="label">Null to leave the label as it is.</param>
-    private Task<bool> MarkPodAsync(
-        OperationStep step,
-        bool isOutside,
-        string? label,
-        CancellationToken cancellationToken
-    )
+    private static JsonObject CreateMark(OperationStep step, bool isOutside, string? label)
     {
         var metadata = new JsonObject
         {
@@ -215,10 +216,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             ["annotations"] = new JsonObject { [ServiceLabel.OutsideAnnotation] = isOutside ? "true" : null },
             ["labels"] = label is null ? [] : new JsonObject { [ServiceLabel.Name] = label },
         };
-        return new ServerPodWriter(cluster.Api, workload, step.Target).PatchAsync(
-            new JsonObject { ["metadata"] = metadata },
-            cancellationToken
-        );
+        return new JsonObject { ["metadata"] = metadata };
     }
 
     private async Task<IReadOnlyList<JsonElement>> ListAsync(

@@ -40,7 +40,7 @@ internal static class RestartedFollowers
         }
 
         bool isFollower = peers.Any(peer => peer.Id == server.NodeId && !peer.IsLeader);
-        bool followsLeader = isFollower && server.Leader == consul.LeaderAddress;
+        bool followsLeader = isFollower && server.Leader == consul.LeaderAddress && server.SeesAllVoters(peers);
         return followsLeader && log.Term == leaderLog.Term && leaderLog.Index - log.Index <= MaxTrailingLogs;
     }
 }

@@ -51,13 +51,8 @@ internal static class InPlaceRestartGate
 
         ObservedServer? FindConnectedServer(PetSetObservation set, ObservedPod pod) =>
             set.Servers.FirstOrDefault(server =>
-                server.Pod == pod.Name && server.Leader == leader && SeesAllVoters(server)
+                server.Pod == pod.Name && server.Leader == leader && server.SeesAllVoters(peers)
             );
-
-        bool SeesAllVoters(ObservedServer server) =>
-            peers
-                .Where(static peer => peer.IsVoter)
-                .All(voter => server.AliveMemberIds is not null && server.AliveMemberIds.Contains(voter.Id));
     }
 
     /// <summary>Returns a server whose new container runs after a restart in place, but does not respond yet.</summary>
