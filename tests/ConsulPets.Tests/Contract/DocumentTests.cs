@@ -94,12 +94,14 @@ public sealed partial class DocumentTests
         );
 
     // Details belong in a README next to their subject.
-    [Fact]
-    public void Guide_for_contributors_has_at_most_1500_words()
+    [Theory]
+    [InlineData("README.md", 850)]
+    [InlineData("CONTRIBUTING.md", 1500)]
+    public void Entry_page_stays_short(string page, int maxWords)
     {
-        string guide = File.ReadAllText(Repository.PathOf("CONTRIBUTING.md"));
-        string[] words = guide.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        Assert.InRange(words.Length, 1, 1500);
+        string text = File.ReadAllText(Repository.PathOf(page));
+        string[] words = text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        Assert.InRange(words.Length, 1, maxWords);
     }
 
     // build.ps1 cuts longer release notes.

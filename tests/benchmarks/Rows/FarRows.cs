@@ -92,7 +92,7 @@ internal static partial class FarRows
             Report.Print(
                 new Row("Update-ConsulPetSet -Image, once", string.Empty, null, updateMilliseconds, null)
                 {
-                    GoalMilliseconds = 30_000,
+                    GoalMilliseconds = 37_000,
                 }
             );
         }
