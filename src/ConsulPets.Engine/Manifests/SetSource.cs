@@ -140,6 +140,14 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             JsonSerializer.SerializeToElement(plannedWorkload),
             source
         );
+        // Admission policies often add spread constraints, so these count only if the operation changes them.
+        if (!ChangesTopologySpread(liveWorkload.Template(), template))
+        {
+            differences = differences.Where(static difference =>
+                !difference.Path.Contains(PodSetting.TopologySpread.Field, StringComparison.Ordinal)
+            );
+        }
+
         IReadOnlyList<string> valuesToSet = HelmValues.GetValuesToSet(
             differences,
             GetConsulContainer(liveWorkload).Text("name"),
@@ -184,6 +192,14 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         }
 
         return new FieldOwners(liveWorkload).CreateReleasePatch(keptFields);
+    }
+
+    private static bool ChangesTopologySpread(JsonElement liveTemplate, JsonElement? newTemplate)
+    {
+        return newTemplate is { } template && ReadConstraints(template) != ReadConstraints(liveTemplate);
+
+        static string? ReadConstraints(JsonElement template) =>
+            template.Find("spec", PodSetting.TopologySpread.Field)?.GetRawText();
     }
 
     private static JsonElement GetConsulContainer(JsonElement set) => ConsulContainer.Find(set.PodSpec());

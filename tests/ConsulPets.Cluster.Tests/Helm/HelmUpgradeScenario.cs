@@ -33,6 +33,27 @@ public sealed class HelmUpgradeScenario
             );
     }
 
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Topology_spread_differs_from_the_release_only_if_the_command_changes_it(ClusterKind cluster)
+    {
+        const string Patch = """
+            { "spec": {
+              "updateStrategy": { "rollingUpdate": { "partition": 99 } },
+              "template": { "spec": { "topologySpreadConstraints": [
+                { "topologyKey": "rack", "maxSkew": 1, "whenUnsatisfiable": "ScheduleAnyway" }
+              ] } }
+            } }
+            """;
+        using var ns = new TestNamespace(cluster, "policy");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: false, Helm.Programs[0]).Install(shell);
+        ns.Api.Patch("statefulsets", HelmRelease.Set, Patch);
+
+        Assert.Equal("The set has the values of the Helm release 'consul'.", Source(shell));
+        string plan = shell.Show("Update-ConsulPetSet consul-server @kube -TopologySpread Node -Force -WhatIf");
+        Assert.Contains("server.topologySpreadConstraints", plan, StringComparison.Ordinal);
+    }
+
     private static void TakeTurns(ClusterKind cluster, string program)
     {
         using var ns = new TestNamespace(cluster, "turns");

@@ -108,7 +108,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
 
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
-        if (StartGuard)
+        if (StartGuard && !Force)
         {
             StartGuardRules.CheckImage(workload, Image ?? workload.Image)?.Throw(workload.FullName);
         }
