@@ -27,7 +27,10 @@ public sealed class HarmfulChangeScenario
         Assert.Equal("MemoryLimitTooLow", shell.Run($"{Update} {Mistyped} -WhatIf").ErrorId);
         AssertFails("ChangeRejected", "below current usage", shell.Run($"{Update} {Mistyped} -Force"));
         Assert.Equal(before, Untouched(ns));
+        AssertOneChanged(versions, Generations(ns));
 
+        // A command starts with the first server that responds, which can be another one this time.
+        versions = Generations(ns);
         AssertFails(
             "ChangeRejected",
             "capacity",
