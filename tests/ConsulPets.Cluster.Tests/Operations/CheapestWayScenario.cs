@@ -132,7 +132,7 @@ public sealed class CheapestWayScenario
         Dictionary<string, string> uids = ns.Api.PodUids();
         string[] replaced = Version.Parse(ns.Cluster.ConsulVersion) < new Version(1, 15) ? [shell.Leader()] : [];
 
-        const string Update = "Update-ConsulPetSet consul -ServerConfig @{ limits = @{ kv_max_value_size = 10 } }";
+        const string Update = "Update-ConsulPetSet consul -ServerConfig @{ limits = @{ kv_max_value_size = 9000 } }";
 
         // The command is killed when the first Pod has the new file, and its server has not read it yet.
         IEnumerable<string> others = Enum.GetNames<OperationStepKind>()
@@ -141,8 +141,9 @@ public sealed class CheapestWayScenario
         shell.Ok($"{Update} @kube");
 
         Assert.Equal(replaced, ns.ReplacedPods(uids));
+        string largeValue = new('x', 9001);
         Assert.All(uids.Keys, server =>
-            Assert.Null(ns.Api.TrySendToConsul(HttpMethod.Put, server, "kv/large", Wait.Timeout, "more than ten bytes"))
+            Assert.Null(ns.Api.TrySendToConsul(HttpMethod.Put, server, "kv/large", Wait.Timeout, largeValue))
         );
         ns.Api.PutConsul("consul-0", "kv/small", "1");
         data.AssertOnEveryServer();
