@@ -28,6 +28,14 @@ public class AgentTokensCheckTests
         Assert.Equal(CheckResult.Skipped, Incomplete["AgentTokens"].Result);
 
     [Fact]
+    public void Rejection_that_has_not_recurred_is_not_a_missing_token()
+    {
+        ObservedServing log = GivenLog.Of("consul-1", GivenLog.Blocked, 60);
+        CheckInput input = Incomplete.WithSurroundings(surroundings => surroundings with { Serving = log });
+        Assert.Equal(CheckResult.Skipped, input["AgentTokens"].Result);
+    }
+
+    [Fact]
     public void Server_without_ACLs_needs_no_token() =>
         Assert.Equal(
             CheckResult.Passed,

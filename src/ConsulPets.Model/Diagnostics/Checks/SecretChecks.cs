@@ -157,9 +157,12 @@ internal static class SecretChecks
         )
             ? [.. CatalogRules.FindPodsWithoutAgentToken(subject.Observation, nodes).Select(static pod => pod.Name)]
             : [];
+        // A new release rejects updates until its Job has set the tokens, so an old rejection proves nothing.
         IEnumerable<string> serversRejectedOnce =
             from log in subject.Surroundings.Serving.Logs.Items
-            where RepeatedLine.GetCurrentWarnings(log).Any(static line => CatalogRules.IsRejection(line.Text))
+            from line in RepeatedLine.GetCurrentWarnings(log)
+            where CatalogRules.IsRejection(line.Text)
+            where subject.Observation.ObservedAt - line.Time < LogTail.RecentWindow
             select log.Pod;
         string[] rejectedServers =
         [
