@@ -6,6 +6,7 @@ namespace ConsulPets.Engine.Raft;
 internal sealed class LeaderMover(ClusterConnection cluster)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ComparisonTimeout = TimeSpan.FromSeconds(10);
 
     // Null until the first plan with a transfer.
@@ -148,10 +149,15 @@ internal sealed class LeaderMover(ClusterConnection cluster)
     private async Task<DataComparison> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         var comparer = new DataComparer(cluster);
+        var waiter = new ClusterWaiter(cluster.Clock, ComparisonTimeout)
+        {
+            PollInterval = static () => ComparisonInterval,
+        };
+        string? waitReason = null;
         Reading<DataComparison> comparison = await ClusterConnection.ReadAsync<DataComparison>(
             async timeoutToken =>
             {
-                await comparer.CompareAsync(set, timeoutToken);
+                await waiter.TryWaitAsync(() => CompareOnceAsync(timeoutToken), timeoutToken);
                 return comparer.GetResult(set);
             },
             ComparisonTimeout,
@@ -159,14 +165,22 @@ internal sealed class LeaderMover(ClusterConnection cluster)
         );
         if (!comparison.TryGet(out DataComparison? result, out ObservedFailure? failure))
         {
-            result = new DataComparison { SkipReason = failure.Message.TrimEnd('.') };
+            result = new DataComparison { SkipReason = waitReason ?? failure.Message.TrimEnd('.') };
         }
+
         if ((result.SkipReason ?? result.WaitReason) is { } reason)
         {
             cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
         }
 
         return result;
+
+        async Task<string?> CompareOnceAsync(CancellationToken timeoutToken)
+        {
+            await comparer.CompareAsync(set, timeoutToken);
+            waitReason = comparer.GetResult(set).WaitReason;
+            return waitReason;
+        }
     }
 
     private static ConsulPetsException CreateOtherLeaderError(string set, string leader, string targetName) =>

@@ -37,6 +37,18 @@ public class LeaderMoverTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Equal("consul-2", (await MoveAsync(null)).Consul?.Leader?.Name);
     }
 
+    [Fact]
+    public async Task Failed_comparison_is_repeated_before_a_server_becomes_the_leader()
+    {
+        int readings = 0;
+        Lab.Server.On("GET", ".*/http:consul-[02]:.*/config/service-intentions", call =>
+            Interlocked.Increment(ref readings) == 1
+                ? call.TextAsync(500, "busy")
+                : call.AnswerAsync(200, """[{"Kind":"service-intentions","Name":"db","ModifyIndex":20}]""")
+        );
+        await FailsAsync(ErrorId.ServerDataDiffers, () => MoveAsync("consul-1"));
+    }
+
     [Theory]
     [InlineData(403)]
     [InlineData(500)]
