@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -26,6 +27,33 @@ internal sealed class WriteProbe(ClusterConnection cluster, PetSetObservation se
         }
 
         await Task.Delay(RetryDelay, cluster.Clock, cancellationToken);
-        return await server.ProbeWritesAsync(cancellationToken);
+        result = await server.ProbeWritesAsync(cancellationToken);
+        if (!result.CanRecover)
+        {
+            return result;
+        }
+
+        // The other deep checks can take minutes, so a drain can have evicted the Pod since the observation.
+        bool isDeleted = await cluster.TryAsync($"cannot read {pod.Name} again", () =>
+            IsDeletedAsync(pod, cancellationToken)
+        );
+        if (!isDeleted)
+        {
+            return result;
+        }
+
+        string reason = $"{pod.Name} was deleted during the check";
+        return new WriteProbeResult([new ProbedWrite(result.Writes[0].Endpoint, WriteResult.Unknown, reason)]);
+    }
+
+    private async Task<bool> IsDeletedAsync(ObservedPod pod, CancellationToken cancellationToken)
+    {
+        JsonElement? currentPod = await cluster.Api.FindAsync(
+            KubernetesResource.Pods,
+            set.Workload.Namespace,
+            pod.Name,
+            cancellationToken
+        );
+        return currentPod is null || currentPod.Value.IsDeleting() || currentPod.Value.Uid() != pod.Uid;
     }
 }
