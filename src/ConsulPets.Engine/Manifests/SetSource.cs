@@ -10,6 +10,9 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload workload)
 {
+    // The revision of a killed Helm stays pending forever. Helm's default timeout for each wait is five minutes.
+    private static readonly TimeSpan MaxUpgradeDuration = TimeSpan.FromHours(1);
+
     private readonly KubernetesResource resource = KubernetesResource.FromKind(workload.Kind);
 
     /// <summary>
@@ -238,6 +241,13 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             cancellationToken
         );
         if (revisions is not [var revision])
+        {
+            return (null, default);
+        }
+
+        bool isAbandoned =
+            status == HelmRevision.Pending && cluster.Clock.GetUtcNow() - revision.Created > MaxUpgradeDuration;
+        if (isAbandoned)
         {
             return (null, default);
         }

@@ -1,0 +1,57 @@
+using System.IO.Compression;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Engine.Manifests;
+using ConsulPets.Manifests;
+
+namespace ConsulPets.Engine.Tests.Manifests;
+
+public sealed class PendingUpgradeTests() : FakeClusterTest(TestClock.Skipping())
+{
+    [Theory]
+    [InlineData(50, 0)]
+    [InlineData(70, 1)]
+    public async Task Pending_revision_counts_as_the_source_for_an_hour(int minutes, int differenceCount)
+    {
+        Lab.Set.Change(static set =>
+        {
+            set["metadata"]!["labels"]!["app.kubernetes.io/managed-by"] = "Helm";
+            set["metadata"]!["annotations"] = new JsonObject { ["meta.helm.sh/release-name"] = "consul" };
+        });
+        string deployed = CreateSecretList(replicas: 5, TimeSpan.FromDays(1));
+        string pending = CreateSecretList(replicas: 3, TimeSpan.FromMinutes(minutes));
+        Lab.Server.On("GET", ".*/secrets", call =>
+            call.AnswerAsync(200, call.Request.Query.Contains("pending", StringComparison.Ordinal) ? pending : deployed)
+        );
+        var source = new SetSource(Lab.Cluster, await Lab.WorkloadAsync());
+
+        SourceDifferences? differences = await source.CompareAsync(null, null, Token);
+
+        Assert.Equal(differenceCount, differences!.Values.Count);
+    }
+
+    private string CreateSecretList(int replicas, TimeSpan age)
+    {
+        JsonNode set = Lab.Set.Workload.DeepClone();
+        set["spec"]!["replicas"] = replicas;
+        string manifest = $"""
+            apiVersion: apps/v1
+            kind: StatefulSet
+            metadata: {set["metadata"]!.ToJsonString()}
+            spec: {set["spec"]!.ToJsonString()}
+            """;
+        using var release = new MemoryStream();
+        using (var gzip = new GZipStream(release, CompressionLevel.Fastest))
+        {
+            JsonSerializer.Serialize(gzip, new { manifest });
+        }
+
+        var secret = new
+        {
+            metadata = new { creationTimestamp = Lab.Cluster.Clock.GetUtcNow() - age },
+            data = new { release = Encoding.ASCII.GetBytes(Convert.ToBase64String(release.ToArray())) },
+        };
+        return JsonSerializer.Serialize(new { items = new[] { secret } });
+    }
+}
