@@ -65,6 +65,7 @@ public sealed class MeshScenario(ITestOutputHelper output)
     {
         mesh.SetIntentionAction("deny");
         mesh.KubectlInApps("delete serviceintentions to-db");
+        mesh.Shell.Set("resourceNamespace", mesh.Apps);
         mesh.RunPrintedCommands(
             mesh.Run(
                 "Compare-ConsulSnapshot $file -PetSet consul-server | Where-Object Kind -eq Intention | "
