@@ -10,7 +10,9 @@ internal sealed class CommandMemory
     private const int MaxEntries = 256;
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
     private static readonly ConcurrentDictionary<object, CommandMemory> Entries = new();
+    private static long useCount;
 
+    private long lastUseNumber = Interlocked.Increment(ref useCount);
     private long lastUsedAt = Deadline.Clock.GetTimestamp();
 
     public ReadHistory Reads { get; } = new();
@@ -23,9 +25,9 @@ internal sealed class CommandMemory
     /// <param name="key">Everything that decides where the command sends requests, and with which credentials.</param>
     public static CommandMemory GetOrCreate(object key)
     {
-        if (Entries.Count > MaxEntries)
+        while (Entries.Count > MaxEntries)
         {
-            Entries.Clear();
+            Entries.TryRemove(Entries.MinBy(static entry => entry.Value.lastUseNumber));
         }
 
         CommandMemory memory = Entries.AddOrUpdate(
@@ -34,6 +36,7 @@ internal sealed class CommandMemory
             static (_, entry) => Deadline.Clock.GetElapsedTime(entry.lastUsedAt) < Lifetime ? entry : new()
         );
         memory.lastUsedAt = Deadline.Clock.GetTimestamp();
+        memory.lastUseNumber = Interlocked.Increment(ref useCount);
         return memory;
     }
 }
