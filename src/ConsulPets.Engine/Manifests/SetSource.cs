@@ -240,14 +240,13 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             status,
             cancellationToken
         );
-        if (revisions is not [var revision])
+        if (status == HelmRevision.Pending)
         {
-            return (null, default);
+            DateTimeOffset earliestStart = cluster.Clock.GetUtcNow() - MaxUpgradeDuration;
+            revisions = [.. revisions.TakeLast(1).Where(newest => newest.Created >= earliestStart)];
         }
 
-        bool isAbandoned =
-            status == HelmRevision.Pending && cluster.Clock.GetUtcNow() - revision.Created > MaxUpgradeDuration;
-        if (isAbandoned)
+        if (revisions is not [var revision])
         {
             return (null, default);
         }

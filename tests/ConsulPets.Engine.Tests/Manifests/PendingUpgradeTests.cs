@@ -10,17 +10,18 @@ namespace ConsulPets.Engine.Tests.Manifests;
 public sealed class PendingUpgradeTests() : FakeClusterTest(TestClock.Skipping())
 {
     [Theory]
-    [InlineData(50, 0)]
-    [InlineData(70, 1)]
-    public async Task Pending_revision_counts_as_the_source_for_an_hour(int minutes, int differenceCount)
+    [InlineData(new[] { 50 }, 0)]
+    [InlineData(new[] { 70 }, 1)]
+    [InlineData(new[] { 70, 1 }, 0)]
+    public async Task Newest_pending_revision_counts_as_the_source_for_an_hour(int[] agesInMinutes, int differenceCount)
     {
         Lab.Set.Change(static set =>
         {
             set["metadata"]!["labels"]!["app.kubernetes.io/managed-by"] = "Helm";
             set["metadata"]!["annotations"] = new JsonObject { ["meta.helm.sh/release-name"] = "consul" };
         });
-        string deployed = CreateSecretList(replicas: 5, TimeSpan.FromDays(1));
-        string pending = CreateSecretList(replicas: 3, TimeSpan.FromMinutes(minutes));
+        string deployed = CreateSecretList(replicas: 5, agesInMinutes: [1000]);
+        string pending = CreateSecretList(replicas: 3, agesInMinutes);
         Lab.Server.On("GET", ".*/secrets", call =>
             call.AnswerAsync(200, call.Request.Query.Contains("pending", StringComparison.Ordinal) ? pending : deployed)
         );
@@ -31,7 +32,7 @@ public sealed class PendingUpgradeTests() : FakeClusterTest(TestClock.Skipping()
         Assert.Equal(differenceCount, differences!.Values.Count);
     }
 
-    private string CreateSecretList(int replicas, TimeSpan age)
+    private string CreateSecretList(int replicas, int[] agesInMinutes)
     {
         JsonNode set = Lab.Set.Workload.DeepClone();
         set["spec"]!["replicas"] = replicas;
@@ -47,11 +48,13 @@ public sealed class PendingUpgradeTests() : FakeClusterTest(TestClock.Skipping()
             JsonSerializer.Serialize(gzip, new { manifest });
         }
 
-        var secret = new
+        var data = new { release = Encoding.ASCII.GetBytes(Convert.ToBase64String(release.ToArray())) };
+        DateTimeOffset now = Lab.Cluster.Clock.GetUtcNow();
+        var items = agesInMinutes.Select(age => new
         {
-            metadata = new { creationTimestamp = Lab.Cluster.Clock.GetUtcNow() - age },
-            data = new { release = Encoding.ASCII.GetBytes(Convert.ToBase64String(release.ToArray())) },
-        };
-        return JsonSerializer.Serialize(new { items = new[] { secret } });
+            metadata = new { creationTimestamp = now.AddMinutes(-age) },
+            data,
+        });
+        return JsonSerializer.Serialize(new { items });
     }
 }
