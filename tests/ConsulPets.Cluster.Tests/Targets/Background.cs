@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -9,6 +10,8 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Helps to run a server on this machine while a test runs.</summary>
 internal static class Background
 {
+    private static readonly ConcurrentDictionary<int, bool> ReturnedPorts = new();
+
     /// <summary>
     /// Returns how to start a program that logs to <c>name.log</c>. It ends with the standard input of its shell, also
     /// if this process is killed. For setsid, see OwnSession.
@@ -34,11 +37,13 @@ internal static class Background
         return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(7));
     }
 
+    /// <summary>Returns each port only once, because a port stays free until its server starts.</summary>
     public static int FreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        int port = ((IPEndPoint)listener.LocalEndpoint).Port;
+        return ReturnedPorts.TryAdd(port, true) ? port : FreePort();
     }
 
     public static bool IsListening(int port)
