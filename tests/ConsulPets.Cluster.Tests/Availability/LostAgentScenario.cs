@@ -94,8 +94,9 @@ public sealed class LostAgentScenario
         Assert.Contains(stranger.Name, warning, StringComparison.Ordinal);
         Assert.DoesNotContain(moved.Name, warning, StringComparison.Ordinal);
         Assert.DoesNotContain(gone.Name, warning, StringComparison.Ordinal);
-        shell.Ok(warning[warning.IndexOf("Invoke-ConsulApi", StringComparison.Ordinal)..]);
-        Assert.Contains(":8300", stranger.Get("status/leader"), StringComparison.Ordinal);
+        Assert.EndsWith("Restart these agents.", warning, StringComparison.Ordinal);
+        Reconfigure(ns, stranger, "/consul/data/empty", new JsonArray("consul"));
+        Wait.Until(() => Members(ns, "consul-0").Contains(stranger.Name), "the restarted agent does not join");
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
