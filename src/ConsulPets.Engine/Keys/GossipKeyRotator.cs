@@ -10,6 +10,8 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         "The rotation of the gossip key of"
     )
 {
+    private const int MaxKeyringAttempts = 4;
+
     private readonly GossipKeySecret secret = new(cluster.Api, workload);
     private readonly NeighborFinder neighbors = new(cluster);
 
@@ -116,13 +118,24 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
     private async Task<IReadOnlyList<GossipPool>> ReadPoolsWithRetryAsync(
         ConsulClient agent,
         CancellationToken cancellationToken
-    ) =>
-        await Cluster.TryAsync(
-            "asking again for the gossip keys",
-            () => agent.ReadGossipPoolsAsync(cancellationToken),
-            ErrorId.PodUnreachable,
-            ErrorId.ConsulRequestFailed
-        ) ?? await agent.ReadGossipPoolsAsync(cancellationToken);
+    )
+    {
+        for (int attempt = 1; attempt < MaxKeyringAttempts; attempt++)
+        {
+            IReadOnlyList<GossipPool>? pools = await Cluster.TryAsync(
+                "asking again for the gossip keys",
+                () => agent.ReadGossipPoolsAsync(cancellationToken),
+                ErrorId.PodUnreachable,
+                ErrorId.ConsulRequestFailed
+            );
+            if (pools is not null)
+            {
+                return pools;
+            }
+        }
+
+        return await agent.ReadGossipPoolsAsync(cancellationToken);
+    }
 
     private static async Task<StoredGossipKeys> ReadNeighborKeysAsync(
         GossipKeySecret neighborSecret,

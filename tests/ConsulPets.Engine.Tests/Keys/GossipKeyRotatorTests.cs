@@ -86,7 +86,7 @@ public class GossipKeyRotatorTests : FakeClusterTest
     public async Task Plan_asks_again_if_a_member_misses_the_query_for_its_keys()
     {
         StoreKey();
-        Lab.Server.FailNext(1, "GET", ".*/v1/operator/keyring", 500, "WAN error: 2/3 nodes reported success");
+        Lab.Server.FailNext(3, "GET", ".*/v1/operator/keyring", 500, "WAN error: 2/3 nodes reported success");
         Assert.Equal(
             GossipKeyStep.Save,
             (await new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync()).PlanAsync(Token)).First.Step
