@@ -49,7 +49,7 @@ internal sealed class LogReplay(
 
     /// <summary>
     /// Runs in a helper Pod. If that fails, for example because of a quota, it runs beside a server that has no data to
-    /// lose. The last resort is a survivor that is far from its memory limit.
+    /// lose. The last resort is a survivor that is far from its memory limit, on a node with room.
     /// </summary>
     /// <param name="snapshot">Receives the folder of the snapshot as a tar archive.</param>
     /// <exception cref="ConsulPetsException">SnapshotUnwritable, and others.</exception>

@@ -125,6 +125,16 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         return new SurvivorMemoryBudget(limit, usedBytes);
     }
 
+    /// <summary>Returns the value for <see cref="SurvivorMemoryBudget.FreeNodeBytes"/>.</summary>
+    public async Task<long?> ReadFreeNodeMemoryAsync(CancellationToken cancellationToken)
+    {
+        const string Script = "! grep -qsx 1 /sys/fs/cgroup/memory.oom.group || grep MemAvailable /proc/meminfo; true";
+        string output = await RunForTextAsync(Script, cancellationToken);
+        return output.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, var kilobytes, "kB"]
+            ? long.Parse(kilobytes, CultureInfo.InvariantCulture) * 1024
+            : null;
+    }
+
     private async Task<string> RunForTextAsync(
         string script,
         CancellationToken cancellationToken,

@@ -110,7 +110,10 @@ internal sealed class SurvivorData(
     )
     {
         RaftFolder raftFolder = GetRaftFolder(set, server);
-        SurvivorMemoryBudget memoryBudget = await raftFolder.ReadMemoryBudgetAsync(cancellationToken);
+        SurvivorMemoryBudget memoryBudget = await raftFolder.ReadMemoryBudgetAsync(cancellationToken) with
+        {
+            FreeNodeBytes = await raftFolder.ReadFreeNodeMemoryAsync(cancellationToken),
+        };
         try
         {
             await using FileStream snapshot = TemporaryPath.CreateStream(folder);

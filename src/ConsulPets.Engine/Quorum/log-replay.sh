@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2015,SC2086,SC2317 # An empty process ID must vanish, and a trap calls a function.
-# Reads the Raft folder from its input, and writes the snapshot to its output, both as tar archives. If memory is short, the kernel kills the script's
-# agents first. The script of a killed command ends when its folder is gone, or waits forever at its output. So it cleans up before the output.
+# Reads the Raft folder from its input, and writes the snapshot to its output, both as tar archives.
+# The script of a killed command ends when its folder is gone, or waits forever at its output. So it cleans up before the output.
 # The blanks show PodCommand that the script still runs. Its agents bypass the start guard of a server's container.
 
 set -e
@@ -20,7 +20,9 @@ pause() {
 clean() { set +e; kill -9 $agent $server; wait; rm -rf "$work"; rmdir "$base"; } 2>/dev/null
 unpack() { rm -rf "$base" && mkdir -p "$work" && tar -xof - -C "$work"; }
 trap clean EXIT
-{ echo 1000 > /proc/self/oom_score_adj; } 2>/dev/null || true
+
+# If memory is short, the kernel should kill the script's agents first, unless it would kill the whole container with them.
+grep -qsx 1 /sys/fs/cgroup/memory.oom.group || { echo 1000 > /proc/self/oom_score_adj; } 2>/dev/null || true
 
 # The input is read to its end after a failure too, so that the error arrives.
 head -c "$bytes" | { unpack || { cat > /dev/null; exit 1; }; }

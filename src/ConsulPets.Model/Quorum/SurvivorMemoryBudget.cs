@@ -12,6 +12,12 @@ internal readonly record struct SurvivorMemoryBudget(MemoryLimit? Limit, long? U
     private const int MemoryPerStoredByte = 10;
 
     /// <summary>
+    /// The free memory of the node, if the kernel kills all processes of a container together. Otherwise null, because
+    /// a full node then costs only the second server.
+    /// </summary>
+    public long? FreeNodeBytes { get; init; }
+
+    /// <summary>
     /// A snapshot creates garbage for each item, and Go lets the heap double before it collects garbage.
     /// </summary>
     public bool AllowsSnapshot => HasFreeMemory(0);
@@ -19,7 +25,12 @@ internal readonly record struct SurvivorMemoryBudget(MemoryLimit? Limit, long? U
     /// <summary>
     /// Returns whether a second server fits beside the survivor, even if the heap of the survivor doubles.
     /// </summary>
-    public bool AllowsReplay(long raftBytes) => HasFreeMemory(AgentBytes + (MemoryPerStoredByte * raftBytes));
+    public bool AllowsReplay(long raftBytes)
+    {
+        long bytes = AgentBytes + (MemoryPerStoredByte * raftBytes);
+        bool fitsNode = FreeNodeBytes is null || bytes < FreeNodeBytes.Value;
+        return fitsNode && HasFreeMemory(bytes);
+    }
 
     private bool HasFreeMemory(long bytes)
     {

@@ -57,6 +57,9 @@ internal sealed class FakeSurvivors
     /// <summary>The memory that each container uses, in MiB.</summary>
     public int UsedMemory { get; set; } = 40;
 
+    /// <summary>The free memory of each node in MiB. Null if the kernel kills single processes.</summary>
+    public int? FreeNodeMemory { get; set; }
+
     /// <summary>Called when a script fails.</summary>
     public Action? OnFailure { get; set; }
 
@@ -166,6 +169,8 @@ internal sealed class FakeSurvivors
 
         switch (script.Split(' ')[0])
         {
+            case "!":
+                return FreeNodeMemory is null ? string.Empty : $"MemAvailable:   {FreeNodeMemory << 10} kB\n";
             case "grep":
                 return FormattableString.Invariant($"anon {UsedMemory << 20}\nshmem 0\n");
             case "if" when script.Contains("-repair", StringComparison.Ordinal):

@@ -144,6 +144,23 @@ public sealed partial class QuorumRepairerTests
     }
 
     [Theory]
+    [InlineData(100, false)]
+    [InlineData(4000, true)]
+    public async Task Survivor_that_dies_with_its_container_recovers_the_copy_only_on_a_node_with_room(
+        int freeMemory,
+        bool triesSurvivor
+    )
+    {
+        FakeSurvivors servers = LoseMajority(limit: "4Gi");
+        servers.FailingScript = "-node=copy";
+        servers.FreeNodeMemory = freeMemory;
+
+        ConsulPetsException failure = await FailsAsync(ErrorId.SnapshotUnwritable, () => RunAsync());
+
+        Assert.Equal(triesSurvivor, failure.Message.Contains("in Pod 'consul-1'", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("OOMKilled", "The survivor consul-1 ran out of memory")]
     [InlineData("Error", "The survivor consul-1 stopped")]
     public async Task Error_says_that_the_survivor_has_died(string reason, string start)
