@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using ConsulPets.Agents;
 
@@ -17,15 +18,66 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     private readonly HashSet<string> registeredNames = [];
     private IReadOnlyList<byte[]>? keys;
 
-    /// <summary>Returns the members that the servers have known. A new leader removes them from the catalog.</summary>
-    public async Task<KnownAgent[]> ReadHistoryAsync(PetSetObservation set, CancellationToken cancellationToken)
+    /// <summary>Returns the members that a server has known. A new leader removes them from the catalog.</summary>
+    /// <returns>Null if they cannot be read.</returns>
+    public async Task<KnownAgent[]?> ReadHistoryAsync(
+        PetSetObservation set,
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
     {
-        const string Script = """grep -E '^(alive:|not-alive:|leave)' "$0/serf/local.snapshot" """;
-        string?[] histories = await Task.WhenAll(
-            GetRespondingServers(set)
-                .Select(pod => TryRunScriptAsync(set, pod, [Script, pod.DataFolder], cancellationToken))
+        // Consul writes peers.info only at its first start. The status 1 of grep means that no line matches.
+        const string Script =
+            """date -r "$0/raft/peers.info" +%s; """
+            + """grep -E '^(alive:|not-alive:|leave)' "$0/serf/local.snapshot" || [ $? = 1 ]""";
+        if (await TryRunScriptAsync(set, pod, [Script, pod.DataFolder], cancellationToken) is not { } output)
+        {
+            return null;
+        }
+
+        DateTimeOffset? firstStart = uint.TryParse(output.Split('\n')[0], out uint seconds)
+            ? DateTimeOffset.FromUnixTimeSeconds(seconds)
+            : null;
+        bool isOriginal = VolumeOrigin.IsOriginal(set, pod, firstStart);
+        return [.. KnownAgent.ParseGossipHistory(output).Select(agent => agent with { IsFromCopy = !isOriginal })];
+    }
+
+    /// <summary>Returns the agents whose Pods run in the namespace of the servers.</summary>
+    public async Task<KnownAgent[]> FindRunningAsync(
+        string namespaceName,
+        KnownAgent[] agents,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+            KubernetesResource.Pods,
+            namespaceName,
+            null,
+            null,
+            cancellationToken
         );
-        return [.. histories.OfType<string>().SelectMany(KnownAgent.ParseGossipHistory)];
+        var runningAgents = new List<KnownAgent>();
+        foreach (JsonElement json in pods)
+        {
+            ObservedPod pod = WorkloadReader.ParsePod(json);
+            if (!pod.Running || pod.Deleting)
+            {
+                continue;
+            }
+
+            // HashiCorp's chart names an agent after its node, and can give it a port on the address of that node.
+            JsonElement container = ConsulContainer.Find(json.GetProperty("spec"));
+            bool isConsul = ConsulDetector.Score(container) >= ConsulDetector.ConclusiveScore;
+            bool canUseNodeName = isConsul && !ConsulDetector.IsServer(container);
+            runningAgents.AddRange(
+                from agent in agents
+                where agent.Name == pod.Name || (canUseNodeName && agent.Name == pod.Node)
+                where pod.HasAddress($"{agent.Address}") || $"{agent.Address.Address}" == json.Text("status", "hostIP")
+                select agent
+            );
+        }
+
+        return [.. runningAgents];
     }
 
     /// <summary>Returns whether each of these agents has registered its node in the catalog.</summary>

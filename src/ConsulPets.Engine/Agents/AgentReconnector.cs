@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ConsulPets.Agents;
 
 namespace ConsulPets.Engine.Agents;
@@ -6,6 +5,7 @@ namespace ConsulPets.Engine.Agents;
 /// <summary>
 /// Connects client agents to servers that all have new addresses. A join with another Consul would merge two clusters,
 /// so the servers join only an agent that knows no server, and whose name, address, and node ID the set has known.
+/// <see cref="VolumeOrigin"/> decides whether that was this set, or the one that its data was copied from.
 /// </summary>
 /// <param name="before">The set before the command. It helps if the servers have lost their volumes.</param>
 internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorkload workload, PetSetObservation? before)
@@ -26,6 +26,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     private readonly HashSet<KnownAgent> joinedAgents = [];
     private readonly HashSet<string> knownIds = [.. GetNodeIds(AgentRules.GetMembers(before))];
     private readonly HashSet<string> searchedIds = [];
+    private bool hasReadHistory;
     private bool hasRun;
 
     /// <summary>Reconnects the agents. The caller has waited for a leader. Later calls do nothing.</summary>
@@ -67,7 +68,18 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             );
         }
 
-        if (AgentRules.DescribeLostAgents(PendingAgents, workload) is { } warning)
+        // The set may have no agents at all, so this is not a warning.
+        if (hasRun && !hasReadHistory && ReconnectedAgents.Length == 0)
+        {
+            cluster.OnNotice?.Invoke(
+                $"Cannot read which client agents have used '{workload.FullName}', so none was reconnected. "
+                    + "That needs the permission for pods/exec, and -Verbose shows the error. "
+                    + "Restart each agent that reports \"No known Consul servers\"."
+            );
+        }
+
+        KnownAgent[] agentsOfOriginal = GetAgentsInState(AgentState.OfOriginal);
+        if (AgentRules.DescribeLostAgents(PendingAgents, agentsOfOriginal, workload) is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
         }
@@ -90,7 +102,13 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
 
         if (states.Count == 0)
         {
-            KnownAgent[] history = await reader.ReadHistoryAsync(set, cancellationToken);
+            KnownAgent[]?[] histories = await Task.WhenAll(
+                AgentReader
+                    .GetRespondingServers(set)
+                    .Select(pod => reader.ReadHistoryAsync(set, pod, cancellationToken))
+            );
+            hasReadHistory = !histories.Contains(null);
+            IEnumerable<KnownAgent> history = histories.SelectMany(static agents => agents ?? []);
             foreach (
                 KnownAgent agent in AgentRules.GetCandidates(history.Concat(KnownAgent.FromObservation(before)), set)
             )
@@ -130,7 +148,11 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
                     ? [.. uncheckedAgents.Where(otherAgent => answer.Members.Any(otherAgent.Matches))]
                     : [agent];
                 AgentState state = AgentRules.Classify(agent, answer, currentMembers, knownIds);
-                if (state == AgentState.Lost)
+                if (state == AgentState.Lost && !AgentRules.HaveUsed(set, pool, answer))
+                {
+                    state = AgentState.OfOriginal;
+                }
+                else if (state == AgentState.Lost)
                 {
                     bool hasKnownNodeId = await HasKnownNodeIdAsync(set, pool, answer, cancellationToken);
                     bool isJoined = hasKnownNodeId && await JoinAsync(set, agent.Address.ToString(), cancellationToken);
@@ -224,24 +246,9 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             return;
         }
 
-        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
-            KubernetesResource.Pods,
-            workload.Namespace,
-            null,
-            null,
-            cancellationToken
-        );
-        foreach (
-            ObservedPod pod in pods.Select(WorkloadReader.ParsePod).Where(static pod => pod.Running && !pod.Deleting)
-        )
+        foreach (KnownAgent agent in await reader.FindRunningAsync(workload.Namespace, goneAgents, cancellationToken))
         {
-            KnownAgent? runningAgent = Array.Find(goneAgents, agent =>
-                agent.Name == pod.Name && pod.HasAddress($"{agent.Address}")
-            );
-            if (runningAgent is not null)
-            {
-                states[runningAgent] = AgentState.Unproven;
-            }
+            states[agent] = AgentState.Unproven;
         }
     }
 

@@ -101,7 +101,8 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
             {
                 // The Pods that prepare the volumes need the set's service account.
                 JsonElement template = JsonSerializer.SerializeToElement(item.Json["spec"]!["template"]);
-                await new DataAgeResetter(cluster).ResetAsync(
+                var resetter = new DataAgeResetter(cluster) { SeparatesCopies = true };
+                await resetter.ResetAsync(
                     (string)item.Json["metadata"]!["namespace"]!,
                     template,
                     adoptedClaims,

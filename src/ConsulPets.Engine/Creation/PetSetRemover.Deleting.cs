@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using ConsulPets.Engine.Agents;
 using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Storage;
@@ -30,6 +31,11 @@ internal sealed partial class PetSetRemover
         if (plan is { PurgesVolumes: false, Workload: { } workload })
         {
             await new VolumeImages(cluster, namespaceName, name).RecordAsync(workload, cancellationToken);
+        }
+
+        if (plan is { PurgesVolumes: false, Observation: { } observation })
+        {
+            await AgentRecorder.RecordAsync(cluster, observation, cancellationToken);
         }
 
         if (

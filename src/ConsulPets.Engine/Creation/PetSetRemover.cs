@@ -26,6 +26,9 @@ internal sealed record RemovalPlan(
     /// <summary>Null if only leftovers are removed.</summary>
     public ObservedWorkload? Workload { get; init; }
 
+    /// <summary>Null if no server stops.</summary>
+    public PetSetObservation? Observation { get; init; }
+
     /// <summary>Sentences about the copies of the data that stay although the volumes are deleted.</summary>
     public IReadOnlyList<string> Copies { get; init; } = [];
 
@@ -172,6 +175,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         )
         {
             Workload = workload,
+            Observation = observation,
             Copies = copies,
             Notes = notes,
         };

@@ -155,6 +155,7 @@ internal static class WorkloadReader
             Addresses = [.. pod.Items("status", "podIPs").Select(static address => address.Text("ip"))],
             Image = container.Text("image"),
             Container = containerName,
+            Resources = container.Find("resources")?.GetRawText() ?? "{}",
             MemoryLimit = ConsulContainer.FindMemoryLimit(pod, container, status),
             HasStartGuard = pod.Find("metadata", "annotations", ServerStart.Annotation) is not null,
             DataFolder = dataFolder ?? PetSetVolumes.DataFolder,
@@ -205,7 +206,26 @@ internal static class WorkloadReader
                 .Items("status", "conditions")
                 .Any(static condition => condition.Text("type") is "Resizing" or "FileSystemResizePending"),
             IsOwnedByPod = claim.Owners().Any() && claim.Owners().All(static owner => owner.Text("kind") == "Pod"),
+            IsSupplied = IsSupplied(claim),
+            Volume = claim.TextOrNull("spec", "volumeName"),
+            AgentRecord = claim.TextOrNull("metadata", "annotations", AgentRecord.AnnotationName) is { } record
+                ? OperationAnnotation.TryRead<AgentRecord>(record)
+                : null,
         };
+    }
+
+    // The controller manager has another name in some distributions, but it is always the one that binds a claim.
+    private static bool IsSupplied(JsonElement claim)
+    {
+        string? creator = FindManager("f:spec", "f:accessModes");
+        string? binder = FindManager("f:status", "f:phase");
+        return creator is not null && binder is not null && creator != binder;
+
+        string? FindManager(string part, string field) =>
+            claim
+                .Items("metadata", "managedFields")
+                .FirstOrDefault(entry => entry.Find("fieldsV1", part, field) is not null)
+                .TextOrNull("manager");
     }
 
     /// <summary>Returns whether a volume disappears with its Pod.</summary>

@@ -12,6 +12,9 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
 {
     public bool IsReadOnly { get; init; }
 
+    /// <summary>Returns the value of <c>$1</c> for a claim. Null if the script needs none.</summary>
+    public Func<JsonElement, string>? GetArgument { get; init; }
+
     /// <param name="claims">
     /// The names of PersistentVolumeClaims. Unbound ones are skipped, and the volume of a ready server is never
     /// written.
@@ -82,13 +85,14 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
             mount["readOnly"] = true;
         }
 
+        string[] arguments = GetArgument is null ? [] : [GetArgument(claim)];
         JsonObject pod = HelperPod.BuildForCommand(
             $"{name}-{nameSuffix}",
             namespaceName,
             HelperPod.CreateOwnerReference(KubernetesResource.Claims, claim),
             template,
             ConsulContainer.Find(template.GetProperty("spec")),
-            ["sh", "-c", script, PetSetVolumes.DataFolder],
+            ["sh", "-c", script, PetSetVolumes.DataFolder, .. arguments],
             (HelperPod.CreateClaimVolume("data", name), mount)
         );
         if (node is not null)

@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text.Json;
+using ConsulPets.Agents;
 
 namespace ConsulPets.Engine.Storage;
 
@@ -13,6 +15,19 @@ internal sealed class DataAgeResetter(ClusterConnection cluster)
     private const string Script =
         "rm -f \"$0\"/server_metadata.json \"$0\"/*/server_metadata.json \"$0\"/*/*/server_metadata.json";
 
+    // A server joins the members in its gossip history when it starts, unless that history ends with "leave".
+    private const string CopyScript = """
+        for data in "$0" "$0"/* "$0"/*/*; do
+          history=$data/serf/local.snapshot
+          [ -w "$history" ] && [ "$(date -r "$data/raft/peers.info" +%s)" -lt "$1" ] || continue
+          grep -E '^(alive:|leave)' "$history" | tail -n 1 | grep -qx leave || printf '\nleave\n' >> "$history"
+        done 2> /dev/null
+
+        """;
+
+    /// <summary>Whether a server on a copied volume is also kept from joining the members of the original.</summary>
+    public bool SeparatesCopies { get; init; }
+
     /// <param name="template">The Pod template of the servers, whose image and node rules apply.</param>
     /// <param name="claims">The names of PersistentVolumeClaims. Those of servers that are ready are skipped.</param>
     public async Task ResetAsync(
@@ -22,8 +37,12 @@ internal sealed class DataAgeResetter(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        var pods = new ClaimPods(cluster, namespaceName, template);
-        (string, TemporaryPodResult)[] results = await pods.RunAsync(claims, "start", Script, cancellationToken);
+        var pods = new ClaimPods(cluster, namespaceName, template)
+        {
+            GetArgument = SeparatesCopies ? FormatEarliestStart : null,
+        };
+        string script = SeparatesCopies ? CopyScript.ReplaceLineEndings("\n") + Script : Script;
+        (string, TemporaryPodResult)[] results = await pods.RunAsync(claims, "start", script, cancellationToken);
         foreach ((string name, TemporaryPodResult result) in results)
         {
             bool succeeded = result.ExitCode == 0;
@@ -37,5 +56,17 @@ internal sealed class DataAgeResetter(ClusterConnection cluster)
                 );
             }
         }
+    }
+
+    private static string FormatEarliestStart(JsonElement json)
+    {
+        ObservedClaim claim = WorkloadReader.ParseClaim(json, string.Empty, []);
+        if (VolumeOrigin.GetRecordedAgents(claim).Count > 0)
+        {
+            return "0";
+        }
+
+        DateTimeOffset time = VolumeOrigin.FindEarliestStart(claim) ?? DateTimeOffset.MaxValue;
+        return time.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
     }
 }

@@ -14,6 +14,9 @@ internal enum AgentState
     /// <summary>The address belongs to another agent, or to another Consul cluster.</summary>
     Foreign,
 
+    /// <summary>The agent knows no server, but can belong to the set that the data was copied from.</summary>
+    OfOriginal,
+
     Gone,
 
     Unproven,
@@ -70,7 +73,25 @@ internal static class AgentRules
         KnownAgent[] agents = [.. absentAgents, .. KnownAgent.FromObservation(set)];
         IEnumerable<KnownAgent> recentAgents = agents.Where(static agent => agent.IsRecent);
         IEnumerable<KnownAgent> olderAgents = agents.Where(static agent => !agent.IsRecent);
-        return [.. recentAgents.Concat(olderAgents).DistinctBy(static agent => (agent.Name, agent.Address))];
+        return
+        [
+            .. from agent in recentAgents.Concat(olderAgents)
+            group agent by (agent.Name, agent.Address) into entries
+            select entries.First() with
+            {
+                IsFromCopy = entries.All(static entry => entry.IsFromCopy),
+            },
+        ];
+    }
+
+    /// <summary>Returns whether agents that gossip with each other have used this very set.</summary>
+    public static bool HaveUsed(PetSetObservation set, IEnumerable<KnownAgent> agents, GossipAnswer answer)
+    {
+        HashSet<string?> recordedIds = [.. set.Claims.SelectMany(VolumeOrigin.GetRecordedAgents)];
+        return agents.Any(static agent => !agent.IsFromCopy)
+            || answer.Members.Any(member =>
+                member.Status == ConsulMemberStatus.Alive && recordedIds.Contains(member.NodeId)
+            );
     }
 
     /// <param name="currentMembers">The members that the servers report now.</param>
@@ -115,16 +136,36 @@ internal static class AgentRules
     }
 
     /// <summary>Returns the warning for agents that remain without servers. Null if there are none.</summary>
-    public static string? DescribeLostAgents(IReadOnlyList<KnownAgent> agents, ObservedWorkload workload)
+    public static string? DescribeLostAgents(
+        IReadOnlyList<KnownAgent> agents,
+        IReadOnlyList<KnownAgent> agentsOfOriginal,
+        ObservedWorkload workload
+    )
     {
-        if (agents.Count == 0)
+        List<string> parts = [];
+        if (agents.Count > 0)
         {
-            return null;
+            // A join is not suggested. An agent can still use a copy of the servers, and the join would merge the two.
+            parts.Add(
+                $"These client agents have lost the servers of '{workload.FullName}', and the command cannot "
+                    + $"reconnect them safely: {Describe(agents)}. Restart these agents."
+            );
         }
 
-        // A join is not suggested. An agent can still use a copy of the servers, and the join would merge the two.
-        return $"These client agents have lost the servers of '{workload.FullName}', and the command cannot "
-            + $"reconnect them safely: {Describe(agents)}. Restart these agents.";
+        if (agentsOfOriginal.Count > 0)
+        {
+            string path = $"agent/join/{agentsOfOriginal[0].Address}";
+            Advice join = Advice.Run(
+                "Only if this set replaces the original for good, restart the agents or join them. To join them",
+                $"Invoke-ConsulApi {path} {workload.Name} -Method Put"
+            );
+            parts.Add(
+                $"These client agents have no servers: {Describe(agentsOfOriginal)}. They were not joined, because "
+                    + $"'{workload.FullName}' can be a copy of the set that they used. {join.Format(workload.Scope)}"
+            );
+        }
+
+        return parts.Count == 0 ? null : string.Join(' ', parts);
     }
 
     public static string Describe(IEnumerable<KnownAgent> agents) =>

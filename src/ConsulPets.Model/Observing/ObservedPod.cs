@@ -101,6 +101,9 @@ internal sealed record ObservedPod
     /// <summary>The name of the Consul container.</summary>
     public string Container { get; init; } = "consul";
 
+    /// <summary>The requests and limits of the Consul container, as JSON.</summary>
+    public string Resources { get; init; } = "{}";
+
     /// <summary>Null if the Consul container has no memory limit.</summary>
     public MemoryLimit? MemoryLimit { get; init; }
 

@@ -144,5 +144,13 @@ internal sealed record ObservedClaim(string Name, int? Ordinal, string Phase, bo
     /// <summary>Whether only Pods own it, so that Kubernetes deletes it together with them.</summary>
     public bool IsOwnedByPod { get; init; }
 
+    /// <summary>Whether a person or a tool has created it, and not the controller of a StatefulSet.</summary>
+    public bool IsSupplied { get; init; }
+
+    /// <summary>The name of its PersistentVolume. Null if it has none yet.</summary>
+    public string? Volume { get; init; }
+
+    public AgentRecord? AgentRecord { get; init; }
+
     public DateTimeOffset? Created { get; init; }
 }

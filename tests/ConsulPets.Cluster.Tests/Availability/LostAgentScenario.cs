@@ -97,6 +97,43 @@ public sealed class LostAgentScenario
         Assert.EndsWith("Restart these agents.", warning, StringComparison.Ordinal);
         Reconfigure(ns, stranger, "/consul/data/empty", new JsonArray("consul"));
         Wait.Until(() => Members(ns, "consul-0").Contains(stranger.Name), "the restarted agent does not join");
+        Wait.Until(
+            () => stranger.Get("status/leader").Contains(":8300", StringComparison.Ordinal),
+            "the restarted agent sees no leader"
+        );
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Resume_without_the_permission_to_run_commands_says_that_agents_can_be_lost(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "unread");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        _ = new Witness(ns);
+        string rules = ClusterRoleFile.Operator.Rules.Replace("\"pods/exec\",", null, StringComparison.Ordinal);
+        ns.Api.Patch("roles", TestNamespace.Account, $$"""{"rules":{{rules}}}""");
+        shell.Ok(Suspend);
+
+        string screen = shell.Show($"{Resume} -WarningAction Stop");
+
+        Assert.Matches("(?s)client agents.*pods/exec", screen);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Unreachable_agent_with_the_name_of_its_node_is_not_regarded_as_gone(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "blocked");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        var witness = new Witness(ns, new() { UsesNodeName = true });
+        shell.Ok(Suspend);
+        string address = ns.Api.Get("pods", witness.Name).At("status.podIP").GetString()!;
+        const string Block = """
+            nsenter -t "$(pgrep -n -f -- "[-]bind=$0\$")" -n iptables -A INPUT -p tcp --dport 8301 -j REJECT
+            """;
+        AdminProgram.Start("sh", ["-ec", Block, address]);
+
+        Assert.Contains(address, Assert.Single(shell.Ok(Resume).Warnings), StringComparison.Ordinal);
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]

@@ -137,7 +137,7 @@ public sealed class Witness
         JsonElement server = ns.Api.GetConsul(Server, "agent/self");
         var configuration = new JsonObject
         {
-            ["node_name"] = Name,
+            ["node_name"] = options.UsesNodeName ? Home.Get("pods", Name).At("spec.nodeName").GetString() : Name,
             ["datacenter"] = server.At("Config.Datacenter").GetString(),
             ["data_dir"] = $"{Folder}/agent",
             ["retry_join"] = new JsonArray($"{options.Set}.{ns.Name}.svc:8301"),
@@ -232,6 +232,9 @@ public sealed record WitnessOptions
 
     /// <summary>The namespace of the agent. Null for the namespace of the set.</summary>
     public TestNamespace? Home { get; init; }
+
+    /// <summary>Whether the agent has the name of its Kubernetes node, as in HashiCorp's chart.</summary>
+    public bool UsesNodeName { get; init; }
 
     public bool HostNetwork { get; init; }
 
