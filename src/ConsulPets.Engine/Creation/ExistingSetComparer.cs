@@ -253,8 +253,6 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
 
     private IEnumerable<SettingDifference> ComparePodSettings(TemplateChange change)
     {
-        change = SpreadConstraints.AddSelector(change, liveWorkload["spec"]!["selector"]!);
-
         // A new set has its own labels, whatever the user specifies.
         var labelsToIgnore = new JsonObject(
             PetSetLabels.GetAll(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null))
@@ -266,11 +264,23 @@ internal sealed class ExistingSetComparer(ObservedWorkload workload, PetSetObjec
                     ? TemplateChange.MergeEntries(specifiedValue, labelsToIgnore)
                     : specifiedValue;
             var singleChange = new TemplateChange { Values = change.Values.Clear().Add(setting, value) };
-            if (WouldChangeTemplate(singleChange))
+            if (AddDefaults(singleChange).All(WouldChangeTemplate))
             {
                 yield return new SettingDifference(setting.Parameter, value);
             }
         }
+    }
+
+    // A topology spread keeps the defaults for the size at which the set got it. Version 0.8 used those for three.
+    private IEnumerable<TemplateChange> AddDefaults(TemplateChange change)
+    {
+        JsonNode selector = liveWorkload["spec"]!["selector"]!;
+        return PlacementReader
+            .ParsePlacement(set.Workload.Json)
+            .Rules.Select(static rule => rule.MinDomains)
+            .Append(SpreadConstraints.DefaultMinDomains)
+            .Distinct()
+            .Select(size => SpreadConstraints.AddDefaults(change, selector, size, workload.FirstOrdinal));
     }
 
     // Returns whether Update-ConsulPetSet would change the template, for which 500m equals 0.5.

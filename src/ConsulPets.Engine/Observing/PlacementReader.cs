@@ -43,6 +43,7 @@ internal static class PlacementReader
                     )),
             ],
             Rules = [.. ParseSpreadingRules(spec, labels).Distinct()],
+            EnforcedSpreads = [.. ParseEnforcedSpreads(spec, labels)],
         };
     }
 
@@ -90,15 +91,7 @@ internal static class PlacementReader
                 .Where(constraint => SelectsLabels(constraint, labels))
         )
         {
-            yield return new SpreadingRule(
-                constraint.Text("whenUnsatisfiable") == "ScheduleAnyway" ? SpreadingForm.Preferred : SpreadingForm.Even,
-                constraint.Text("topologyKey")
-            )
-            {
-                IsSpreadConstraint = true,
-                MinDomains = (int)(constraint.Number("minDomains") ?? 1),
-                MaxSkew = (int)(constraint.Number("maxSkew") ?? 1),
-            };
+            yield return ParseConstraint(constraint);
         }
 
         foreach (JsonElement weightedTerm in antiAffinity.Items("preferredDuringSchedulingIgnoredDuringExecution"))
@@ -110,13 +103,48 @@ internal static class PlacementReader
         }
     }
 
+    // With matchLabelKeys, the Pods that count depend on labels that the new Pod does not have yet.
+    private static IEnumerable<EnforcedSpread> ParseEnforcedSpreads(
+        JsonElement spec,
+        Dictionary<string, string> labels
+    ) =>
+        from constraint in spec.Items("topologySpreadConstraints")
+        where SelectsLabels(constraint, labels) && constraint.Find("matchLabelKeys") is null
+        let rule = ParseConstraint(constraint)
+        where rule.Form == SpreadingForm.Even
+        select new EnforcedSpread(
+            rule,
+            ParseSelector(constraint.GetProperty("labelSelector")),
+            HonorsAffinity: constraint.Text("nodeAffinityPolicy") != "Ignore",
+            HonorsTaints: constraint.Text("nodeTaintsPolicy") == "Honor"
+        );
+
+    private static SpreadingRule ParseConstraint(JsonElement constraint)
+    {
+        bool isPreference = constraint.Text("whenUnsatisfiable") == "ScheduleAnyway";
+        LabelRequirement? exclusion = ParseSelector(constraint.GetProperty("labelSelector"))
+            .Requirements.FirstOrDefault(static requirement =>
+                requirement is { Key: PlacementRules.OrdinalLabel, Operator: "NotIn", Values.Count: 1 }
+            );
+        return new SpreadingRule(
+            isPreference ? SpreadingForm.Preferred : SpreadingForm.Even,
+            constraint.Text("topologyKey")
+        )
+        {
+            IsSpreadConstraint = true,
+            MinDomains = (int)(constraint.Number("minDomains") ?? 1),
+            MaxSkew = (int)(constraint.Number("maxSkew") ?? 1),
+            UncountedOrdinal = int.TryParse(exclusion?.Values[0], out int ordinal) ? ordinal : null,
+        };
+    }
+
     private static bool SelectsLabels(JsonElement rule, Dictionary<string, string> labels) =>
         rule.Find("labelSelector") is { } selector && ParseSelector(selector).Matches(labels);
 
     public static LabelSelector ParseSelector(JsonElement selector) =>
         new(selector.Map("matchLabels"), [.. selector.Items("matchExpressions").Select(ParseRequirement)]);
 
-    private static LabelSelector ParseNodeTerm(JsonElement term) =>
+    public static LabelSelector ParseNodeTerm(JsonElement term) =>
         new(
             new Dictionary<string, string>(),
             [.. term.Items("matchExpressions").Concat(term.Items("matchFields")).Select(ParseRequirement)]

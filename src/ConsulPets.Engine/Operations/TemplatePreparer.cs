@@ -40,7 +40,8 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             newMap = oldName == newName ? null : configMap;
         }
 
-        change = SpreadConstraints.AddSelector(change, JsonObject.Create(workloadJson)!["spec"]!["selector"]!);
+        JsonNode selector = JsonObject.Create(workloadJson)!["spec"]!["selector"]!;
+        change = SpreadConstraints.AddDefaults(change, selector, workload.Replicas, workload.FirstOrdinal);
         JsonObject newTemplate = PodTemplateEditor.Apply(template, change, mapNames);
         if (change.ReadyWhenVoting && !workload.IsReadyWhenVoting)
         {

@@ -7,7 +7,7 @@ internal static class SpreadConstraints
 {
     /// <summary>
     /// Without <c>minDomains</c>, a single node satisfies a constraint, and an autoscaler adds none. Three domains let
-    /// 3, 5, or 7 servers survive the loss of one domain, so a resize needs no other template.
+    /// 3, 5, or 7 servers survive the loss of one domain.
     /// </summary>
     public const int DefaultMinDomains = 3;
 
@@ -19,13 +19,19 @@ internal static class SpreadConstraints
         ["Zone"] = PlacementRules.ZoneLabel,
     };
 
-    /// <summary>
-    /// Returns the constraints for short names and hashtables, with all defaults except the selector.
-    /// </summary>
-    public static JsonArray Parse(JsonArray values) => new([.. values.Select(ParseConstraint)]);
+    private static readonly string[] LimitFields = ["maxSkew", "minDomains", "whenUnsatisfiable", "labelSelector"];
 
-    /// <summary>Returns a change in which the constraints without a selector count the Pods of the set.</summary>
-    public static TemplateChange AddSelector(TemplateChange change, JsonNode selector)
+    /// <summary>Returns the constraints for short names and hashtables, without defaults.</summary>
+    public static JsonArray Parse(JsonArray values) => new([.. values.SelectMany(SplitNames).Select(ParseConstraint)]);
+
+    /// <summary>Returns a change whose constraints have the defaults for a set.</summary>
+    /// <param name="selector">The selector of the set.</param>
+    public static TemplateChange AddDefaults(
+        TemplateChange change,
+        JsonNode selector,
+        int replicas,
+        int firstOrdinal = 0
+    )
     {
         if (!change.Values.TryGetValue(PodSetting.TopologySpread, out JsonNode? value))
         {
@@ -35,7 +41,24 @@ internal static class SpreadConstraints
         JsonArray constraints = value.DeepClone().AsArray();
         foreach (JsonObject constraint in constraints.OfType<JsonObject>())
         {
+            bool hasOwnLimits = LimitFields.Any(field => constraint[field] is not null);
             constraint["labelSelector"] ??= selector.DeepClone();
+            if (!hasOwnLimits && replicas > DefaultMinDomains)
+            {
+                LimitToOneThird(constraint, replicas, firstOrdinal);
+            }
+
+            constraint["maxSkew"] ??= 1;
+
+            // A constraint that is copied from a manifest has this field, and must keep its meaning.
+            if (constraint["whenUnsatisfiable"] is null)
+            {
+                constraint["whenUnsatisfiable"] = "DoNotSchedule";
+                constraint["minDomains"] ??= DefaultMinDomains;
+
+                // Otherwise a tainted node counts as an empty domain, and limits all other domains to one server.
+                constraint["nodeTaintsPolicy"] ??= "Honor";
+            }
         }
 
         return change with
@@ -44,16 +67,48 @@ internal static class SpreadConstraints
         };
     }
 
-    /// <summary>Returns what a plan says about constraints that the scheduler enforces.</summary>
+    /// <summary>Returns what a plan says about each constraint.</summary>
     public static IEnumerable<string> GetNotes(TemplateChange change)
     {
         JsonArray constraints = change.Values.GetValueOrDefault(PodSetting.TopologySpread) as JsonArray ?? [];
-        if (constraints.Any(static constraint => $"{constraint!["whenUnsatisfiable"]}" == "DoNotSchedule"))
+        foreach (JsonObject constraint in constraints.OfType<JsonObject>())
         {
-            yield return "With -TopologySpread, a server stays Pending until a suitable node exists. "
-                + "You need enough nodes or an autoscaler, and volumes that these nodes can use.";
+            string subject = $"The topology spread over {constraint["topologyKey"]}";
+            yield return $"{constraint["whenUnsatisfiable"]}" == "ScheduleAnyway"
+                ? $"{subject} is a preference (ScheduleAnyway)."
+                : $"{subject} is required (DoNotSchedule), so a server stays Pending until a suitable node exists. "
+                    + "You need enough nodes or an autoscaler, and volumes that these nodes can use.";
         }
     }
+
+    // With as many required domains as servers, maxSkew is a fixed limit for each domain. So no domain gets a majority,
+    // and a server can return to its domain whatever happens to the others.
+    private static void LimitToOneThird(JsonObject constraint, int replicas, int firstOrdinal)
+    {
+        int serversPerDomain = (replicas + DefaultMinDomains - 1) / DefaultMinDomains;
+        constraint["maxSkew"] = serversPerDomain;
+        constraint["minDomains"] = replicas;
+
+        // A resize keeps the template, and three domains with two servers each have no room for a seventh one. That
+        // server is not counted, because it makes no majority in any domain.
+        if (serversPerDomain == 2)
+        {
+            JsonNode expressions = constraint["labelSelector"]!["matchExpressions"] ??= new JsonArray();
+            JsonNode exclusion = new JsonObject
+            {
+                ["key"] = PlacementRules.OrdinalLabel,
+                ["operator"] = "NotIn",
+                ["values"] = new JsonArray(FormattableString.Invariant($"{firstOrdinal + 6}")),
+            };
+            expressions.AsArray().Add(exclusion);
+        }
+    }
+
+    // A variable of a pipeline can hold 'Node, Zone'.
+    private static IEnumerable<JsonNode?> SplitNames(JsonNode? value) =>
+        value is JsonValue
+            ? $"{value}".Split(',', StringSplitOptions.TrimEntries).Select(static name => (JsonNode?)name)
+            : [value];
 
     private static JsonObject ParseConstraint(JsonNode? value)
     {
@@ -72,18 +127,6 @@ internal static class SpreadConstraints
         }
 
         constraint["topologyKey"] = KeysByShortName.GetValueOrDefault(key, key);
-        constraint["maxSkew"] ??= 1;
-
-        // A constraint that is copied from a manifest has this field, and must keep its meaning.
-        if (constraint["whenUnsatisfiable"] is null)
-        {
-            constraint["whenUnsatisfiable"] = "DoNotSchedule";
-            constraint["minDomains"] ??= DefaultMinDomains;
-
-            // Otherwise a tainted node counts as an empty domain, and limits all other domains to one server.
-            constraint["nodeTaintsPolicy"] ??= "Honor";
-        }
-
         return constraint;
     }
 }

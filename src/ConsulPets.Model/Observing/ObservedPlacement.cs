@@ -46,7 +46,20 @@ internal sealed record ObservedPlacement
 
     /// <summary>Anti-affinity and topology spread between the Pods of the set.</summary>
     public IReadOnlyList<SpreadingRule> Rules { get; init; } = [];
+
+    /// <summary>The topology spread constraints that the scheduler enforces.</summary>
+    public IReadOnlyList<EnforcedSpread> EnforcedSpreads { get; init; } = [];
 }
+
+/// <param name="Selector">Selects the Pods that the constraint counts.</param>
+/// <param name="HonorsAffinity">Whether only nodes that the Pod selects form the domains.</param>
+/// <param name="HonorsTaints">Whether only nodes whose taints the Pod tolerates form the domains.</param>
+internal sealed record EnforcedSpread(
+    SpreadingRule Rule,
+    LabelSelector Selector,
+    bool HonorsAffinity,
+    bool HonorsTaints
+);
 
 internal sealed record SpreadingRule(SpreadingForm Form, string TopologyKey)
 {
@@ -58,14 +71,27 @@ internal sealed record SpreadingRule(SpreadingForm Form, string TopologyKey)
 
     public int MaxSkew { get; init; }
 
+    /// <summary>The ordinal of a server that the selector leaves out. Null if there is none.</summary>
+    public int? UncountedOrdinal { get; init; }
+
+    /// <summary>
+    /// Returns whether some servers fit only while the topology key has enough values. If a value disappears, these
+    /// servers keep running, but get no new Pods.
+    /// </summary>
+    public bool IsOutgrownBy(int replicas) =>
+        Form == SpreadingForm.Even && MinDomains > 1 && replicas > MinDomains * MaxSkew;
+
     /// <summary>Returns how many Pods the rule allows if the topology key has this many values.</summary>
     public int GetMaxPods(int domainCount) =>
         Form switch
         {
             SpreadingForm.Required => domainCount,
-            SpreadingForm.Even when domainCount < MinDomains => domainCount * MaxSkew,
+            SpreadingForm.Even when domainCount < MinDomains => AddUncountedServer(domainCount * MaxSkew),
             _ => int.MaxValue,
         };
+
+    private int AddUncountedServer(int count) =>
+        UncountedOrdinal is { } ordinal && ordinal <= count ? count + 1 : count;
 }
 
 internal enum SpreadingForm

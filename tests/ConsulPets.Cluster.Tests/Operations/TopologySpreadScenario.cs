@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace ConsulPets.Cluster.Tests.Operations;
 
 /// <summary>A node selector stands for a cluster with one node, and its removal for an autoscaler.</summary>
@@ -59,5 +61,25 @@ public sealed class TopologySpreadScenario
         shell.Ok($"{Update} -TopologySpread @() -Canary");
         Assert.False(ns.Api.Get("statefulsets", "consul").At("spec.template.spec").TryGetProperty(Field, out _));
         data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Field_names_are_stored_in_the_spelling_of_Kubernetes(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "spelling");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+
+        string screen = shell.Show(
+            $"{Update} -TopologySpread @{{ topologyKey = 'Node'; WhenUnsatisfiable = 'ScheduleAnyway' }} "
+                + "-Toleration @{ key = 'a'; Operator = 'Exists'; comment = 'b' } "
+                + "-Resources @{ Limits = @{ Memory = '1Gi' } }"
+        );
+
+        JsonElement spec = ns.Api.Get("statefulsets", "consul").At("spec.template.spec");
+        Assert.Equal("ScheduleAnyway", spec.At(Field)[0].At("whenUnsatisfiable").GetString());
+        Assert.Equal("Exists", spec.At("tolerations")[0].At("operator").GetString());
+        Assert.Equal("1Gi", spec.At("containers")[0].At("resources.limits.memory").GetString());
+        Assert.Contains("'comment'", screen, StringComparison.Ordinal);
     }
 }

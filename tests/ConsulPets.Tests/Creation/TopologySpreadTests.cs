@@ -6,6 +6,11 @@ public sealed class TopologySpreadTests : FakeShellTest
 {
     [Theory]
     [InlineData("node", "kubernetes.io/hostname 1 DoNotSchedule 3 Honor")]
+    [InlineData("'Node, Zone '", "topology.kubernetes.io/zone 1 DoNotSchedule 3 Honor")]
+    [InlineData("Zone -Replicas 5", "topology.kubernetes.io/zone 2 DoNotSchedule 5 Honor")]
+    [InlineData("Zone -Replicas 7", "topology.kubernetes.io/zone 3 DoNotSchedule 7 Honor")]
+    [InlineData("@{ topologyKey = 'rack'; maxSkew = 1 } -Replicas 5", "rack 1 DoNotSchedule 3 Honor")]
+    [InlineData("@{ TopologyKey = 'rack'; WhenUnsatisfiable = 'ScheduleAnyway' }", "rack 1 ScheduleAnyway")]
     [InlineData("Node, Zone", "topology.kubernetes.io/zone 1 DoNotSchedule 3 Honor")]
     [InlineData("@{ topologyKey = 'Node'; minDomains = 5 }", "kubernetes.io/hostname 1 DoNotSchedule 5 Honor")]
     [InlineData(
@@ -23,7 +28,7 @@ public sealed class TopologySpreadTests : FakeShellTest
         JsonNode constraint = spec["template"]!["spec"]!["topologySpreadConstraints"]!.AsArray()[^1]!;
         string[] fields = ["topologyKey", "maxSkew", "whenUnsatisfiable", "minDomains", "nodeTaintsPolicy"];
         Assert.Equal(expected, string.Join(' ', fields.Select(field => constraint[field])).TrimEnd());
-        Assert.True(JsonNode.DeepEquals(spec["selector"], constraint["labelSelector"]));
+        Assert.True(JsonNode.DeepEquals(spec["selector"]!["matchLabels"], constraint["labelSelector"]!["matchLabels"]));
     }
 
     [Theory]

@@ -55,6 +55,25 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
         );
     }
 
+    [Theory]
+    [InlineData("-TopologySpread @{ topologyKey = 'Node'; minDomain = 5 }", "'minDomain'.*'minDomains'")]
+    [InlineData("-TopologySpread @{ topologyKey = 'Node'; labelSelector = @{ app = 'a' } }", "'app'")]
+    [InlineData("-Toleration @{ key = 'a'; operater = 'Exists' }", "'operater'.*'operator'")]
+    [InlineData("-Resources @{ Limit = @{ memory = '1Gi' } }", "'Limit'.*'limits'")]
+    [InlineData("-Resources @{ memory = '1Gi' }", "'memory'")]
+    public void Mistaken_field_of_a_Pod_setting_is_refused(string parameter, string message) =>
+        Assert.Matches(message, $"{Refused($"Update-ConsulPetSet consul {parameter}", "KubernetesInvalid")}");
+
+    [Theory]
+    [InlineData("-TopologySpread @{ topologyKey = 'Node'; MinDomains = '2' }", "\"minDomains\":2")]
+    [InlineData("-Toleration @{ Key = 'A'; Value = '1' }", "\"key\":\"A\",\"value\":\"1\"")]
+    [InlineData("-Resources @{ Limits = @{ CPU = 1; 'a.io/GPU' = 1 } }", "\"cpu\":1,\"a.io/GPU\":1")]
+    public void Fields_are_sent_as_Kubernetes_expects_them(string parameter, string json)
+    {
+        Question($"Update-ConsulPetSet consul {parameter} -Force");
+        Assert.Contains(Server.Requests, request => request.Body.Contains(json, StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Plan_names_each_change_without_secret_values()
     {

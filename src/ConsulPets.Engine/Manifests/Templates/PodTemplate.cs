@@ -35,9 +35,10 @@ internal static class PodTemplate
             ["labels"] = PetSetLabels.ToJson(specification.Labels, PetSetLabels.GetSelector(specification.Name)),
         };
         var template = new JsonObject { ["metadata"] = metadata, ["spec"] = BuildPodSpec(specification) };
-        TemplateChange settings = SpreadConstraints.AddSelector(
+        TemplateChange settings = SpreadConstraints.AddDefaults(
             specification.Template,
-            BuildSelector(specification.Name)
+            BuildSelector(specification.Name),
+            specification.Replicas
         );
         foreach ((PodSetting setting, JsonNode value) in settings.OrderedValues)
         {

@@ -80,6 +80,18 @@ internal static class NodeChecks
 
     public static CheckVerdict CheckSpread(CheckSubject subject)
     {
+        CheckVerdict verdict = CheckSharedNodes(subject);
+
+        // A server that has a node to itself can always return to that node.
+        IEnumerable<SpreadingRule> rules = subject.Surroundings.Placement.Rules.Where(rule =>
+            rule.TopologyKey != Hostname || verdict.Result != CheckResult.Passed
+        );
+        string? risk = PlacementRules.DescribeOutgrownSpread(subject.Workload, rules, subject.Workload.Replicas);
+        return risk is null ? verdict : verdict with { Detail = $"{verdict.Detail} {risk}", IsNotable = true };
+    }
+
+    private static CheckVerdict CheckSharedNodes(CheckSubject subject)
+    {
         ObservedPod[] scheduledPods = [.. subject.Observation.Pods.Where(static pod => pod.Node is not null)];
         IGrouping<string?, ObservedPod>? busiestNode = scheduledPods
             .GroupBy(static pod => pod.Node)
@@ -120,7 +132,8 @@ internal static class NodeChecks
         // The parameter would replace the constraints that the set has.
         if (subject.Surroundings.Placement.Rules.Any(static rule => rule.IsSpreadConstraint))
         {
-            const string Limit = "To require more nodes, raise 'minDomains' of a topology spread over nodes.";
+            const string Limit =
+                "To require more nodes, use a topology spread over nodes with 'maxSkew' 1, and raise its 'minDomains'.";
             return CheckVerdict.Warning($"{detail} {Limit}", null, servers);
         }
 

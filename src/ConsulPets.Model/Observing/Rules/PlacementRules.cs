@@ -5,19 +5,32 @@ internal static class PlacementRules
 {
     public const string HostnameLabel = "kubernetes.io/hostname";
     public const string ZoneLabel = "topology.kubernetes.io/zone";
+    public const string OrdinalLabel = "apps.kubernetes.io/pod-index";
 
     /// <summary>Returns the zone of a node. Null if it has none, or if the node is unknown.</summary>
     public static string? FindZone(string? nodeName, IEnumerable<ObservedNode> nodes) =>
         nodes.FirstOrDefault(candidate => candidate.Name == nodeName)?.Labels.GetValueOrDefault(ZoneLabel);
 
-    public static bool MatchesNode(ObservedNode node, ObservedPlacement placement)
+    public static bool MatchesNode(ObservedNode node, ObservedPlacement placement) =>
+        SelectsNode(node, placement) && node.Taints.All(taint => IsTemporary(taint) || AllowsPods(taint, placement));
+
+    /// <summary>Returns whether the scheduler counts a node and its Pods for a topology spread constraint.</summary>
+    public static bool IsCounted(ObservedNode node, ObservedPlacement placement, EnforcedSpread spread)
+    {
+        bool hasAllKeys = placement.EnforcedSpreads.All(other => node.Labels.ContainsKey(other.Rule.TopologyKey));
+        bool passesAffinity = !spread.HonorsAffinity || SelectsNode(node, placement);
+        bool passesTaints = !spread.HonorsTaints || node.Taints.All(taint => AllowsPods(taint, placement));
+        return hasAllKeys && passesAffinity && passesTaints;
+    }
+
+    private static bool SelectsNode(ObservedNode node, ObservedPlacement placement)
     {
         bool matchesSelector = placement.NodeSelector.All(label =>
             node.Labels.GetValueOrDefault(label.Key) == label.Value
         );
         bool matchesAffinity =
             placement.NodeAffinity.Count == 0 || placement.NodeAffinity.Any(term => term.Matches(node.Labels));
-        return matchesSelector && matchesAffinity && node.Taints.All(taint => AllowsPods(taint, placement));
+        return matchesSelector && matchesAffinity;
     }
 
     public static bool CanScheduleOn(ObservedNode node, ObservedPlacement placement) =>
@@ -40,10 +53,13 @@ internal static class PlacementRules
             int domainCount = CountTopologyDomains(rule, availableNodes);
             if (rule.GetMaxPods(domainCount) < workload.Replicas)
             {
+                int neededCount = Enumerable
+                    .Range(1, rule.MinDomains)
+                    .First(count => rule.GetMaxPods(count) >= workload.Replicas);
                 return new PlanRefusal(
                     ErrorId.PodRejected,
                     $"A server of '{workload.Name}' would stay Pending. The topology spread asks for "
-                        + $"{Phrases.Count(rule.MinDomains, "value")} of {rule.TopologyKey}, "
+                        + $"{Phrases.Count(neededCount, "value")} of {rule.TopologyKey}, "
                         + $"and the suitable nodes have {Phrases.Count(domainCount, "value")}.",
                     "Add nodes, or change -TopologySpread. If an autoscaler adds nodes, use -Force."
                 );
@@ -51,6 +67,25 @@ internal static class PlacementRules
         }
 
         return null;
+    }
+
+    /// <summary>Returns the risk of a topology spread that was chosen for fewer servers. Null if there is none.</summary>
+    public static string? DescribeOutgrownSpread(
+        ObservedWorkload workload,
+        IEnumerable<SpreadingRule> rules,
+        int replicas
+    )
+    {
+        if (rules.FirstOrDefault(rule => rule.IsOutgrownBy(replicas)) is not { } rule)
+        {
+            return null;
+        }
+
+        string remedy = workload.DeploymentTool is { } tool
+            ? $"raise 'maxSkew' in {tool}"
+            : "run Update-ConsulPetSet with -TopologySpread again, without 'minDomains' and 'maxSkew'";
+        return $"If fewer than {rule.MinDomains} values of {rule.TopologyKey} remain, the topology spread keeps even "
+            + $"the new Pod of a healthy server Pending. To prevent that for {replicas} servers, {remedy}.";
     }
 
     // Kubernetes adds these taints to nodes that are not ready or cordoned.
@@ -61,9 +96,7 @@ internal static class PlacementRules
                 or "node.kubernetes.io/unreachable";
 
     private static bool AllowsPods(ObservedTaint taint, ObservedPlacement placement) =>
-        IsTemporary(taint)
-        || taint.Effect == "PreferNoSchedule"
-        || placement.Tolerations.Any(toleration => Tolerates(toleration, taint));
+        taint.Effect == "PreferNoSchedule" || placement.Tolerations.Any(toleration => Tolerates(toleration, taint));
 
     private static bool Tolerates(ObservedToleration toleration, ObservedTaint taint)
     {

@@ -207,6 +207,11 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             await WarnAsync(warning);
         }
 
+        foreach (string notice in PodSettingFields.Check(settings.Template))
+        {
+            await NotifyAsync(notice);
+        }
+
         foreach (string remark in remarks.Concat(PodSettingParameters.GetNotes(settings.Template)))
         {
             AddRemark(remark);

@@ -133,6 +133,11 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             return;
         }
 
+        foreach (string notice in PodSettingFields.Check(change))
+        {
+            await NotifyAsync(notice);
+        }
+
         foreach (string note in PodSettingParameters.GetNotes(change))
         {
             AddRemark(note);

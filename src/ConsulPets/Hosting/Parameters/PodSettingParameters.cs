@@ -67,6 +67,7 @@ internal static class PodSettingParameters
             JsonValues.ToJson(argument, setting.Parameter),
             documentOptions: JsonObjects.Deep
         )!;
+        PodSettingFields.Normalize(setting, value);
         if (setting == PodSetting.Resources)
         {
             Quantity.CheckResources(value);
