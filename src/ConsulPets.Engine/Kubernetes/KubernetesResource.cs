@@ -68,6 +68,14 @@ internal sealed record KubernetesResource(
 
     public static readonly KubernetesResource Nodes = new(string.Empty, "v1", "nodes", "Node", IsNamespaced: false);
 
+    public static readonly KubernetesResource Volumes = new(
+        string.Empty,
+        "v1",
+        "persistentvolumes",
+        "PersistentVolume",
+        IsNamespaced: false
+    );
+
     public static readonly KubernetesResource StorageClasses = new(
         "storage.k8s.io",
         "v1",

@@ -223,6 +223,9 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             return StepResult.Written;
         }
 
+        var view = new OperationView(operation, observation);
+        writer.CanStopServer = new StopPrecondition(cluster, observer, view, step.Target).HoldsAsync;
+        await rollout.Checks.RunBeforeStepAsync(view, step, cancellationToken);
         OnStep?.Invoke(step);
 
         // A failure of this write does not show whether the step's update method works, so it causes no fallback.
@@ -231,7 +234,6 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             return ObserveAgain;
         }
 
-        var view = new OperationView(operation, observation);
         var outcome = new StepOutcome(step);
         try
         {

@@ -158,7 +158,8 @@ internal sealed class OperationObserver(
         return (observation with { Updates = updates }, resourceVersion);
     }
 
-    private async Task<(OperationObservation Observation, string Version)> ReadSetAsync(
+    /// <summary>Observes the set without the slow parts: updates in place, comparisons, and probes.</summary>
+    public async Task<(OperationObservation Observation, string Version)> ReadSetAsync(
         ObservedWorkload workload,
         CancellationToken cancellationToken
     )

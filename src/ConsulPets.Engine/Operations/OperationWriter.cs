@@ -22,6 +22,9 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
     /// <summary>The source of each Pod's in-place change. Null if all Pods are replaced.</summary>
     public InPlaceReader? InPlace { get; init; }
 
+    /// <summary>Returns whether the current step may still stop its server. It runs just before that write.</summary>
+    public Func<CancellationToken, Task<bool>> CanStopServer { get; set; } = static _ => Task.FromResult(true);
+
     /// <summary>
     /// Updates the backups, and adds a recovery token if an earlier version of the module omitted it.
     /// </summary>
@@ -92,6 +95,8 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
 
         switch (step.Kind)
         {
+            case OperationStepKind.DeletePod or OperationStepKind.Rejoin when !await CanStopServer(cancellationToken):
+                return false;
             case OperationStepKind.DeletePod:
                 return await DeletePodAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.UpdateRunning
@@ -232,7 +237,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                     step.Change!,
                     cancellationToken
                 ),
-                _ => await writer.RestartAsync(observation.State!, step, cancellationToken),
+                _ => await writer.RestartAsync(observation.State!, step, CanStopServer, cancellationToken),
             };
         }
         catch (ConsulPetsException)
@@ -301,7 +306,9 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
         }
 
         string plannedHash = step.State?.WrittenShape.TemplateHash ?? observation.TemplateHash;
-        return new WorkloadWriter(cluster, workload).PatchAsync(patch, plannedHash, cancellationToken);
+        bool canStopServer = step.Kind is OperationStepKind.SetPartition or OperationStepKind.SetReplicas;
+        var writer = new WorkloadWriter(cluster, workload) { Precondition = canStopServer ? CanStopServer : null };
+        return writer.PatchAsync(patch, plannedHash, cancellationToken);
     }
 
     private async Task AcceptVolumesAsync(

@@ -53,6 +53,7 @@ internal sealed class StartPrerequisiteReader(
         return observation with
         {
             PodRefusal = refusal,
+            Placement = PlacementReader.ParseTemplate(GetDesiredTemplate(workloadJson)),
             GossipKeys = gossipKeys,
         };
     }

@@ -31,6 +31,9 @@ internal sealed record OperationObservation
     /// </summary>
     public PlanRefusal? PodRefusal { get; init; }
 
+    /// <summary>The scheduling rules of the next Pod.</summary>
+    public ObservedPlacement Placement { get; init; } = new();
+
     /// <summary>
     /// The gossip keys that decide whether a server without data can join. Null if there are none, or if no server
     /// starts without data.

@@ -6,6 +6,27 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class WorkloadWebhookScenario
 {
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Webhook_without_dry_runs_blocks_no_rescue(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "no-dry-run");
+        using Shell shell = ns.OperatorShell();
+        using var folder = new SavedData();
+        string survivor = shell.Bootstrap("consul", ShortTimersWithoutLeaving).Text("Leader");
+        var data = new UserData(ns);
+        using var webhook = new AdmissionWebhook(ns, "statefulsets", "UPDATE", static _ => [])
+        {
+            RejectsDryRuns = true,
+        };
+        ns.LoseVolumes([.. shell.Servers().Keys.Except([survivor])]);
+        shell.WaitUntilRepairIsSuggested();
+
+        shell.Ok($"Repair-ConsulQuorum consul @kube -Path '{folder.Path}'");
+        shell.Ok($"Restart-ConsulPet {shell.LastFollower()} @kube -Wait");
+
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Commands_refuse_before_they_write_and_the_suggested_update_rolls_the_change_out(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "policy");

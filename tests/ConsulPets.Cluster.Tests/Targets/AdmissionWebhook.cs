@@ -71,6 +71,9 @@ internal sealed class AdmissionWebhook : IDisposable
         Wait.Until(IsActive, "the API server does not call the webhook");
     }
 
+    /// <summary>Imitates <c>sideEffects: Unknown</c>, which Kubernetes accepts only before version 1.22.</summary>
+    public bool RejectsDryRuns { get; init; }
+
     public void Dispose()
     {
         ns.Api.Delete("mutatingwebhookconfigurations", name);
@@ -96,6 +99,11 @@ internal sealed class AdmissionWebhook : IDisposable
         if ((string?)request["kind"]!["kind"] == "PodTemplate")
         {
             isCalled = true;
+        }
+        else if (RejectsDryRuns && (bool)request["dryRun"]!)
+        {
+            response["allowed"] = false;
+            response["status"] = new JsonObject { ["code"] = 400, ["message"] = "does not support dry run" };
         }
         else
         {

@@ -114,7 +114,9 @@ public class OperationWriterTests : FakeClusterTest
         var change = new PodChange(ServerUpdate.Create(UpdateMethod.Restart, "it must"));
         var writer = new InPlaceWriter(cluster, observation.Set.Workload, observation.Set.Pods[2], change);
 
-        await Assert.ThrowsAsync<ConsulPetsException>(() => writer.RestartAsync(state, step, Token));
+        await Assert.ThrowsAsync<ConsulPetsException>(() =>
+            writer.RestartAsync(state, step, static _ => Task.FromResult(true), Token)
+        );
 
         Assert.Equal(step.EarliestStop, signaledAt);
     }

@@ -15,6 +15,9 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
     public WorkloadWriter(ClusterConnection cluster, ObservedWorkload workload)
         : this(cluster, workload.Kind, workload.Namespace, workload.Name) { }
 
+    /// <summary>Runs between the dry run and the write. If it returns false, nothing is written.</summary>
+    public Func<CancellationToken, Task<bool>>? Precondition { get; init; }
+
     private string Target => $"{namespaceName}/{name}";
 
     /// <summary>Returns what any write would change in the template. Null if nothing, or if that is unknown.</summary>
@@ -159,6 +162,11 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         CancellationToken cancellationToken
     )
     {
+        if (Precondition is not null && !await Precondition(cancellationToken))
+        {
+            return null;
+        }
+
         JsonElement? result = await cluster.Api.MergeAsync(
             resource,
             namespaceName,
@@ -177,10 +185,23 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
 
     private async Task<DryRun?> DryRunAsync(JsonObject patch, CancellationToken cancellationToken)
     {
-        JsonElement?[] responses = await Task.WhenAll(
-            cluster.Api.FindAsync(resource, namespaceName, name, cancellationToken),
-            cluster.Api.MergeAsync(resource, namespaceName, name, patch, dryRun: true, cancellationToken)
-        );
+        Task<JsonElement?> workloadTask = cluster.Api.FindAsync(resource, namespaceName, name, cancellationToken);
+        JsonElement?[] responses;
+        try
+        {
+            responses = await Task.WhenAll(
+                workloadTask,
+                cluster.Api.MergeAsync(resource, namespaceName, name, patch, dryRun: true, cancellationToken)
+            );
+        }
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId == ErrorId.KubernetesInvalid && patch["spec"]?["template"] is null)
+        {
+            // A webhook can reject all dry runs. The real write shows whether the patch is invalid, and is verified.
+            cluster.OnDetail?.Invoke($"cannot check what admission adds to a write: {exception.Message}");
+            return await workloadTask is { } workload ? new DryRun(workload, null) : null;
+        }
+
         if (responses is not [{ } currentWorkload, { } result])
         {
             return null;

@@ -137,8 +137,13 @@ internal sealed class InPlaceWriter(
     }
 
     /// <summary>Stops Consul, and changes the Pod's images before the kubelet starts the container again.</summary>
-    /// <returns>False if the Pod no longer exists.</returns>
-    public async Task<bool> RestartAsync(OperationState state, OperationStep step, CancellationToken cancellationToken)
+    /// <returns>False if the Pod no longer exists, or if its server must not stop anymore.</returns>
+    public async Task<bool> RestartAsync(
+        OperationState state,
+        OperationStep step,
+        Func<CancellationToken, Task<bool>> canStopServer,
+        CancellationToken cancellationToken
+    )
     {
         string? revision = await FindTargetRevisionAsync(state, cancellationToken);
         JsonObject patch = CreateFinalPatch(step.Change!, revision);
@@ -148,6 +153,11 @@ internal sealed class InPlaceWriter(
         }
 
         await Task.Delay(step.GetTimeUntilStop(cluster.Clock.GetUtcNow()), cluster.Clock, cancellationToken);
+        if (!await canStopServer(cancellationToken))
+        {
+            return false;
+        }
+
         cancellationToken.ThrowIfCancellationRequested();
 
         // The kubelet notices the stop within a second, so the patch does not wait for the end of the command. Ctrl-C

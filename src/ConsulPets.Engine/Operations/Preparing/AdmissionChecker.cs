@@ -41,11 +41,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutContext
 
     public async Task<RolloutFinding> CheckNewPodsAsync(CancellationToken cancellationToken)
     {
-        ConsulPetPlan plan = OperationPreview.CreatePlan(
-            view.Operation,
-            view.Observation,
-            updatedRevision: subject.Template?.PodRevision
-        );
+        ConsulPetPlan plan = subject.CreatePlan();
         string[] replacedUids =
         [
             .. view.Pods.Where(pod => pod.Running && plan.NewPods.Contains(pod.Name)).Select(static pod => pod.Uid),

@@ -39,11 +39,23 @@ internal static class MemoryReader
             return null;
         }
 
+        IEnumerable<ObservedPod> pods = set.Pods.Where(pod => servers.Contains(pod.Name));
+        return await MeasureAsync(cluster, set.Workload, pods, newLimit, cancellationToken);
+    }
+
+    public static async Task<LowerMemoryLimit> MeasureAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        IEnumerable<ObservedPod> pods,
+        long newLimit,
+        CancellationToken cancellationToken
+    )
+    {
         ObservedLoad?[] loads = await Task.WhenAll(
-            from pod in set.Pods
-            where pod.Running && servers.Contains(pod.Name)
+            from pod in pods
+            where pod.Running
             select cluster.ReadOptionalAsync(
-                timeoutToken => cluster.Agent(set.Workload, pod).ReadLoadAsync(pod, isLeader: false, timeoutToken),
+                timeoutToken => cluster.Agent(workload, pod).ReadLoadAsync(pod, isLeader: false, timeoutToken),
                 cancellationToken
             )
         );

@@ -14,6 +14,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
     private readonly OperationView view = subject.View;
     private readonly VersionChecker versionChecker = new(preparer, subject);
     private readonly AdmissionChecker admissionChecker = new(preparer.Cluster, subject);
+    private readonly ReplacementChecker replacementChecker = new(preparer.Cluster, subject);
     private bool plansSnapshot;
     private ObservedLicense? license;
 
@@ -69,6 +70,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             CheckPlanAsync,
             admissionChecker.CheckTemplateAsync,
             admissionChecker.CheckNewPodsAsync,
+            replacementChecker.CheckPlanAsync,
             IfServersChange(() => new() { Notes = [.. StartGuardRules.GetNotes(view, subject.Change)] }),
             new SelectorChecker(cluster, subject).CheckAsync,
             CheckApplicationsAsync,
@@ -176,6 +178,13 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             await cluster.AnnotateAsync(view.Workload, [], cancellationToken);
         }
     }
+
+    /// <inheritdoc cref="ReplacementChecker.CheckStepAsync"/>
+    public Task RunBeforeStepAsync(
+        OperationView currentView,
+        OperationStep step,
+        CancellationToken cancellationToken
+    ) => replacementChecker.CheckStepAsync(currentView, step, cancellationToken);
 
     private Task<RolloutFinding> CheckPendingSettingsAsync(CancellationToken cancellationToken)
     {
@@ -366,11 +375,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             return RolloutFinding.None;
         }
 
-        ConsulPetPlan plan = OperationPreview.CreatePlan(
-            view.Operation,
-            view.Observation,
-            updatedRevision: subject.Template?.PodRevision
-        );
+        ConsulPetPlan plan = subject.CreatePlan();
         PlanRefusal? refusal = subject.FirstDecision.Refusal
             ?? subject.Change.LimitToOperation(view).CheckIncompleteUpdate(view)
             ?? plan.Refusal;
@@ -406,11 +411,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
 
     private async Task<RolloutFinding> CheckApplicationsAsync(CancellationToken cancellationToken)
     {
-        ConsulPetPlan plan = OperationPreview.CreatePlan(
-            view.Operation,
-            view.Observation,
-            updatedRevision: subject.Template?.PodRevision
-        );
+        ConsulPetPlan plan = subject.CreatePlan();
         IReadOnlyDictionary<string, ServerStop> stops = AffectedApplications.GetStops(view, plan);
         if (!subject.ChangesServers || stops.Count == 0)
         {

@@ -39,6 +39,9 @@ internal sealed record RolloutContext(
         DecisionAfterSelectorRestore.Kind != OperationDecisionKind.Done
         && View.Operation is not { Kind: OperationKind.Reset, NamedServers.Count: 0 };
 
+    public ConsulPetPlan CreatePlan() =>
+        OperationPreview.CreatePlan(View.Operation, View.Observation, updatedRevision: Template?.PodRevision);
+
     // Restoring the selector of the Service changes no server.
     private OperationDecision DecisionAfterSelectorRestore =>
         View.Observation.Selector is null

@@ -32,6 +32,27 @@ internal static class QuorumGates
             : ConsulPreconditions.RefuseQuorumLoss($"{action} '{server.Name}'", view.Quorum);
     }
 
+    /// <summary>Returns whether the decision to stop a server still holds for a later observation.</summary>
+    public static bool StillAllowsStop(OperationView decided, OperationView current, string server)
+    {
+        bool hasBecomeLeader = IsLeader(current) && !IsLeader(decided);
+        bool hasLostPod = GetOtherVoters(decided).Except(GetOtherVoters(current)).Any();
+        return !hasBecomeLeader && !hasLostPod && !GetOtherPeers(decided).Except(GetOtherPeers(current)).Any();
+
+        bool IsLeader(OperationView view) => view.Pods.Any(pod => pod.Name == server && view.IsLeader(pod));
+
+        IEnumerable<(string, string)> GetOtherVoters(OperationView view) =>
+            from pod in view.Pods
+            where pod.Name != server && pod is { Running: true, Deleting: false } && view.IsHealthyVoter(pod)
+            select (pod.Uid, pod.ContainerId);
+
+        // These include the servers of other sets.
+        IEnumerable<string> GetOtherPeers(OperationView view) =>
+            from peer in view.Consul?.Peers ?? []
+            where peer.Name != server && peer.IsVoter && view.Consul!.IsHealthy(peer.Id)
+            select peer.Id;
+    }
+
     public static Blocker? CheckQuorumDuringRestart(PlannedServerChange change)
     {
         string action =

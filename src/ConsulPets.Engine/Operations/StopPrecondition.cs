@@ -1,0 +1,31 @@
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>
+/// Checks the voters again just before a server stops, if the requests since the planner's decision were slow.
+/// Repeating the whole step would never end, because a slow webhook delays each attempt.
+/// </summary>
+internal sealed class StopPrecondition(
+    ClusterConnection cluster,
+    OperationObserver observer,
+    OperationView decidedView,
+    string server
+)
+{
+    private static readonly TimeSpan MaxDecisionAge = TimeSpan.FromSeconds(2);
+
+    private readonly long decidedAt = Deadline.Clock.GetTimestamp();
+
+    public async Task<bool> HoldsAsync(CancellationToken cancellationToken)
+    {
+        if (Deadline.Clock.GetElapsedTime(decidedAt) < MaxDecisionAge)
+        {
+            return true;
+        }
+
+        cluster.OnDetail?.Invoke($"checking the voters again before {server} stops");
+        (OperationObservation observation, _) = await observer.ReadSetAsync(decidedView.Workload, cancellationToken);
+        return QuorumGates.StillAllowsStop(decidedView, new OperationView(decidedView.Operation, observation), server);
+    }
+}
