@@ -18,7 +18,7 @@ internal sealed record FoundSecret(string? Name, string Value, bool IsAssigned =
 
 /// <summary>
 /// The module's only definition of a secret: by the name of its setting, or by its form. It works on logs, scripts,
-/// JSON, HCL, and YAML.
+/// JSON, HCL, and YAML. <see cref="Hide"/> also applies the guesses of <see cref="LoggedSecrets"/>.
 /// </summary>
 internal static partial class SecretPatterns
 {
@@ -38,7 +38,7 @@ internal static partial class SecretPatterns
     // JSON inside a string has backslashes before its quotation marks.
     private const string Quoted =
         """(\\{1,16}"(?<value>.*?)\\{1,16}"|"(?<value>(\\.|[^"\\\n])*)"|'(?<value>[^'\n]*)')""";
-    private const string Bare = """((Bearer|Basic) )?(?<value>[^\s"'\\{\[][^\s"'\\]*)""";
+    private const string Bare = """(?!Some\(\\?"|b')((Bearer|Basic) )?(?<value>[^\s"'\\{\[][^\s"'\\]*)""";
 
     /// <summary>Returns whether a variable, option, or field with this name holds a secret.</summary>
     public static bool IsSecretName(string name) => SecretNamePattern().IsMatch(name);
@@ -56,7 +56,10 @@ internal static partial class SecretPatterns
     /// value.
     /// </summary>
     public static bool CanBeSecret(string path, string value) =>
-        SuspiciousNamePattern().IsMatch(path) || IsSecretName(path) || Hide(value) != value;
+        SuspiciousNamePattern().IsMatch(path) || IsSecretName(path) || HasSecret(value);
+
+    /// <summary>Returns whether the value of a setting contains a secret, or Base64 that can be one.</summary>
+    public static bool HasSecret(string value) => Replace(value, static _ => Hidden) != value;
 
     /// <summary>Returns the secrets that a text surely contains.</summary>
     public static IReadOnlyList<FoundSecret> Find(string text)
@@ -78,12 +81,17 @@ internal static partial class SecretPatterns
         Replace(text, static secret => IsCertainSecret(secret) ? "hidden00" : secret.Value);
 
     /// <param name="onFound">Receives each secret.</param>
-    public static string Hide(string text, Action<string>? onFound = null) =>
-        Replace(ColorCodePattern().Replace(text, string.Empty), secret =>
+    public static string Hide(string text, Action<string>? onFound = null)
+    {
+        text = Replace(ColorCodePattern().Replace(text, string.Empty), secret => HideValue(secret.Value));
+        return LoggedSecrets.Replace(text, match => ReplaceUnlessHarmless(match, HideValue));
+
+        string HideValue(string value)
         {
-            onFound?.Invoke(secret.Value);
+            onFound?.Invoke(value);
             return Hidden;
-        });
+        }
+    }
 
     // A script can read the value from a variable or a command.
     private static bool IsCertainSecret(FoundSecret secret) =>
@@ -115,16 +123,23 @@ internal static partial class SecretPatterns
 
         string ReplaceValue(Match match, string? name, bool isAssigned)
         {
-            Group value = match.Groups["value"];
-            if (IsHarmless(value.Value))
-            {
-                return match.Value;
-            }
-
-            int start = value.Index - match.Index;
-            var secret = new FoundSecret(name, value.Value, isAssigned) { IsGuess = match.Groups["guess"].Success };
-            return match.Value[..start] + replacement(secret) + match.Value[(start + value.Length)..];
+            bool isGuess = match.Groups["guess"].Success;
+            return ReplaceUnlessHarmless(match, value =>
+                replacement(new(name, value, isAssigned) { IsGuess = isGuess })
+            );
         }
+    }
+
+    private static string ReplaceUnlessHarmless(Match match, Func<string, string> replacement)
+    {
+        Group value = match.Groups["value"];
+        if (IsHarmless(value.Value))
+        {
+            return match.Value;
+        }
+
+        int start = value.Index - match.Index;
+        return match.Value[..start] + replacement(value.Value) + match.Value[(start + value.Length)..];
     }
 
     [GeneratedRegex("token|secret|password|key|header|encrypt|webhook", Options | RegexOptions.IgnoreCase)]
@@ -155,7 +170,7 @@ internal static partial class SecretPatterns
     // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the
     // start of a line, or with a digit.
     [GeneratedRegex(
-        $$"""(?<name>{{Name}})(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-){{Bare}}"""
+        $$"""(?<name>{{Name}})(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-)(?!>[ "'\\]){{Bare}}"""
             + $$"""|(?= )(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
             + $$"""|(?=[\\"'])(?<=["']-[\w-]+)\\*["'],\s*(?!\\*["']-){{Quoted}}"""
             + $$"""|(?=:)(?<=^(\S{1,40}Z)?[ \t-]{0,128}[\w.-]{0,128}pass(word|phrase)): +(?<value>\w[^\r\n]*)"""

@@ -104,8 +104,7 @@ internal static class VisibleSettings
         }
 
         string text = $"\"{name}\": {value?.ToJsonString(SingleLineOptions)}";
-        return value?.GetValueKind() is JsonValueKind.String or JsonValueKind.Array
-            && SecretPatterns.Hide(text) != text;
+        return value?.GetValueKind() is JsonValueKind.String or JsonValueKind.Array && SecretPatterns.HasSecret(text);
     }
 
     // The names inside these blocks do not show that their values are secret.
