@@ -186,20 +186,25 @@ internal sealed record MeshFaults(MeshView View)
             yield return $"These resources are not synced: {Phrases.List(descriptions)}.";
         }
 
-        bool hasOwnershipConflict = unsyncedResources.Any(static resource =>
-            resource.Reason is "ExternallyManagedConfigError" or "MigrationFailedError"
-        );
-        if (hasOwnershipConflict)
+        string[] conflicts =
+        [
+            .. unsyncedResources
+                .Where(static resource => resource.Reason is "ExternallyManagedConfigError" or "MigrationFailedError")
+                .Take(MaxNames)
+                .Select(resource => EntryConflict.Describe(resource, View)),
+        ];
+        if (conflicts.Length > 0)
         {
-            yield return "The injector does not overwrite an entry that it has not written. "
-                + "Unless another datacenter manages it, delete the entry. Until the resource syncs, "
-                + "none of its rules apply, including those that deny traffic.";
+            yield return $"The injector does not overwrite an entry that it has not written, "
+                + $"so the rules of such a resource do not apply. {string.Join(' ', conflicts)} "
+                + "Between a deletion and the next sync, no rule of either side applies, even if it denies traffic.";
         }
 
         if (Orphans.Count > 0)
         {
             yield return "These config entries apply, although this cluster has no custom resource for them: "
-                + $"{Phrases.List(Orphans)}. Create the resources again, or delete the entries.";
+                + $"{Phrases.List(Orphans)}. To keep their rules, create the resources again. "
+                + "Deleting an entry ends its rules at once, even if another Kubernetes cluster has its resource.";
         }
 
         MeshPod[] podsToSkip = [.. View.Pods.Where(static pod => pod.HasNamelessToken)];

@@ -71,6 +71,8 @@ internal static class ResourceSpec
                 or [.., "http", "methods", _]
                 or ["destination", "name"];
 
+    public static string GetSourceName(JsonNode? source) => $"{source?["peer"]}/{source?["name"]}".TrimStart('/');
+
     /// <summary>Returns each value that is not empty, by its path.</summary>
     public static Dictionary<string, string> Flatten(JsonObject spec)
     {
@@ -85,9 +87,7 @@ internal static class ResourceSpec
                 JsonObject map => map.Select(static field => (field.Key, field.Value)),
 
                 // Consul sorts the sources by their precedence.
-                JsonArray list when path == "sources" => list.Select(static source =>
-                    ($"{source?["peer"]}/{source?["name"]}".TrimStart('/'), source)
-                ),
+                JsonArray list when path == "sources" => list.Select(static source => (GetSourceName(source), source)),
                 JsonArray list => list.Select(
                     static (item, index) => (index.ToString(CultureInfo.InvariantCulture), item)
                 ),

@@ -21,6 +21,39 @@ public class ResourceDriftTests : RecordedMeshTest
         Assert.Equal(matches, resource.Matches(new MeshEntry(kind, JsonNode.Parse(entry)!.AsObject())));
     }
 
+    [Theory]
+    [InlineData("""{"Sources":[{"Name":"edge","Action":"allow"}]}""", "intentions from edge.*first.*Then delete")]
+    [InlineData("""{"Sources":[{"Name":"web","Action":"deny"}]}""", "intentions from web")]
+    [InlineData("""{"Sources":[{"Name":"web","Peer":"west","Action":"allow"}]}""", "intentions from west/web")]
+    [InlineData("""{"JWT":{"Providers":[{"Name":"sesame"}]}}""", "^(?!.*sesame).*values of 'jwt'")]
+    [InlineData("""{"Sources":[{"Name":"web","Action":"allow"}]}""", "has all rules.*delete the entry")]
+    [InlineData("""{"Meta":{"consul.hashicorp.com/source-datacenter":"dc2"}}""", "^(?!.*delete).*'dc2' manages")]
+    [InlineData(null, "not compared.*first.*Then delete")]
+    public void Advice_to_delete_an_entry_names_what_its_resource_lacks(string? entry, string expected)
+    {
+        var spec = JsonNode.Parse("""{"destination":{"name":"db"},"sources":[{"name":"web","action":"allow"}]}""");
+        var resource = new MeshResource(ResourceKind.Intentions, "shop", "db", "db", spec!.AsObject())
+        {
+            IsSynced = false,
+            Reason = "ExternallyManagedConfigError",
+        };
+        JsonObject json = JsonNode.Parse(entry ?? "{}")!.AsObject();
+        json["Name"] = "db";
+        var view = new MeshView(default, "dc1")
+        {
+            Resources = [resource],
+            Entries = entry is null ? null : [new(ResourceKind.Intentions, json)],
+        };
+        Assert.Matches(expected, string.Join(' ', MeshFaults.Evaluate(view).GetNotes()));
+    }
+
+    [Fact]
+    public async Task Advice_for_an_entry_without_a_resource_names_the_loss()
+    {
+        Resources.RemoveAt(0);
+        Assert.Matches("To keep their rules.*Deleting an entry ends", (await CheckAsync()).Detail);
+    }
+
     [Fact]
     public async Task Deleted_resource_needs_its_original_namespace()
     {

@@ -1,0 +1,57 @@
+namespace ConsulPets.Mesh;
+
+/// <summary>The advice for a custom resource whose config entry someone else has written.</summary>
+internal static class EntryConflict
+{
+    public static string Describe(MeshResource resource, MeshView view)
+    {
+        string id = resource.EntryId;
+        MeshEntry? entry = view.Entries?.FirstOrDefault(item => item.Id.Equals(id, StringComparison.OrdinalIgnoreCase));
+        if (entry?.Owner is { } owner && owner != view.Datacenter)
+        {
+            return $"The datacenter '{owner}' manages '{id}', so add the rules of {resource} to the resource there.";
+        }
+
+        if (entry is null || !resource.Kind.HasSameFields)
+        {
+            return $"Deleting '{id}' loses the rules that {resource} lacks, and the two were not compared. "
+                + "To keep these rules, first copy them into the resource. "
+                + "Then delete the entry, unless another datacenter manages it.";
+        }
+
+        string[] losses = [.. DescribeLosses(resource, entry)];
+        if (losses.Length == 0)
+        {
+            return $"{resource} has all rules of '{id}', so you can delete the entry.";
+        }
+
+        return $"Deleting '{id}' loses {string.Join(" and ", losses)}, which {resource} lacks or defines differently. "
+            + "To keep them, first copy them into the resource. Then delete the entry.";
+    }
+
+    // Values can be secrets, so only sources and fields are named.
+    private static IEnumerable<string> DescribeLosses(MeshResource resource, MeshEntry entry)
+    {
+        var storedSpec = ResourceSpec.FromEntry(entry);
+        Dictionary<string, string> storedValues = ResourceSpec.Flatten(storedSpec);
+        string[] paths = [.. ResourceSpec.FindDifferences(resource, entry).Where(storedValues.ContainsKey)];
+        string[] sources =
+        [
+            .. (storedSpec["sources"]?.AsArray() ?? [])
+                .Select(ResourceSpec.GetSourceName)
+                .Where(source =>
+                    paths.Any(path => path.StartsWith($"sources.{source}.", StringComparison.OrdinalIgnoreCase))
+                ),
+        ];
+        if (sources.Length > 0)
+        {
+            yield return $"the intentions from {Phrases.List(sources, MeshFaults.MaxNames)}";
+        }
+
+        string[] fields = [.. paths.Select(static path => path.Split('.')[0]).Except(["sources"])];
+        if (fields.Length > 0)
+        {
+            yield return $"the values of '{string.Join("', '", fields)}'";
+        }
+    }
+}
