@@ -417,11 +417,19 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
         {
             return liveObject;
         }
+
+        string loss =
+            resource == KubernetesResource.Claims
+                ? "loses the files on its volume, so first copy those that you need"
+                : "affects whatever relies on it, so first create a copy with another name";
         throw new ConsulPetsException(
             ErrorId.BackupNotManaged,
             $"The {resource.Kind} '{workload.Namespace}/{name}' exists, and ConsulPets did not create it.",
             Advice
-                .Run("Rename or delete it, then retry. To show it", $"kubectl describe {resource.Plural} {name}")
+                .Run(
+                    $"Deleting it {loss}. Then delete it, and retry. To show it",
+                    $"kubectl describe {resource.Plural} {name}"
+                )
                 .Format(workload.Scope),
             $"{workload.Namespace}/{name}"
         );

@@ -145,7 +145,11 @@ internal static class SecretEntries
         return new ConsulPetsException(
             ErrorId.SecretIncomplete,
             $"The existing Secret '{specification.Namespace}/{name}' does not contain '{entry}', which the set needs.",
-            Advice.Run("Specify another name for the set. If no set uses the Secret", $"kubectl delete secret {name}"),
+            Advice.Run(
+                "Specify another name for the set. Deleting the Secret loses its keys, which old volumes and "
+                    + "snapshots can need. If you have saved a copy, and no set uses the Secret",
+                $"kubectl delete secret {name}"
+            ),
             name
         );
     }

@@ -62,8 +62,8 @@ internal static class RemovalRules
         return new PlanRefusal(
             ErrorId.PetSetNotFound,
             $"Only the volumes of '{set}' are left: {string.Join(", ", claims)}.",
-            "Use -PurgeVolumes to delete the volumes, "
-                + "or use them for a new set with New-ConsulPetSet -AdoptVolumes."
+            "To keep their data, use them for a new set with New-ConsulPetSet -AdoptVolumes. "
+                + "To delete them with all their data, use -PurgeVolumes."
         );
     }
 

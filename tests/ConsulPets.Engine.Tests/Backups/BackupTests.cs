@@ -143,7 +143,8 @@ public class BackupTests : FakeClusterTest
                 ["metadata"] = new JsonObject { ["name"] = "consul-backup", ["namespace"] = "default" },
             }
         );
-        await FailsAsync(ErrorId.BackupNotManaged, () => EnableAsync());
+        ConsulPetsException refusal = await FailsAsync(ErrorId.BackupNotManaged, () => EnableAsync());
+        Assert.Matches("Deleting it .* first", refusal.RecommendedAction);
         await FailsAsync(ErrorId.BackupNotEnabled, () =>
             new BackupStopper(Lab.Cluster, "default", "consul").PlanAsync(purgesVolume: true, Token)
         );

@@ -223,6 +223,7 @@ public class PetSetSecretsTests : FakeClusterTest
         await new PetSetSecrets(Lab.Api).EnsureAsync(part, null, DateTimeOffset.UtcNow, Token);
         ConsulPetsException refused = await FailsAsync(ErrorId.SecretIncomplete, () => CreateAsync());
         Assert.Contains(lacking, refused.Message, StringComparison.Ordinal);
+        Assert.Matches("loses its keys.*copy.*kubectl delete", refused.RecommendedAction);
         Assert.Null(Lab.Set.Cluster.Find("default", "statefulsets", "fresh"));
     }
 

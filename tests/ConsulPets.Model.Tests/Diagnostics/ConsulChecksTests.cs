@@ -504,7 +504,7 @@ public class ConsulChecksTests
                 ),
             "NodeIds",
             CheckResult.Failed,
-            "consul-1 and consul-2 have the same node ID id-of-consul-1",
+            "consul-1 and consul-2 have the same node ID id-of-consul-1. A reset deletes the data of consul-2",
             "Reset-ConsulPet consul-2 -PetSet consul"
         ),
         ["duplicate node ID, with the other server as the copy"] = (

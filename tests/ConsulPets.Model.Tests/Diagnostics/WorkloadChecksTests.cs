@@ -446,7 +446,7 @@ public class WorkloadChecksTests
                 ),
             "Budget",
             CheckResult.Failed,
-            "all, consul select the same Pods",
+            "all, consul select the same Pods, so Kubernetes rejects every eviction. Other Pods lose",
             "kubectl delete poddisruptionbudget all"
         ),
         ["budget with too large maxUnavailable"] = (

@@ -38,7 +38,9 @@ internal static partial class BlockedPods
                 [pod.Name]
             )
             {
-                Remedy = "Repair the controller that owns the finalizer, or remove the finalizer.",
+                Remedy =
+                    "Repair the controller that owns the finalizer, or remove the finalizer, "
+                    + "which skips that controller's cleanup.",
                 Fix = new Suggestion.Configure($"kubectl patch pod {pod.Name} --type=merge --patch {patch}"),
             };
         }

@@ -109,7 +109,8 @@ internal static partial class PodCauses
             ? string.Empty
             : $" The claim {claimEvent.Subject} has no volume: {LogTail.Quote(claimEvent.Message)}";
         string resetAdvice = VolumeConflictPattern().IsMatch(detail)
-            ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume."
+            ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume. "
+                + "That deletes its data, and copies the data of the other servers."
             : string.Empty;
         string state = pod.PhaseDetail is null
             ? $"Kubernetes has not scheduled {Clues.FormatNames(pods)}."

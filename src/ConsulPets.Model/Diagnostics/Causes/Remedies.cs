@@ -48,8 +48,9 @@ internal static class Remedies
         }
 
         return (
-            "Correct the setting 'encrypt'. Then delete the files serf/*.keyring on the volume, "
-                + "because they override the setting, and restart the server.",
+            "Correct the setting 'encrypt'. Then rename the files serf/*.keyring on the volume, "
+                + "because they override the setting, and restart the server. "
+                + "Keep the files, which can have the only copy of a rotated key.",
             null
         );
     }
@@ -73,7 +74,7 @@ internal static class Remedies
             ? $"Enlarge the file system of {disk.Mount}"
             : "Set allowVolumeExpansion in the StorageClass if its driver supports it";
         return (
-            $"Waiting does not help. {manualStep}, or delete files on the volume that do not belong to Consul.",
+            $"Waiting does not help. {manualStep}, or move files that do not belong to Consul off the volume.",
             pods[0].Running
                 ? new Suggestion.Show(
                     $"kubectl exec {pods[0].Name} --container={pods[0].Container} -- du -ah {pods[0].DataFolder}"
@@ -145,7 +146,8 @@ internal static class Remedies
             Remedy =
                 "Other servers work with the same template, so the reason is probably the volume of "
                 + $"{pod.Name} or its node. If the error is about the server's data, "
-                + "run the suggested reset without -WhatIf. The reset copies the data from the other servers.",
+                + "run the suggested reset without -WhatIf. "
+                + "The reset deletes that data, and copies the data from the other servers.",
             Fix = new Suggestion.Preview(new Suggestion.Reset([pod.Name])),
         };
     }

@@ -50,7 +50,9 @@ internal static class BudgetChecks
         string budgetToKeep = ChooseBudgetToKeep(budgets, subject);
         IEnumerable<ShellCommand> budgetsToDelete = names.Except([budgetToKeep]).Select(ToArgument);
         return CheckVerdict.Failed(
-            $"{Phrases.List(names)} select the same Pods, so Kubernetes rejects every eviction.",
+            $"{Phrases.List(names)} select the same Pods, so Kubernetes rejects every eviction. "
+                + "Other Pods lose the protection of a budget that you delete. "
+                + "If it selects any, narrow its selector instead.",
             new Suggestion.Configure($"kubectl delete poddisruptionbudget{budgetsToDelete}"),
             names
         );

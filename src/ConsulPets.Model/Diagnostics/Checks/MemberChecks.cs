@@ -286,9 +286,13 @@ internal static class MemberChecks
             .. duplicate.OrderBy(static member => member.Name, PodNameComparer.Instance),
         ];
         string[] names = [.. membersWithSameId.Select(static member => member.Name)];
+        Suggestion? fix = SuggestFixForDuplicateId(subject, membersWithSameId);
+        string? loss = fix is Suggestion.Reset reset
+            ? $" A reset deletes the data of {Phrases.List(reset.Servers)}, and copies it from the other servers."
+            : null;
         return CheckVerdict.Failed(
-            $"{string.Join(" and ", names)} have the same node ID {duplicate.Key}.",
-            SuggestFixForDuplicateId(subject, membersWithSameId),
+            $"{string.Join(" and ", names)} have the same node ID {duplicate.Key}.{loss}",
+            fix,
             names
         );
     }

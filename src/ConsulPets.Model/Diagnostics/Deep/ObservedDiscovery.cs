@@ -72,6 +72,7 @@ internal sealed record ObservedDiscovery
         {
             yield return $"The locks of {ObservedSession.Describe(endlessSessions)} outlive their owner, "
                 + "because such a session has no TTL, and belongs to a server. "
+                + "A session with the behavior 'delete' deletes its locked keys when it ends, so first save them. "
                 + "If the owner is gone, destroy the session.";
         }
     }

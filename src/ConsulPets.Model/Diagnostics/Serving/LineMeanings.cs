@@ -32,7 +32,8 @@ internal static class LineMeanings
         CreateHarmfulRow(
             "is reserved by node|conflicting node ID|duplicate node ID|Conflicting address for",
             "An agent cannot register, because another node has its name or its ID. "
-                + "Deregister the old node, and let the agent keep its ID."
+                + "If both are in use, give each its own. Otherwise, deregister the old node, "
+                + "which removes its services, checks, and sessions, and let the agent keep its ID."
         ),
         CreateHarmfulRow(
             "x509: |tls: (bad|expired|unknown) certificate|tls: client didn't provide a certificate",

@@ -105,8 +105,9 @@ internal static class EntryRestoreRules
 
         const string Action =
             "If the message names a missing entry or protocol, select that entry too. "
-            + "If another config entry or intention needs the current protocol, delete that item, which affects "
-            + "traffic at once. Then compare and restore again. The item returns if the snapshot has it.";
+            + "If another config entry or intention needs the current protocol, save a snapshot to keep that item. "
+            + "Then delete that item, which affects traffic at once, and compare and restore again. "
+            + "The item returns only if the restored snapshot has it.";
         return plannedItem with
         {
             State = KeyState.Rejected,

@@ -30,8 +30,8 @@ internal static class IntentionRestoreRules
             (string, string) problem = (
                 $"the field 'JWT' of '{Kind}/{savedEntry.Name}' differs from the snapshot, "
                     + "and also applies to intentions that you did not select",
-                "Select all intentions of the service, and delete those that were added. "
-                    + "Or set that field as it is in the snapshot."
+                "To keep the other intentions, set that field as it is in the snapshot. "
+                    + "Or select all intentions of the service, and delete those that were added, whose rules are lost."
             );
             EntryItem[] items =
             [

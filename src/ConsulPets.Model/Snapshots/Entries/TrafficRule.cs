@@ -68,7 +68,8 @@ internal sealed record TrafficRule(MeshAccess SnapshotAccess, MeshAccess Initial
                 $"the write could allow {traffic} that is denied both in the snapshot and now",
                 "Also restore the intentions and the config entries that restrict this traffic in the "
                     + "snapshot. If an intention or a config entry for that destination was added after the "
-                    + "snapshot, check whether you can delete it."
+                    + "snapshot, check whether you can delete it. "
+                    + "That loses its rules, so first save them with Save-ConsulSnapshot."
             ),
         };
 

@@ -165,7 +165,8 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
                     + "so the newest backup might be from servers that started without data, "
                     + "or from another cluster. Choose a backup by its property Series. "
                     + $"The last backup of each series is: {lastBackups}. "
-                    + "To delete a series that you no longer need, delete its folder: "
+                    + "To delete a series with all its backups, first download those that you need. "
+                    + "Then delete its folder: "
                     + $"rclone purge {destination.Path}/<series>"
             );
         }
