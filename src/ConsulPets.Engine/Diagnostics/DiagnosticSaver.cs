@@ -135,9 +135,9 @@ internal sealed class DiagnosticSaver(
     private async Task AddChecksAsync()
     {
         IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster).RunAsync(set, cancellationToken);
-        IEnumerable<string> lines = checks.Select(static check =>
-            check.Fix is null ? $"{check}" : $"{check}\n  Fix: {check.Fix}"
-        );
+        IEnumerable<string> lines = checks
+            .Select(static check => check.WithoutLogs())
+            .Select(static check => check.Fix is null ? $"{check}" : $"{check}\n  Fix: {check.Fix}");
         archive.Add("checks.txt", lines);
     }
 
@@ -205,6 +205,16 @@ internal sealed class DiagnosticSaver(
     {
         string suffix = isPrevious ? ".previous" : string.Empty;
         string file = $"servers/{source.Pod.Name}/{source.Container}{suffix}.log";
+        if (!source.IsConsul)
+        {
+            string command = set.Scope.FormatCommand(
+                $"Get-ConsulPetLog {set.Name} -Pet {source.Pod.Name} "
+                    + $"-Container {source.Container}{isPrevious:-Previous}"
+            );
+            archive.Add(file, [$"This log is omitted, because it can contain secrets. To see it, run: {command}"]);
+            return;
+        }
+
         var lines = new List<string>();
         await TryAddAsync(file, async () =>
         {

@@ -264,6 +264,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             {
                 Name = nameof(ServiceCheckName.Servers),
                 Detail = $"{problem} {firstCheck.Detail}",
+                ReportDetail = $"{problem} {firstCheck.ReportDetail}",
             };
         }
 

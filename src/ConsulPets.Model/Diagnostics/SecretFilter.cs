@@ -159,9 +159,10 @@ internal sealed partial class SecretFilter
         item is JsonValue && item.ToString() is ['-', ..] text && !text.Contains('=', StringComparison.Ordinal);
 
     // kubectl and other tools keep a copy of the applied manifest in an annotation. It can contain secrets that the
-    // object no longer has.
+    // object no longer has. The message of a terminated container can be the end of its log.
     private static bool IsOmitted(string parent, string field, JsonNode? value) =>
         field is "managedFields" or "binaryData"
+        || (parent, field) is ("terminated", "message")
         || (parent == "annotations" && ManifestCopyPattern().IsMatch($"{field} {value}"));
 
     private void AddWithEncodings(string secret)

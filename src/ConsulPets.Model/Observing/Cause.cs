@@ -83,9 +83,12 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
     /// <summary>Whether Consul's own health report is wrong, so that no other command is safe.</summary>
     public bool HasTwoClusters => Kind is CauseKind.MergedClusters or CauseKind.TwoClusters;
 
-    public string Explanation => string.Join(' ', Facts.Prepend(Detail));
+    /// <summary>What another container in the Pod of a server logs. Only the explanation quotes it.</summary>
+    public IReadOnlyList<LogQuote> Logs { get; init; } = [];
 
-    public string Text => $"{Explanation} {Remedy}".TrimEnd();
+    public string Explanation => string.Join(' ', [Detail, .. Logs.Select(static log => log.Text), .. Facts]);
+
+    public string Text => string.Join(' ', [Detail, .. Facts, Remedy]).TrimEnd();
 
     /// <summary>
     /// Returns whether the cause has occurred again since an earlier diagnosis. The first one proves little: a server

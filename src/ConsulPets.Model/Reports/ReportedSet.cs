@@ -100,7 +100,11 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
 
         _ = surroundings.Backups.TryGet(out IReadOnlyList<ObservedBackups>? backups, out _);
         ConsulPetSetState state = observation.ToState(backups, certificates);
-        return new ReportedSet(observation.Workload.FullName, PetSetChecks.Run(observation, surroundings), state)
+        ConsulPetSetCheck[] checks =
+        [
+            .. PetSetChecks.Run(observation, surroundings).Select(static check => check.WithoutLogs()),
+        ];
+        return new ReportedSet(observation.Workload.FullName, checks, state)
         {
             Nodes = surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _) ? nodes : [],
             Claims = observation.Claims,

@@ -181,6 +181,7 @@ internal sealed class ServiceView
             : verdict with
             {
                 Detail = explanation.AppendTo(verdict.Detail),
+                Logs = explanation.QuoteLog("The log"),
                 Fix = explanation.Fix,
             };
     }
@@ -232,6 +233,7 @@ internal sealed class ServiceView
         return verdict with
         {
             Detail = string.Join(' ', sentences),
+            Logs = [.. registrars.SelectMany(static registrar => registrar.QuoteLog())],
             Fix = registrars.FirstOrDefault()?.Fix ?? verdict.Fix,
         };
     }

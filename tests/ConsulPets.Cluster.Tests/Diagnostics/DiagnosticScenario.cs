@@ -110,7 +110,7 @@ public sealed class DiagnosticScenario
             () => Save(ns, reader, "reader").Length > 0 && Read(ns, Log).Length > 0,
             () => Read(ns, "reader/summary.txt")
         );
-        Assert.Matches(@"\[hidden\] \[uuid-\d+\] \[hidden\]", Read(ns, Log));
+        Assert.Matches("Get-ConsulPetLog consul -Pet consul-1 -Container prepare", Read(ns, Log));
         Assert.DoesNotContain(Directory.GetFiles(ns.Folder, "*", SearchOption.AllDirectories), static file =>
             File.ReadAllText(file).Contains("sesame", StringComparison.Ordinal)
         );

@@ -66,7 +66,7 @@ public sealed class CauseTests
 
         Assert.Equal(
             "The container 'setup' of consul-1 exits with code 1. Its last error is: \"cannot reach Vault\".",
-            cause.Detail
+            cause.Explanation
         );
         Assert.Null(cause.Occurrence);
     }

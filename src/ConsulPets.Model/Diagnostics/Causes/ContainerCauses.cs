@@ -91,12 +91,20 @@ internal static partial class ContainerCauses
         IReadOnlyList<LogLine> lines = clues.GetLog(pod, container.Name).Lines;
         ObservedWarning? probeFailure = FindFatalProbeFailure(clues, pod, exitCode, lines);
         string? signal = probeFailure is null ? DescribeSignal(exitCode, lines) : null;
+        Suggestion showLog = PodChecks.SuggestLogs(clues.Workload, pod, container.Name);
+        LogQuote[] logs = [];
         string problem;
         string remedy;
         if (signal is null)
         {
             string verb = names.Length == 1 ? "exits" : "exit";
             string reason = DescribeExitReason(container, probeFailure, lines);
+            if (container.Name != pod.Container && probeFailure is null && lines.Count > 0)
+            {
+                logs = [new LogQuote(reason.TrimStart(), showLog)];
+                reason = string.Empty;
+            }
+
             problem = FormattableString.Invariant($"{verb} with code {exitCode}.{reason}");
             remedy =
                 "Correct the error in the Pod template or in the files that the Pod mounts. "
@@ -114,7 +122,8 @@ internal static partial class ContainerCauses
         return new Cause(CauseKind.Crash, "Pods", $"{DescribeContainers(pod, container, names)} {problem}", names)
         {
             Remedy = remedy,
-            Fix = PodChecks.SuggestLogs(clues.Workload, pod, container.Name),
+            Fix = showLog,
+            Logs = logs,
             // Other containers often wait for something by exiting.
             Occurrence = container.Name == pod.Container && isRepeated ? GetLastExitTime(crashes) : null,
             IsVague = signal is null && probeFailure is null,

@@ -17,7 +17,23 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     /// </summary>
     public bool IsMinor { get; init; }
 
+    public IReadOnlyList<LogQuote> Logs { get; init; } = [];
+
     private bool NamesUnreadPart { get; init; }
+
+    public string DescribeWithLogs() => string.Join(' ', Logs.Select(static log => log.Text).Prepend(Detail));
+
+    public string DescribeWithoutLogs(ObservedWorkload workload)
+    {
+        string[] commands = [.. Logs.Select(log => log.Command.ToCommandText(workload))];
+        return commands switch
+        {
+            [] => Detail,
+            [var command] when command == Fix?.ToCommandText(workload) =>
+                $"{Detail} The suggested command shows the log.",
+            _ => $"{Detail} To see the log, run: {string.Join("; ", commands)}",
+        };
+    }
 
     /// <summary>Names a part that was not read, so that a result without a fault does not vouch for it.</summary>
     public CheckVerdict NameUnread(string part, bool isUnread)
@@ -49,7 +65,8 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
         return NameUnread($"{part} of {owners}", isUnread: true);
     }
 
-    public static CheckVerdict FromCause(Cause cause) => new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers);
+    public static CheckVerdict FromCause(Cause cause) =>
+        new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers) { Logs = cause.Logs };
 
     public static CheckVerdict Passed(string detail) => new(CheckResult.Passed, detail, null, []);
 

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace ConsulPets;
 
 /// <summary>The values of <see cref="ConsulPetSetCheck.Result"/>.</summary>
@@ -24,6 +26,8 @@ public static class CheckResult
 /// <summary>The result of one check of a pet set, and the command that fixes the problem.</summary>
 public sealed record ConsulPetSetCheck : ClusterObject
 {
+    private readonly string? reportDetail;
+
     /// <summary>The name of the pet set.</summary>
     public required string PetSet { get; init; }
 
@@ -50,7 +54,51 @@ public sealed record ConsulPetSetCheck : ClusterObject
     /// </summary>
     public TextList Target { get; init; } = [];
 
+    /// <inheritdoc cref="ClusterObject.Namespace"/>
+    public new string? Namespace
+    {
+        get => base.Namespace;
+        init => base.Namespace = value;
+    }
+
+    /// <inheritdoc cref="ClusterObject.Context"/>
+    public new string? Context
+    {
+        get => base.Context;
+        init => base.Context = value;
+    }
+
+    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
+    public new string? KubeConfig
+    {
+        get => base.KubeConfig;
+        init => base.KubeConfig = value;
+    }
+
+    /// <summary>The detail for reports, which quotes no log of an application or a component.</summary>
+    [AllowNull]
+    public string ReportDetail
+    {
+        get => reportDetail ?? GetDefaultReportDetail();
+        init => reportDetail = value;
+    }
+
     /// <summary>Returns one line for a log.</summary>
     /// <returns>Name, result, and detail.</returns>
     public override string ToString() => $"{Name}: {Result}: {Detail}";
+
+    internal ConsulPetSetCheck WithoutLogs() => this with { Detail = ReportDetail };
+
+    // A result from a filter or from an earlier version does not say which part of its detail is from a log.
+    private string GetDefaultReportDetail()
+    {
+        const string Omitted = "The detail is omitted, because it can quote a log. To see it, run";
+        return (Name, Result) switch
+        {
+            (not "Components", CheckResult.Passed or CheckResult.Skipped) => Detail,
+            ("Components" or "Pods", _) => $"{Omitted} Test-ConsulPetSet.",
+            ("Servers" or "Pod" or "Registration", _) => $"{Omitted} Test-ConsulService.",
+            _ => Detail,
+        };
+    }
 }

@@ -40,6 +40,7 @@ internal static class ComponentsCheck
         [
             .. faultyComponents.Take(MaxExplained).Select(static component => component.Describe()),
         ];
+        LogQuote[] logs = [.. faultyComponents.Take(MaxExplained).SelectMany(static component => component.QuoteLog())];
         if (DescribeFailedInjection(components, isDeep) is { } injectionFault)
         {
             sentences.Add(injectionFault);
@@ -57,7 +58,10 @@ internal static class ComponentsCheck
                 string.Join(' ', sentences),
                 outages[0].Fix,
                 names
-            );
+            )
+            {
+                Logs = logs,
+            };
         }
 
         bool hasNotes = sentences.Count > 0;
@@ -74,7 +78,11 @@ internal static class ComponentsCheck
         }
 
         string result = failure is null && components.Items.Count > 0 ? CheckResult.Passed : CheckResult.Skipped;
-        var verdict = new CheckVerdict(result, string.Join(' ', sentences), null, []) { IsNotable = hasNotes };
+        var verdict = new CheckVerdict(result, string.Join(' ', sentences), null, [])
+        {
+            IsNotable = hasNotes,
+            Logs = logs,
+        };
         return verdict.NameUnread(
             "agents in the rest of this large namespace, which -Deep reads",
             components.HasUnreadPods

@@ -70,6 +70,9 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
         return CreationFailure is not null && now - CreationFailure.Since >= GracePeriod;
     }
 
+    public LogQuote[] QuoteLog() =>
+        Replicas == 0 || Explanation is null ? [] : Explanation.QuoteLog($"The log of {Explanation.Pod.Name}");
+
     public string Describe()
     {
         if (Replicas == 0)

@@ -13,22 +13,16 @@ internal sealed record PodExplanation(
             ? new Suggestion.Show($"kubectl logs {Pod.Name} --container {Pod.Container} --namespace {Pod.Namespace}")
             : new Suggestion.Show($"kubectl describe pod {Pod.Name} --namespace {Pod.Namespace}");
 
-    /// <summary>Returns a text about the state of the Pod, followed by the deciding Event and log lines.</summary>
-    public string AppendTo(string state)
-    {
-        List<string> sentences = [state];
-        if (FindDecidingEvent() is { } warning)
-        {
-            sentences.Add($"Kubernetes reports: {LogExcerpt.Quote(warning.Message)}");
-        }
+    /// <summary>Returns a text about the state of the Pod, followed by the deciding Event.</summary>
+    public string AppendTo(string state) =>
+        FindDecidingEvent() is { } warning ? $"{state} Kubernetes reports: {LogExcerpt.Quote(warning.Message)}" : state;
 
-        if (Log.TryGet(out IReadOnlyList<LogLine>? lines, out _) && lines.Count > 0)
-        {
-            sentences.Add($"The log says: {LogExcerpt.Describe(lines, Pod.Since)}");
-        }
-
-        return string.Join(' ', sentences);
-    }
+    /// <summary>Returns the deciding lines, or nothing if the log is empty or was not read.</summary>
+    /// <param name="subject">The start of the sentence, for example "The log".</param>
+    public LogQuote[] QuoteLog(string subject) =>
+        Log.TryGet(out IReadOnlyList<LogLine>? lines, out _) && lines.Count > 0
+            ? [new LogQuote($"{subject} says: {LogExcerpt.Describe(lines, Pod.Since)}", Fix)]
+            : [];
 
     private ObservedWarning? FindDecidingEvent()
     {

@@ -38,6 +38,11 @@ public abstract class ReportCmdlet : PetSetCmdlet
         // A wrong extension ends the command before it waits for the cluster.
         Array.ForEach(paths, static path => ReportFile.GetRenderer(path));
         PipedCheck? result = InputObject?.PipedCheck ?? reference?.PipedCheck;
+        if (result is not null)
+        {
+            result = result with { Check = RemoveLogs(result.Check) };
+        }
+
         if (result is { HasPetSet: false })
         {
             serviceResults.Add(result);
@@ -78,6 +83,23 @@ public abstract class ReportCmdlet : PetSetCmdlet
 
     /// <summary>Receives the error of a set that cannot be checked.</summary>
     private protected virtual Task OnErrorAsync(ConsulPetsException exception) => Task.CompletedTask;
+
+    // The copy can become the target of an error, in which scripts read added properties such as Service.
+    private static ConsulPetSetCheck RemoveLogs(ConsulPetSetCheck check)
+    {
+        if (check.Detail == check.ReportDetail)
+        {
+            return check;
+        }
+
+        ConsulPetSetCheck copy = check.WithoutLogs();
+        foreach (PSNoteProperty property in PSObject.AsPSObject(check).Properties.OfType<PSNoteProperty>())
+        {
+            PSObject.AsPSObject(copy).Properties.Add(property);
+        }
+
+        return copy;
+    }
 
     /// <summary>Returns the position of the last set that matches.</summary>
     private async Task<int> CheckSetsAsync(PetSetReference? reference, bool coldStart, bool deep)
