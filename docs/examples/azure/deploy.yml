@@ -1,6 +1,7 @@
 # Checks Consul before a deployment. Add your deployment steps after the check.
 # For the requirements, see docs/pipelines.md.
 trigger: [main]
+pr: none
 pool: Default
 steps:
   - task: DownloadSecureFile@1

@@ -9,6 +9,8 @@ schedules:
       include: [main]
 pool: Default
 steps:
+  - pwsh: if (Test-Path reports) { Remove-Item reports/consul.* }
+    displayName: Remove earlier reports
   - task: DownloadSecureFile@1
     name: cluster
     inputs:

@@ -11,6 +11,8 @@ variables:
 pool: Default
 jobs:
   - job: first
+    # The default of one hour can cancel a slow update.
+    timeoutInMinutes: 1440
     steps:
       - task: DownloadSecureFile@1
         name: cluster
@@ -39,6 +41,7 @@ jobs:
           instructions: Check the first server. To update the others, resume.
   - job: others
     dependsOn: approval
+    timeoutInMinutes: 1440
     steps:
       - task: DownloadSecureFile@1
         name: cluster

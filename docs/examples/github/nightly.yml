@@ -8,6 +8,9 @@ jobs:
   check:
     runs-on: self-hosted
     steps:
+      - name: Remove earlier reports
+        shell: pwsh
+        run: if (Test-Path reports) { Remove-Item reports/consul.* }
       - name: Check Consul
         shell: pwsh
         env:

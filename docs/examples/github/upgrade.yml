@@ -1,4 +1,4 @@
-# Updates one server, waits for an approval, and updates the other servers.
+# Updates one server. To update the others, run the workflow again with the same image, and select 'approved'.
 # For the requirements, see docs/pipelines.md.
 name: Upgrade Consul
 on:
@@ -7,6 +7,10 @@ on:
       image:
         description: The new image
         required: true
+      approved:
+        description: Approved. The first server works with this image, so update the others
+        type: boolean
+        default: false
 concurrency: consul-upgrade
 env:
   IMAGE: ${{ inputs.image }}
@@ -14,6 +18,7 @@ env:
 jobs:
   first:
     runs-on: self-hosted
+    timeout-minutes: 1440
     steps:
       - name: Update the first server
         shell: pwsh
@@ -30,8 +35,9 @@ jobs:
           Get-ConsulPet -PetSet consul
   others:
     needs: first
-    environment: consul-upgrade
+    if: inputs.approved
     runs-on: self-hosted
+    timeout-minutes: 1440
     steps:
       - name: Update the other servers
         shell: pwsh
