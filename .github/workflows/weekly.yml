@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        consul: ['1.15.10', '1.22.7', '2.1.0']
+        consul: ['1.15.10', '1.22.7', '2.1.1']
         tests: [all, storm]
         # The recordings of scripts contain this version.
         include:

@@ -6,7 +6,7 @@ namespace ConsulPets;
 /// </summary>
 internal static class ConsulRelease
 {
-    public const string Version = "2.1.0";
+    public const string Version = "2.1.1";
 
     /// <summary>CRI-O rejects a name without a registry.</summary>
     public const string Repository = "docker.io/hashicorp/consul";

@@ -33,10 +33,10 @@ internal static class ConsulVersions
         new("1.18.2", LongTermPatch: "1.18.22"),
         new("1.19.2"),
         new("1.20.6"),
-        new("1.21.5", LongTermPatch: "1.21.14"),
+        new("1.21.5", LongTermPatch: "1.21.20"),
         new("1.22.7"),
         new("2.0.4"),
-        new("2.1.0"),
+        new("2.1.1"),
     ];
 
     /// <summary>

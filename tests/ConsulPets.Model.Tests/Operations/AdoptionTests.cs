@@ -8,9 +8,9 @@ public class AdoptionTests
     private const string New = "mirror/consul:2.1.0";
 
     [Theory]
-    [InlineData(null, "2.1.0", ConsulRelease.Image)]
+    [InlineData(null, "2.1.0", "docker.io/hashicorp/consul:2.1.0")]
     [InlineData(null, "unordered 1.8.7", "docker.io/hashicorp/consul:1.8.7")]
-    [InlineData(null, "unordered 2.1.0 1.22.7", ConsulRelease.Image)]
+    [InlineData(null, "unordered 2.1.0 1.22.7", "docker.io/hashicorp/consul:2.1.0")]
     [InlineData(null, "1.22.7 2.1.0 1.22.7", "docker.io/hashicorp/consul:1.22.7")]
     [InlineData(Old, "1.22.7 2.1.0", New)]
     [InlineData(Old, "1.22.7|1.22.7 2.1.0|", New)]

@@ -10,14 +10,14 @@ public class UpgradeRulesTests
 {
     [Theory]
     [InlineData("1.8.7", "2.0.1", "1.10.12 1.12.9 1.14.11 1.16.6 1.18.2 1.20.6 1.22.7 2.0.1")]
-    [InlineData("1.8.7+ent", "2.0.1+ent", "1.9.17 1.11.11 1.13.9 1.15.18 1.18.22 1.21.14 2.0.1")]
+    [InlineData("1.8.7+ent", "2.0.1+ent", "1.9.17 1.11.11 1.13.9 1.15.18 1.18.22 1.21.20 2.0.1")]
     [InlineData("1.15.4+ent", "1.18.3+ent", "1.18.3")]
     [InlineData("1.15.4", "1.18.2", "1.17.3 1.18.2")]
     [InlineData("1.21.4", "2.0.0", "2.0.0")]
     [InlineData("1.21.4+ent", "2.0.0+ent", "1.22.7 2.0.0")]
     [InlineData("1.22.7", "2.1.0dev", "2.1.0")]
     [InlineData("1.21.4", "2.1.1", "2.0.4 2.1.1")]
-    [InlineData("1.22.7", "2.2.0", "2.1.0 2.2.0")]
+    [InlineData("1.22.7", "2.2.0", "2.1.1 2.2.0")]
     public void Steps_are_the_fewest_that_Consul_supports(string from, string to, string steps) =>
         Assert.Equal(
             steps,

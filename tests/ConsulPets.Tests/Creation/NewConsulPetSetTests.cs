@@ -30,6 +30,31 @@ public sealed class NewConsulPetSetTests : FakeShellTest
     }
 
     [Fact]
+    public void New_set_gets_the_default_image() =>
+        Assert.Equal(
+            "docker.io/hashicorp/consul:2.1.1",
+            $"{Shell.Ok("(New-ConsulPetSet other @kube).Image").Output.Single()}"
+        );
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("-AdoptVolumes")]
+    public void Repeated_command_keeps_an_earlier_default_image(string parameters)
+    {
+        const string Image = "docker.io/hashicorp/consul:2.1.0";
+        Shell.Ok($"New-ConsulPetSet other -Image {Image} @kube");
+
+        ShellResult result = Shell.Ok($"(New-ConsulPetSet other {parameters} @kube).Image");
+
+        Assert.Equal(Image, $"{Assert.Single(result.Output)}");
+        Assert.Empty(result.Warnings);
+        Assert.Empty(Shell.Ok("Compare-ConsulPetSet other @kube").Output);
+        Assert.DoesNotContain(Server.Requests, static request =>
+            request.Body?.Contains("consul:2.1.1", StringComparison.Ordinal) == true
+        );
+    }
+
+    [Fact]
     public void License_Secret_must_exist_and_stays_in_the_set()
     {
         const string Command = "New-ConsulPetSet other -LicenseSecret license @kube";

@@ -46,7 +46,7 @@ internal static class StoppedData
     )
     {
         // The tag of another image need not be a version of Consul.
-        string baseImage = recordedImage ?? specifiedImage ?? ConsulRelease.Image;
+        string baseImage = recordedImage ?? specifiedImage ?? GetDefaultImage(data);
         if (data is null || ParseBuild(baseImage) is null)
         {
             return (specifiedImage ?? recordedImage, CheckImage(setName, recordedImage, specifiedImage, force));
@@ -83,6 +83,15 @@ internal static class StoppedData
         }
 
         return (specifiedImage, CheckImage(setName, lastImage, specifiedImage, force));
+    }
+
+    // An earlier version of the module can have had another patch of the same series as its default.
+    private static string GetDefaultImage(DataVersions? data)
+    {
+        Version series = ParseBuild(ConsulRelease.Image)!.Series;
+        return data is not null && new Version(data.Newest.Major, data.Newest.Minor) == series
+            ? WithVersion(ConsulRelease.Image, data.Newest)
+            : ConsulRelease.Image;
     }
 
     // The tag "1.22" means any 1.22 version.
