@@ -171,6 +171,8 @@ Describe 'Installation' {
         $command = "(ConvertFrom-PetSetManifest '$root/docs/examples/consul-petset.yml').Kind"
         Invoke-As operator '"$($PSVersionTable.PSVersion) on .NET $([Environment]::Version)"', $command "$TestDrive/host/program/PowerShell74" |
             Join-String -Separator ' ' | Should -BeLike '7.4.* on .NET 8.* Service StatefulSet'
+        Invoke-As operator "& '$root/tests/hosts/gates.ps1'" "$TestDrive/host/program/PowerShell74" |
+            Should -BeNullOrEmpty
     }
 
     Context 'on Windows' -Tag all -Skip:(-not $env:CONSULPETS_TEST_WINDOWS) {

@@ -37,6 +37,21 @@ Describe 'The module in a real shell' {
         $problem.ErrorDetails.RecommendedAction | Should -Match '-KubeConfig'
     }
 
+    It 'lets no script pass a gate that has failed' {
+        & "$PSScriptRoot/hosts/gates.ps1" "$PSScriptRoot/../ConsulPets.psd1" | Should -BeNullOrEmpty
+    }
+
+    It 'matches a mock of Test-ConsulService with the filter <Filter>' -ForEach @(
+        @{ Item = 'web'; Filter = { $Name -eq 'web' } }
+        @{ Item = 'web'; Filter = { $InputObject -eq 'web' } }
+        @{ Item = [pscustomobject]@{ Name = 'db'; From = 'web' }; Filter = { $Name -eq 'db' -and $From -eq 'web' } }
+        @{ Item = [pscustomobject]@{ Pod = 'shop/web' }; Filter = { $Pod -eq 'shop/web' -and -not $Name } }
+        @{ Item = [pscustomobject]@{ Service = 'db' }; Filter = { $InputObject.Service -eq 'db' } }
+    ) {
+        Mock Test-ConsulService { 'mock' } -ParameterFilter $Filter
+        $Item | Test-ConsulService @noCluster -Quiet | Should -BeExactly 'mock'
+    }
+
     It 'reads and writes manifests through the pipeline' {
         $example = Join-Path $PSScriptRoot '../docs/examples/consul-petset.yml'
         $converted = Get-Content $example | ConvertFrom-PetSetManifest

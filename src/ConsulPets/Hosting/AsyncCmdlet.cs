@@ -15,7 +15,7 @@ namespace ConsulPets.Hosting;
 /// this class queues such calls and processes them there until the code ends. Ctrl-C cancels <see cref="StopToken"/>
 /// and waits for the code, so that nothing continues behind the prompt.
 /// </summary>
-public abstract class AsyncCmdlet : PSCmdlet, IDisposable
+public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
 {
     // Created with the cmdlet, because StopProcessing runs on another thread (PowerShell/PowerShell#24620).
     private readonly CancellationTokenSource stopSource = new();
@@ -46,9 +46,6 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>The ID of the runspace, which separates the sessions of parallel scripts.</summary>
     protected Guid RunspaceId { get; private set; }
 
-    /// <summary>Whether the only output is one Boolean, with which a script decides whether to continue.</summary>
-    private protected virtual bool IsGate => false;
-
     /// <summary>Locates the cluster in suggested commands.</summary>
     private protected virtual CommandScope Location => new();
 
@@ -69,6 +66,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     {
         RunspaceId = Runspace.DefaultRunspace?.InstanceId ?? Guid.Empty;
         DebugPrompts.TurnOff(this);
+        ChooseNumberOfAnswers();
     }
 
     protected sealed override void ProcessRecord()
@@ -100,6 +98,8 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         {
             Run(EndAsync);
         }
+
+        WriteLastAnswer();
     }
 
     protected sealed override void StopProcessing()
@@ -363,22 +363,6 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         Finish(work);
     }
 
-    /// <summary>
-    /// Ends the command. A terminating error that nothing catches skips the whole statement, so a script would continue
-    /// after <c>if (-not (Test-ConsulPetSet -Quiet)) { throw }</c>. A gate returns false in that case.
-    /// </summary>
-    private protected void EndWithError(ErrorRecord error)
-    {
-        if (!IsGate || CommandStreams.CanCallerCatchErrors(this))
-        {
-            ThrowTerminatingError(error);
-        }
-
-        hasEnded = true;
-        WriteError(error);
-        WriteObject(false);
-    }
-
     private void Finish(Task work)
     {
         string? stopMessage = progress.StopMessage ?? DescribeStop?.Invoke();
@@ -412,6 +396,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
             WriteError(ErrorRecords.FromException(exception, Location));
+            Answer(false);
         }
         catch (ConsulPetsException exception)
         {
@@ -420,6 +405,11 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
             WriteError(ErrorRecords.FromException(ErrorRecords.ConnectionLost(exception, ErrorTarget), Location));
+            Answer(false);
+        }
+        catch (Exception exception) when (IsGate && !StopsScript(exception) && !IsCaught(exception))
+        {
+            EndWithError(ErrorRecords.FromException(exception, Location, ErrorTarget));
         }
     }
 

@@ -55,7 +55,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     public SecureString? Token { get; set; }
 
     [Parameter]
-    [ValidateNotNull]
+    [ValidateGateArgument]
     public ConsulSession? Session { get; set; }
 
     [Parameter]
@@ -89,6 +89,10 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 MyInvocation.MyCommand.Name
             );
             Terminate(ErrorRecords.FromException(exception, Location));
+        }
+        else if (ValidateGateArgumentAttribute.FindError(this) is { } error)
+        {
+            EndWithError(error);
         }
     }
 

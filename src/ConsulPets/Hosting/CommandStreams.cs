@@ -42,30 +42,34 @@ internal static class CommandStreams
         return !areDiscarded && FindNextCommandName(cmdlet) is "Out-Default" or "Out-Host";
     }
 
-    /// <summary>Returns whether a later command in the pipeline has this type.</summary>
-    public static bool IsPipedTo<TCommand>(PSCmdlet cmdlet)
+    /// <summary>Returns the later commands of the pipeline. Null if PowerShell does not show them.</summary>
+    public static List<object>? FindLaterCommands(PSCmdlet cmdlet)
     {
+        List<object> commands = [];
         object? runtime = cmdlet.CommandRuntime;
         while (runtime is not null)
         {
-            object? nextCommand = ReadProperty(ReadProperty(runtime, "OutputPipe"), "DownstreamCmdlet");
-            if (ReadProperty(nextCommand, "Command") is TCommand)
+            object? processor = ReadProperty(ReadProperty(runtime, "OutputPipe"), "DownstreamCmdlet");
+            if (ReadProperty(processor, "Command") is { } command)
             {
-                return true;
+                commands.Add(command);
             }
 
-            runtime = ReadProperty(nextCommand, "CommandRuntime");
+            runtime = ReadProperty(processor, "CommandRuntime");
         }
 
-        return false;
+        int expectedCount = cmdlet.MyInvocation.PipelineLength - cmdlet.MyInvocation.PipelinePosition;
+        return commands.Count < expectedCount ? null : commands;
     }
 
-    /// <summary>Returns false only for a command in a script that has no enclosing <c>try</c> or <c>trap</c>.</summary>
-    public static bool CanCallerCatchErrors(PSCmdlet cmdlet)
+    /// <summary>
+    /// Returns whether PowerShell is known to pass errors to no handler. In a nested pipeline, it ignores the handlers
+    /// that the call stack shows.
+    /// </summary>
+    public static bool AreHandlersInactive(PSCmdlet cmdlet)
     {
         object? context = ReadProperty(cmdlet.CommandRuntime, "Context");
-        bool isCalledByHost = cmdlet.MyInvocation.ScriptLineNumber == 0;
-        return isCalledByHost || ReadProperty(context, "PropagateExceptionsToEnclosingStatementBlock") is not false;
+        return ReadProperty(context, "PropagateExceptionsToEnclosingStatementBlock") is false;
     }
 
     private static string? FindNextCommandName(PSCmdlet cmdlet)

@@ -42,6 +42,16 @@ internal static class ErrorRecords
     public static RuntimeException CreateScriptTerminatingError(ErrorRecord error) =>
         new(error.Exception.Message, error.Exception, error) { WasThrownFromThrowStatement = true };
 
+    /// <summary>Adds the command to the ID. PowerShell does that only if the error is not thrown.</summary>
+    public static ErrorRecord WithCommand(ErrorRecord error, Cmdlet command)
+    {
+        string id = $"{error.FullyQualifiedErrorId},{command.GetType().FullName}";
+        return new ErrorRecord(error.Exception, id, error.CategoryInfo.Category, error.TargetObject)
+        {
+            ErrorDetails = error.ErrorDetails,
+        };
+    }
+
     public static ConsulPetsException ConnectionLost(Exception exception, object? target) =>
         new(
             ErrorId.ConnectionLost,

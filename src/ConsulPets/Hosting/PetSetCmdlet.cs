@@ -25,7 +25,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                "The column 'Name' is empty.",
+                "The parameter or column 'Name' is empty.",
                 "Specify the name of a pet set, or remove the row.",
                 "Name"
             )

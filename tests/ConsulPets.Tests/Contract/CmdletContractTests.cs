@@ -132,10 +132,12 @@ public sealed class CmdletContractTests(CmdletContractTests.Session session)
         Assert.All(cmdlet.ParameterSets, static set =>
         {
             // A parameter that takes only results of checks cannot compete for other input.
+            // A PSObject receives all input, whichever other parameter also takes it.
             CommandParameterInfo[] fromPipeline =
             [
                 .. set
                     .Parameters.Where(static parameter => parameter.ValueFromPipeline)
+                    .Where(static parameter => parameter.ParameterType != typeof(PSObject))
                     .Where(static parameter =>
                         !parameter.Attributes.Any(static attribute =>
                             attribute.GetType().Name == "CheckResultOnlyAttribute"

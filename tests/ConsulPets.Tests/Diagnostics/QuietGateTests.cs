@@ -18,6 +18,29 @@ public sealed class QuietGateTests : FakeShellTest
     }
 
     [Theory]
+    [InlineData("Test-ConsulUpgrade nope -Image a @kube -Quiet", "False")]
+    [InlineData("Test-ConsulSnapshot none-such.snap @kube -Quiet", "False")]
+    [InlineData("Test-ConsulSnapshot nodrive:/a.snap @kube -Quiet", "False")]
+    [InlineData("'a', 'b' | Test-ConsulUpgrade -Image a @kube -Quiet", "False False")]
+    public void Input_that_cannot_be_tested_answers_false(string command, string answers) =>
+        Assert.Equal(answers, string.Join(' ', Shell.Run(command).Output));
+
+    [Theory]
+    [InlineData("if (GATE) { $true } else { $false }")]
+    [InlineData("-not -not (GATE)")]
+    [InlineData("$true -and (GATE)")]
+    [InlineData("[bool](GATE)")]
+    [InlineData("(GATE) ? $true : $false")]
+    [InlineData("while (GATE) { return $true }; $false")]
+    public void Condition_gets_one_answer_for_several_damaged_snapshots(string form)
+    {
+        string file = $"[IO.FileInfo]'{Repository.Manifest}'";
+        string gate = $"{file}, {file} | Test-ConsulSnapshot @kube -Quiet";
+        ShellResult result = Shell.Run(form.Replace("GATE", gate, StringComparison.Ordinal));
+        Assert.Equal(false, Assert.Single(result.Output).BaseObject);
+    }
+
+    [Theory]
     [InlineData("try { Test-Gate } catch { $_.FullyQualifiedErrorId }")]
     [InlineData("trap { $_.FullyQualifiedErrorId; continue }; Test-Gate")]
     public void Script_still_catches_the_error(string script)

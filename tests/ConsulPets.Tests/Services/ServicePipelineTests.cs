@@ -34,6 +34,8 @@ public sealed class ServicePipelineTests : FolderTest
     [InlineData("Name,Owner ,Name; long,Source,Service,Result\npay,web,Payments,helm,gold,Failed", true)]
     [InlineData("Name,From,Source\npay,,web", true)]
     [InlineData("Name,Source\nweb,web", true)]
+    [InlineData("Name,FromPod\npay,", true)]
+    [InlineData("Name,FromPod\npay,\npay,shop/gone ", false)]
     public void Table_gets_one_answer_without_a_warning(string table, bool expected)
     {
         ShellResult result = Shell.Ok($"{Rows(table)} | Test-ConsulService @kube -Quiet");
@@ -44,6 +46,8 @@ public sealed class ServicePipelineTests : FolderTest
     [Theory]
     [InlineData("Name,From \npay,web", "column 'From '")]
     [InlineData("Name,From\u200b\npay,web", "U+200B")]
+    [InlineData("Name,FromPod \npay,shop/gone", "column 'FromPod '")]
+    [InlineData("Name,FromPod\npay,a/b/c\npay,", "column 'FromPod' of row 1")]
     [InlineData("Name,Source\npay,web", "column 'Source'")]
     [InlineData("Name,Form\npay,new", "column 'Form'")]
     [InlineData("Name;From\npay;web", "-Delimiter")]
@@ -88,6 +92,7 @@ public sealed class ServicePipelineTests : FolderTest
     [InlineData("Get-ConsulPetSet @kube | Test-ConsulService pay -From web")]
     [InlineData("Test-ConsulService pay -From web @kube | Test-ConsulService")]
     [InlineData($"Test-ConsulService pay -From web @kube | {Stored} | Test-ConsulService")]
+    [InlineData("Test-ConsulService pay -Fr web")]
     public void Input_and_parameters_ask_one_question(string command) =>
         Assert.Equal(
             Shell.Ok("Test-ConsulService pay -From web @kube").Output.Select(static check => $"{check}"),
@@ -185,6 +190,20 @@ public sealed class ServicePipelineTests : FolderTest
         Assert.Matches(@"Health of service \*", Read("a.xml"));
         Assert.DoesNotMatch("<failure|<error", Read("a.xml"));
         Assert.Matches("none has a failing check", Read("a.html"));
+    }
+
+    [Theory]
+    [InlineData("Test-ConsulService", true)]
+    [InlineData("@() | Test-ConsulService", false)]
+    [InlineData("$null | Test-ConsulService", false)]
+    [InlineData("'' | Test-ConsulService", false)]
+    [InlineData("Test-ConsulService $null", false)]
+    [InlineData("Test-ConsulService @()", false)]
+    [InlineData("Test-ConsulService -InputObject $null", false)]
+    public void Only_a_call_without_any_input_checks_all_services(string command, bool expected)
+    {
+        Answer("agent/self", "{}");
+        Assert.Equal(expected, Assert.Single(Shell.Run($"{command} @kube -Quiet").Output).BaseObject);
     }
 
     // The sessions of the tests do not have Import-Csv.

@@ -37,9 +37,7 @@ public sealed partial class TestConsulServiceTests
     public void Nothing_runs_in_a_Pod_without_the_parameters()
     {
         MisnameConsul();
-        Shell.Ok(
-            "[pscustomobject]@{ Pod = 'shop/web-1'; Deep = $true; FromPod = 'shop/caller' } | Test-ConsulService @kube"
-        );
+        Shell.Ok("[pscustomobject]@{ Pod = 'shop/web-1'; Deep = $true } | Test-ConsulService @kube");
         Assert.All(Server.Requests, static request =>
             Assert.DoesNotMatch("^POST|/exec", $"{request.Method} {request.Path}")
         );

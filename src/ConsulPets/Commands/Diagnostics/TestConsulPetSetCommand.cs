@@ -16,7 +16,6 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     private readonly List<ReportedSet> reportedSets = [];
     private int setCount;
     private int healthyCount;
-    private bool hasFailed;
 
     [Parameter(Position = 0, ValueFromPipeline = true)]
     [Alias("PetSet")]
@@ -42,19 +41,15 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
 
     protected override async Task ProcessAsync()
     {
-        // An error can end this method at any point, and the result is then not healthy.
-        bool failedBefore = hasFailed;
-        hasFailed = true;
         ClusterConnection cluster = await OpenAsync();
         await ReadEachPetSetAsync(cluster, Name, set => CheckAsync(cluster, set));
-        hasFailed = failedBefore;
     }
 
     protected override async Task EndAsync()
     {
         if (Quiet)
         {
-            await WriteAsync(!hasFailed && setCount > 0 && healthyCount == setCount);
+            await AnswerAsync(setCount > 0 && healthyCount == setCount);
         }
         else
         {

@@ -13,14 +13,17 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
 {
     [Parameter(Mandatory = true, Position = 1)]
     [ArgumentCompleter(typeof(ImageCompleter))]
-    [ValidateNotNullOrEmpty]
+    [AllowNull]
+    [AllowEmptyString]
+    [ValidateGateArgument]
     public string Image { get; set; } = string.Empty;
 
     [Parameter]
     public SwitchParameter Quiet { get; set; }
 
-    // Each input has its own answer, and PowerShell treats any two answers as true.
-    private protected override bool IsGate => Quiet && !MyInvocation.ExpectingInput;
+    private protected override bool IsGate => Quiet;
+
+    private protected override bool AnswersEachInput => true;
 
     protected override async Task ProcessAsync()
     {
@@ -48,7 +51,7 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
         );
         if (Quiet)
         {
-            await WriteAsync(PetSetChecks.IsSuccess(checks));
+            await AnswerAsync(PetSetChecks.IsSuccess(checks));
         }
         else
         {

@@ -86,16 +86,10 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
         if (!ShouldStopScript())
         {
             base.Terminate(error);
+            return;
         }
 
-        // PowerShell adds the command to the ID only if the error is not thrown.
-        string id = $"{error.FullyQualifiedErrorId},{GetType().FullName}";
-        throw ErrorRecords.CreateScriptTerminatingError(
-            new ErrorRecord(error.Exception, id, error.CategoryInfo.Category, error.TargetObject)
-            {
-                ErrorDetails = error.ErrorDetails,
-            }
-        );
+        throw ErrorRecords.CreateScriptTerminatingError(ErrorRecords.WithCommand(error, this));
     }
 
     private async Task<IReadOnlyList<ConsulPetSetDifference>> CompareAsync(Action<string> onWarning)

@@ -20,7 +20,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     public PetSetReference? Name { get; set; }
 
     [Parameter]
-    [ValidateNotNullOrEmpty]
+    [ValidateGateArgument]
     public string[] ReportPath { get; set; } = [];
 
     [Parameter]
@@ -31,13 +31,15 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
 
     [Parameter]
     [ArgumentCompleter(typeof(CheckCompleter))]
-    [ValidateNotNull]
+    [ValidateGateArgument(AllowsEmpty = true)]
     public string[] Except { get; set; } = [];
 
     [Parameter]
     public SwitchParameter Deep { get; set; }
 
     protected override object? ErrorTarget => Name;
+
+    private protected override bool IsAssertion => true;
 
     protected override Task ProcessAsync() => StopScriptOnErrorAsync(CheckAsync());
 
@@ -96,8 +98,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         await ReportFile.WriteAsync(fullPath, report, StopToken);
     }
 
-    private protected override void Terminate(ErrorRecord error) =>
-        throw ErrorRecords.CreateScriptTerminatingError(error);
+    private protected override void Terminate(ErrorRecord error) => throw new ScriptStopException(error);
 
     private async Task StopScriptOnErrorAsync(Task work)
     {

@@ -9,7 +9,15 @@ namespace ConsulPets.Commands;
 /// <param name="number">The position in the pipeline, starting at 1.</param>
 internal sealed class ServiceRow(PSObject input, int number)
 {
-    private static readonly string[] OptionalColumns = ["From", "PetSet", "Namespace", "Context", "KubeConfig"];
+    private static readonly string[] OptionalColumns =
+    [
+        "From",
+        "FromPod",
+        "PetSet",
+        "Namespace",
+        "Context",
+        "KubeConfig",
+    ];
     private static readonly string[] CallerHeaders = ["form", "frm", "fromservice", "sourceservice", "caller"];
 
     // These can also mean something else, such as the tool that deploys the service.

@@ -11,11 +11,25 @@ public sealed partial class TestConsulServiceCommand
 
     private bool HasSeveralNames => Name is { Length: > 1 };
 
+    private string?[] GetNames(ServiceRow? row, bool hasSubject)
+    {
+        if (hasSubject)
+        {
+            return HasSeveralNames ? [.. Name!] : [Name?.FirstOrDefault()];
+        }
+
+        // Empty input must not pass for a check of all services.
+        bool hasInput = MyInvocation.ExpectingInput || WasSpecified(nameof(InputObject));
+        return [hasInput ? row?.ReadCell(nameof(Name))?.Text : "*"];
+    }
+
     // All results of a service ask the same question, and several patterns can match the same service.
     private bool IsNewQuestion(ServiceArgument subject, ServiceArgument? caller, ServiceRow? row)
     {
         HashSet<string> questions = row is { IsResult: true } ? questionsOfResults : questionsOfInput;
-        return questions.Add(string.Join('\n', subject.Text, caller?.Text, PetSet, Namespace, Context, KubeConfig));
+        return questions.Add(
+            string.Join('\n', subject.Text, caller?.Text, callerPod?.Text, PetSet, Namespace, Context, KubeConfig)
+        );
     }
 
     private async Task CheckMatchesAsync(ServicePattern pattern, ServiceArgument? caller, ServiceRow? row)

@@ -4,21 +4,23 @@ using ConsulPets.Services;
 
 namespace ConsulPets.Commands;
 
-/// <content>The parameters that run something in a Pod. No input from the pipeline can set them.</content>
+/// <content>The parameters that run something in a Pod.</content>
 public sealed partial class TestConsulServiceCommand
 {
+    private ServiceArgument? callerPod;
+
     [Parameter]
     public SwitchParameter Deep { get; set; }
 
-    [Parameter]
+    [Parameter(ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PodCompleter))]
     public string? FromPod { get; set; }
 
     private TrafficRequest? CreateTrafficRequest(ObservedWorkload set)
     {
-        if (WasSpecified(nameof(FromPod)))
+        if (callerPod is not null)
         {
-            return new TrafficRequest(Deep, CreateArgument(nameof(FromPod), FromPod).ParsePod(set.Namespace));
+            return new TrafficRequest(Deep, callerPod.ParsePod(set.Namespace));
         }
 
         return Deep ? new TrafficRequest(IsDeep: true, Caller: null) : null;

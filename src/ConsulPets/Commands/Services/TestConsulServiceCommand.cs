@@ -20,7 +20,12 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
     private bool hasFailed;
 
     // The values are checked later. If PowerShell refused one from the pipeline, -Quiet would not count it.
-    [Parameter(Position = 0, ParameterSetName = nameof(Name), ValueFromPipelineByPropertyName = true)]
+    [Parameter(
+        Position = 0,
+        ParameterSetName = nameof(Name),
+        ValueFromPipeline = true,
+        ValueFromPipelineByPropertyName = true
+    )]
     [ArgumentCompleter(typeof(ServiceCompleter))]
     [AllowEmptyString]
     [SupportsWildcards]
@@ -32,6 +37,7 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
     public string? Pod { get; set; }
 
     [Parameter(ValueFromPipelineByPropertyName = true)]
+    [Alias("F", "Fr", "Fro")]
     [ArgumentCompleter(typeof(ServiceCompleter))]
     public string? From { get; set; }
 
@@ -61,8 +67,8 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
         }
 
         questionsOfInput.Clear();
-        string?[] names = hasSubject && HasSeveralNames ? [.. Name!] : [Name?.FirstOrDefault()];
-        foreach (string? name in names)
+        callerPod = ReadArgument(nameof(FromPod), FromPod, row);
+        foreach (string? name in GetNames(row, hasSubject))
         {
             currentName = name;
             await ProcessSubjectAsync(row, hasSubject);
@@ -72,9 +78,7 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
     private async Task ProcessSubjectAsync(ServiceRow? row, bool hasSubject)
     {
         ServiceArgument? subject = null;
-        ServiceArgument? caller = WasSpecified(nameof(From))
-            ? CreateArgument(nameof(From), From)
-            : row?.ReadCell(nameof(From));
+        ServiceArgument? caller = ReadArgument(nameof(From), From, row);
         try
         {
             if (row is not null)
@@ -89,7 +93,7 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
                 return;
             }
 
-            bool hasCaller = caller is not null || WasSpecified(nameof(FromPod));
+            bool hasCaller = caller is not null || callerPod is not null;
             if (!isPod && subject.ParsePattern(hasCaller) is { } pattern)
             {
                 await CheckMatchesAsync(pattern, caller, row);
@@ -109,7 +113,10 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
         }
     }
 
-    protected override Task EndAsync() => Quiet ? WriteAsync(hasResults && !hasFailed) : Task.CompletedTask;
+    protected override Task EndAsync() => AnswerAsync(hasResults && !hasFailed);
+
+    private ServiceArgument? ReadArgument(string parameter, string? value, ServiceRow? row) =>
+        WasSpecified(parameter) ? CreateArgument(parameter, value) : row?.ReadCell(parameter);
 
     private ServiceArgument CreateArgument(string parameter, string? value) =>
         new(value, $"-{parameter}", EndsCommand: parameter != nameof(Name) || !HasSeveralNames);
@@ -121,7 +128,7 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 "The input from the pipeline is not used, because -Name or -Pod is specified.",
-                "Omit the parameter, or pipe rows with the column From or PetSet.",
+                "Omit the parameter, or pipe rows with the column From, FromPod, or PetSet.",
                 InputObject
             );
         }
@@ -206,7 +213,8 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
     private async Task ReportErrorAsync(ConsulPetsException error, ServiceArgument? subject, ServiceArgument? caller)
     {
         hasFailed = true;
-        bool isAsserted = await OnPipelineThreadAsync(() => CommandStreams.IsPipedTo<AssertConsulPetSetCommand>(this));
+        List<object>? laterCommands = await OnPipelineThreadAsync(() => CommandStreams.FindLaterCommands(this));
+        bool isAsserted = laterCommands is null || laterCommands.OfType<AssertConsulPetSetCommand>().Any();
 
         // A terminating error ends only the statement, so a script would continue after its gate.
         bool answersFalse = Quiet && (MyInvocation.ExpectingInput || error.ErrorId == ErrorId.InvalidArgument);

@@ -17,11 +17,14 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
 
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true, ParameterSetName = ByPath)]
     [Alias("FullName")]
-    [ValidateNotNullOrEmpty]
+    [AllowNull]
+    [AllowEmptyString]
+    [ValidateGateArgument]
     public string Path { get; set; } = string.Empty;
 
     [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true, ParameterSetName = ByBackup)]
-    [ValidateNotNull]
+    [AllowNull]
+    [ValidateGateArgument]
     public ConsulBackup? Backup { get; set; }
 
     [Parameter(ValueFromPipelineByPropertyName = true)]
@@ -42,8 +45,19 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
 
     protected override object? ErrorTarget => (object?)Backup ?? Path;
 
+    private protected override bool IsGate => Quiet;
+
+    private protected override bool AnswersEachInput => true;
+
     protected override async Task ProcessAsync()
     {
+        if (ValidateGateArgumentAttribute.FindError(this) is { } inputError)
+        {
+            await OnPipelineThreadAsync(() => WriteError(inputError));
+            await AnswerAsync(false);
+            return;
+        }
+
         ClusterConnection cluster = await OpenAsync();
         if (Backup is null)
         {
@@ -84,7 +98,7 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
         }
 
         ConsulSnapshotTest result = CreateResult(name, cluster, workload, snapshot, test, liveData);
-        await WriteAsync(Quiet ? result.IsValid : result);
+        await (Quiet ? AnswerAsync(result.IsValid) : WriteAsync(result));
     }
 
     private static ConsulSnapshotTest CreateResult(

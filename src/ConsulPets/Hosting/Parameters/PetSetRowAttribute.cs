@@ -27,6 +27,8 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             ),
             object[] rows => WithoutBlanks(Array.ConvertAll(rows, row => Transform(engineIntrinsics, row))),
             PSObject row => ReadRow(row) ?? inputData,
+            "" when CountsAllInput && !ErrorHandlers.WouldCatch(new ParameterBindingException()) =>
+                PetSetReference.NamelessRow,
             string name => name,
             _ => inputData,
         };
