@@ -18,6 +18,7 @@ public sealed partial class TestConsulServiceTests
     [InlineData("Test-ConsulService orders @kube", "kubectl logs sync-1")]
     [InlineData("Test-ConsulPetSet consul @kube", "kubectl logs sync-1")]
     [InlineData($"Test-ConsulService web @kube | {ThroughClixml}", "kubectl logs web-1")]
+    [InlineData($"Test-ConsulService web @kube | {ThroughClixml}", "fails with exit code 1")]
     [InlineData($"Test-ConsulService web @kube | {AsRow}", "run Test-ConsulService")]
     public void Reports_have_a_command_instead_of_the_log(string results, string command)
     {

@@ -223,6 +223,8 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
             throw error;
         }
 
+        // The explanation can quote a log.
+        string reportDetail = PlainText.Sanitize($"{error.Message} {error.Advice.Format(Location)}");
         error = await ExplainAsync(error);
         await WriteErrorAsync(error);
 
@@ -236,6 +238,7 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
                 Name = "Input",
                 Result = CheckResult.Failed,
                 Detail = PlainText.Sanitize($"{error.Message} {error.Advice.Format(Location)}"),
+                ReportDetail = reportDetail,
                 PetSet = PetSet?.Name ?? string.Empty,
                 Namespace = PetSet?.Namespace ?? Namespace,
                 Context = Context,

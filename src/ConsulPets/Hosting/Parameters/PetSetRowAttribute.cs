@@ -60,6 +60,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
                 Name = row.ReadCell("Name")!,
                 Result = row.ReadCell("Result")!,
                 Detail = row.ReadCell("Detail") ?? string.Empty,
+                ReportDetail = row.ReadCell("ReportDetail"),
                 Cause = row.ReadCell("Cause"),
                 Fix = row.ReadCell("Fix"),
                 Target = new TextList(item.Properties["Target"]?.Value ?? Array.Empty<string>()),
