@@ -169,7 +169,8 @@ internal static class DataGate
             return new PlanRefusal(
                 ErrorId.ServerDataDiffers,
                 message,
-                $"Empty the data folder of {pod.Name}, as {Runbook} explains."
+                $"Save the data of {pod.Name}, because what only this server holds will be lost. "
+                    + $"Then empty its data folder, as {Runbook} explains."
             );
         }
 
