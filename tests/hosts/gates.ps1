@@ -28,6 +28,9 @@ $errorIds = [ordered]@{
     'Test-ConsulSnapshot -Backup $null -Quiet' = 'ParameterArgumentValidationError,.*TestConsulSnapshotCommand'
     'Test-ConsulSnapshot $null -Quiet' = 'ParameterArgumentValidationError,.*TestConsulSnapshotCommand'
     'Test-ConsulPetSet "" @missing -Quiet' = 'CannotConvertArgumentNoMessage,.*TestConsulPetSetCommand'
+    'Test-ConsulUpgrade "" a @missing -Quiet' = '.*,.*TestConsulUpgradeCommand'
+    'Test-ConsulSnapshot a.snap -PetSet "" @missing -Quiet' = 'CannotConvertArgumentNoMessage,.*'
+    'Test-ConsulService web -PetSet "" @missing -Quiet' = 'CannotConvertArgumentNoMessage,.*'
     'Assert-ConsulPetSet @missing' = 'PetSetCheckFailed'
     'Assert-ConsulPetSet -Context ""' = 'InvalidArgument'
     'Assert-ConsulPetSet -ReportPath $null' = 'ParameterArgumentValidationError,.*AssertConsulPetSetCommand'
@@ -73,8 +76,17 @@ foreach ($command in $errorIds.Keys) {
     foreach ($form in $formsThatCatch) {
         Test-Script $form.Replace('ID', '$_.FullyQualifiedErrorId').Replace('GATE', $gate) $errorIds[$command]
     }
-    if ($command -match '-Quiet') {
+    if ($command -match 'Test-ConsulSnapshot|\| Test-ConsulUpgrade') {
+        Test-Script "if (-not ($command)) { 'deleted' }" 'stopped'
+    }
+    elseif ($command -match '-Quiet') {
         Test-Script "`$ok = `$true; try { `$ok = $command } finally { }; `$ok" 'False'
         Test-Script "{ try { $command } finally { } }.Invoke()" 'False'
     }
 }
+
+Test-Script "if (-not (Test-ConsulService -Pod `$null @missing -Quiet)) { exit 1 }; 'deployed'" ''
+
+# PowerShell ignores an invalid default.
+$nullSession = '$PSDefaultParameterValues = @{ "*:Session" = $null }'
+Test-Script "$nullSession; Get-ConsulPetSet @missing; `$Error[0].FullyQualifiedErrorId" 'KubeConfigNotFound,.*'

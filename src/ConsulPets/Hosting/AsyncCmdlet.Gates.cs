@@ -9,6 +9,7 @@ namespace ConsulPets.Hosting;
 public abstract partial class AsyncCmdlet
 {
     private bool writesEachAnswer;
+    private bool hasUntestedInput;
     private bool? lastAnswer;
 
     /// <summary>Whether the output is a Boolean, with which a script decides whether to continue.</summary>
@@ -20,6 +21,13 @@ public abstract partial class AsyncCmdlet
     /// <summary>Whether a script relies on the command to stop it.</summary>
     private protected virtual bool IsAssertion => false;
 
+    /// <summary>Writes a nonterminating error. It adds no answer, because two answers would count as true.</summary>
+    private protected void WriteInputError(ErrorRecord error)
+    {
+        hasUntestedInput = true;
+        WriteError(error);
+    }
+
     private protected Task AnswerAsync(bool hasPassed) => OnPipelineThreadAsync(() => Answer(hasPassed));
 
     /// <summary>
@@ -30,7 +38,7 @@ public abstract partial class AsyncCmdlet
     {
         List<object>? laterCommands = IsGate ? [] : CommandStreams.FindLaterCommands(this);
         AsyncCmdlet[] commands = [this, .. laterCommands?.OfType<AsyncCmdlet>() ?? []];
-        AsyncCmdlet? gate = Array.Find(commands, static command => command.IsGate);
+        AsyncCmdlet? gate = Array.Find(commands, static command => command.IsGate && !command.IsAssertion);
         bool canBeAsserted = laterCommands is null || commands.Any(static command => command.IsAssertion);
         if ((gate is null && !canBeAsserted) || IsCaught(error.Exception))
         {
@@ -78,7 +86,7 @@ public abstract partial class AsyncCmdlet
     {
         if (lastAnswer is { } answer)
         {
-            WriteObject(answer);
+            WriteObject(answer && !hasUntestedInput);
         }
     }
 }

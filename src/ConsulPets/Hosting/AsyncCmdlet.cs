@@ -395,8 +395,7 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            WriteError(ErrorRecords.FromException(exception, Location));
-            Answer(false);
+            WriteInputError(ErrorRecords.FromException(exception, Location));
         }
         catch (ConsulPetsException exception)
         {
@@ -404,8 +403,7 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
-            WriteError(ErrorRecords.FromException(ErrorRecords.ConnectionLost(exception, ErrorTarget), Location));
-            Answer(false);
+            WriteInputError(ErrorRecords.FromException(ErrorRecords.ConnectionLost(exception, ErrorTarget), Location));
         }
         catch (Exception exception) when (IsGate && !StopsScript(exception) && !IsCaught(exception))
         {

@@ -90,6 +90,11 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             );
             Terminate(ErrorRecords.FromException(exception, Location));
         }
+        else if (ReferenceEquals(MyInvocation.BoundParameters.GetValueOrDefault("PetSet"), PetSetReference.NamelessRow))
+        {
+            var exception = new ParameterBindingException("The value of -PetSet is empty. Specify a name.");
+            EndWithError(new(exception, "CannotConvertArgumentNoMessage", ErrorCategory.InvalidArgument, null));
+        }
         else if (ValidateGateArgumentAttribute.FindError(this) is { } error)
         {
             EndWithError(error);

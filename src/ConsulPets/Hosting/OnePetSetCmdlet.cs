@@ -10,7 +10,7 @@ public abstract class OnePetSetCmdlet : PetSetCmdlet
     [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
-    public PetSetReference? PetSet { get; set; }
+    public virtual PetSetReference? PetSet { get; set; }
 
     protected override object? ErrorTarget => PetSet;
 

@@ -18,12 +18,11 @@ public sealed class QuietGateTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("Test-ConsulUpgrade nope -Image a @kube -Quiet", "False")]
-    [InlineData("Test-ConsulSnapshot none-such.snap @kube -Quiet", "False")]
-    [InlineData("Test-ConsulSnapshot nodrive:/a.snap @kube -Quiet", "False")]
-    [InlineData("'a', 'b' | Test-ConsulUpgrade -Image a @kube -Quiet", "False False")]
-    public void Input_that_cannot_be_tested_answers_false(string command, string answers) =>
-        Assert.Equal(answers, string.Join(' ', Shell.Run(command).Output));
+    [InlineData("1, 2 | ForEach-Object { Test-ConsulSnapshot none-such.snap @kube -Quiet }")]
+    [InlineData("[IO.FileInfo]'none-1', [IO.FileInfo]'none-2' | Test-ConsulSnapshot @kube -Quiet")]
+    [InlineData("'a', 'b' | Test-ConsulUpgrade -Image a @kube -Quiet")]
+    public void Two_inputs_that_cannot_be_tested_are_not_true(string command) =>
+        Assert.Equal(false, Assert.Single(Shell.Run($"$ok = {command}; [bool]$ok").Output).BaseObject);
 
     [Theory]
     [InlineData("if (GATE) { $true } else { $false }")]

@@ -11,6 +11,12 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSetCheck), typeof(bool))]
 public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
 {
+    [Parameter(Position = 0, ValueFromPipeline = true)]
+    [Alias("Name")]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow(IsGateArgument = true)]
+    public override PetSetReference? PetSet { get; set; }
+
     [Parameter(Mandatory = true, Position = 1)]
     [ArgumentCompleter(typeof(ImageCompleter))]
     [AllowNull]
@@ -24,6 +30,9 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
     private protected override bool IsGate => Quiet;
 
     private protected override bool AnswersEachInput => true;
+
+    // False would count as true after the answer for an earlier input.
+    private protected override bool IsAssertion => Quiet && MyInvocation.ExpectingInput;
 
     protected override async Task ProcessAsync()
     {

@@ -34,6 +34,7 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
     [Parameter(Mandatory = true, ParameterSetName = nameof(Pod), ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PodCompleter))]
     [AllowEmptyString]
+    [AllowNull]
     public string? Pod { get; set; }
 
     [Parameter(ValueFromPipelineByPropertyName = true)]
@@ -43,8 +44,12 @@ public sealed partial class TestConsulServiceCommand : PetSetCmdlet
 
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
-    [PetSetRow]
-    public PetSetReference? PetSet { get; set; }
+    [PetSetRow(IsGateArgument = true)]
+    public PetSetReference? PetSet
+    {
+        get;
+        set => field = PetSetRowAttribute.IgnoreEmptyCell(value);
+    }
 
     [Parameter]
     public SwitchParameter Quiet { get; set; }

@@ -29,8 +29,12 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
 
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
-    [PetSetRow]
-    public PetSetReference? PetSet { get; set; }
+    [PetSetRow(IsGateArgument = true)]
+    public PetSetReference? PetSet
+    {
+        get;
+        set => field = PetSetRowAttribute.IgnoreEmptyCell(value);
+    }
 
     [Parameter]
     public SwitchParameter ComparePetSet { get; set; }
@@ -49,12 +53,14 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
 
     private protected override bool AnswersEachInput => true;
 
+    // A script can delete a snapshot for which the answer is false, so a lost cluster must stop it instead.
+    private protected override bool IsAssertion => Quiet;
+
     protected override async Task ProcessAsync()
     {
         if (ValidateGateArgumentAttribute.FindError(this) is { } inputError)
         {
-            await OnPipelineThreadAsync(() => WriteError(inputError));
-            await AnswerAsync(false);
+            await OnPipelineThreadAsync(() => WriteInputError(inputError));
             return;
         }
 

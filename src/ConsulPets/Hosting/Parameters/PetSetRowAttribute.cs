@@ -12,6 +12,9 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
     /// </summary>
     public bool CountsAllInput { get; set; }
 
+    /// <summary>Whether the command refuses an empty name itself, because PowerShell would skip its gate.</summary>
+    public bool IsGateArgument { get; set; }
+
     public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData)
     {
         if (CountsAllInput && ReadCheck(inputData) is { } reference)
@@ -27,7 +30,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             ),
             object[] rows => WithoutBlanks(Array.ConvertAll(rows, row => Transform(engineIntrinsics, row))),
             PSObject row => ReadRow(row) ?? inputData,
-            "" when CountsAllInput && !ErrorHandlers.WouldCatch(new ParameterBindingException()) =>
+            "" when (CountsAllInput || IsGateArgument) && !ErrorHandlers.WouldCatch(new ParameterBindingException()) =>
                 PetSetReference.NamelessRow,
             string name => name,
             _ => inputData,
@@ -37,6 +40,10 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
     /// <summary>Returns whether the value of a parameter is only a row without any value.</summary>
     internal static bool IsBlank(object? value) =>
         ReferenceEquals(value is object[] { Length: 1 } list ? list[0] : value, PetSetReference.BlankRow);
+
+    /// <summary>Returns null for the empty cell of an optional column.</summary>
+    internal static PetSetReference? IgnoreEmptyCell(PetSetReference? value) =>
+        ReferenceEquals(value, PetSetReference.NamelessRow) ? null : value;
 
     // An empty list would select all pet sets.
     private static object?[] WithoutBlanks(object?[] rows) =>

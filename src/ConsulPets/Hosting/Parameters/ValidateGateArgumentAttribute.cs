@@ -1,5 +1,7 @@
+using System.Collections;
 using System.Management.Automation;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace ConsulPets.Hosting;
 
@@ -8,7 +10,7 @@ namespace ConsulPets.Hosting;
 /// statement with the gate. So the value then reaches the command, which refuses it with <see cref="FindError"/>.
 /// </summary>
 [AttributeUsage(AttributeTargets.Property)]
-public sealed class ValidateGateArgumentAttribute : ValidateArgumentsAttribute
+public sealed class ValidateGateArgumentAttribute([CallerMemberName] string parameter = "") : ValidateArgumentsAttribute
 {
     /// <summary>Whether only null is invalid.</summary>
     public bool AllowsEmpty { get; set; }
@@ -36,11 +38,19 @@ public sealed class ValidateGateArgumentAttribute : ValidateArgumentsAttribute
         }
 
         var exception = new ValidationMetadataException("The argument is null or empty. Specify a value.");
-        if (ErrorHandlers.WouldCatch(new ParameterBindingException(exception.Message, exception)))
+        bool isCaught = ErrorHandlers.WouldCatch(new ParameterBindingException(exception.Message, exception));
+        if (isCaught || HasDefault(engineIntrinsics))
         {
             throw exception;
         }
     }
+
+    // PowerShell ignores a default that fails its validation.
+    private bool HasDefault(EngineIntrinsics engine) =>
+        engine.SessionState.PSVariable.GetValue("PSDefaultParameterValues") is IDictionary defaults
+        && defaults
+            .Keys.Cast<object>()
+            .Any(key => $"{key}".EndsWith($":{parameter}", StringComparison.OrdinalIgnoreCase));
 
     private bool IsInvalid(object? value) =>
         value switch
