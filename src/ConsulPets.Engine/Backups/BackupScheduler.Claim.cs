@@ -18,7 +18,7 @@ internal sealed partial class BackupScheduler
                 ErrorId.InvalidArgument,
                 $"The volume '{name}' has the StorageClass '{claim.Text("spec", "storageClassName")}', "
                     + "which cannot be changed.",
-                "Omit -StorageClass, or first pipe the backups that you need to Save-ConsulSnapshot. "
+                "Omit -StorageClass. For another class, first pipe the backups that you need to Save-ConsulSnapshot. "
                     + $"To delete the volume with all its backups, run: {purgeCommand}",
                 name
             );

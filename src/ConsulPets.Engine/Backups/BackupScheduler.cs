@@ -427,7 +427,7 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
             $"The {resource.Kind} '{workload.Namespace}/{name}' exists, and ConsulPets did not create it.",
             Advice
                 .Run(
-                    $"Deleting it {loss}. Then delete it, and retry. To show it",
+                    $"Deleting the {resource.Kind} {loss}. Then delete the original, and retry. To show it",
                     $"kubectl describe {resource.Plural} {name}"
                 )
                 .Format(workload.Scope),

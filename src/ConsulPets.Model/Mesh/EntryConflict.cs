@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Mesh;
 
 /// <summary>The advice for a custom resource whose config entry someone else has written.</summary>
@@ -12,7 +14,7 @@ internal static class EntryConflict
             return $"The datacenter '{owner}' manages '{id}', so add the rules of {resource} to the resource there.";
         }
 
-        if (entry is null || !resource.Kind.HasSameFields)
+        if (entry is null || !resource.Kind.HasSameFields || HasUncomparedValues(ResourceSpec.FromEntry(entry)))
         {
             return $"Deleting '{id}' loses the rules that {resource} lacks, and the two were not compared. "
                 + "To keep these rules, first copy them into the resource. "
@@ -22,12 +24,22 @@ internal static class EntryConflict
         string[] losses = [.. DescribeLosses(resource, entry)];
         if (losses.Length == 0)
         {
-            return $"{resource} has all rules of '{id}', so you can delete the entry.";
+            return $"{resource} has all rules of '{id}'. Save a copy of the entry, and then delete the entry.";
         }
 
         return $"Deleting '{id}' loses {string.Join(" and ", losses)}, which {resource} lacks or defines differently. "
             + "To keep them, first copy them into the resource. Then delete the entry.";
     }
+
+    // The comparison ignores the values that Consul can fill in, although a user can also have chosen them.
+    private static bool HasUncomparedValues(JsonNode? node) =>
+        node switch
+        {
+            JsonObject map => map.Any(static field => HasUncomparedValues(field.Value)),
+            JsonArray list => list.Any(HasUncomparedValues),
+            { Parent: JsonObject } when ResourceSpec.IsDefaulted(node.GetPropertyName()) => $"{node}" != "default",
+            _ => $"{node}" is "0" or "false",
+        };
 
     // Values can be secrets, so only sources and fields are named.
     private static IEnumerable<string> DescribeLosses(MeshResource resource, MeshEntry entry)

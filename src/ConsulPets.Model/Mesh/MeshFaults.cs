@@ -197,7 +197,7 @@ internal sealed record MeshFaults(MeshView View)
         {
             yield return $"The injector does not overwrite an entry that it has not written, "
                 + $"so the rules of such a resource do not apply. {string.Join(' ', conflicts)} "
-                + "Between a deletion and the next sync, no rule of either side applies, even if it denies traffic.";
+                + "Between a deletion and the next sync, neither the entry nor the resource denies any traffic.";
         }
 
         if (Orphans.Count > 0)

@@ -71,6 +71,8 @@ internal static class ResourceSpec
                 or [.., "http", "methods", _]
                 or ["destination", "name"];
 
+    public static bool IsDefaulted(string field) => DefaultedFields.Contains(field);
+
     public static string GetSourceName(JsonNode? source) => $"{source?["peer"]}/{source?["name"]}".TrimStart('/');
 
     /// <summary>Returns each value that is not empty, by its path.</summary>

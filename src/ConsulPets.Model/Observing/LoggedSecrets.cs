@@ -54,6 +54,7 @@ internal static partial class LoggedSecrets
     [GeneratedRegex(
         """
             ://[^\s/:"\[]{0,128}: (?!\d{1,5}[/?,]) (?<value>[^\s"]{1,256}) @(?!sha256:)    # any password in a URL
+            | (?<!https?)://\w{1,64}: (?<value>\d{1,5}/[^\s"=]{1,256}) @(?!sha256:)       # one that starts like a port
             | :// (?<value>[\w-]{16,256}) @                                               # a token as the user
             | :(?<=(^|[\s"'=(])[\w.@-]{1,64}:) (?!//|oracle:) (?<value>[^\s"]{1,256})     # Go, and no scheme
                 @((tcp[46]?|unix|cloudsql)?\( | /\w | (?!sha256:)[\w.-]{1,128}:\d{2,5}/)
@@ -78,9 +79,9 @@ internal static partial class LoggedSecrets
                 {{{Quote}}}?\]?\ ?(=>|[=:])\ ? (b|u|Some\(|\[|\[\]string\{)? {{{Quoted}}} # maps of most languages
                 | '(?<=\(b?'[\w-]{1,64}'),\ b? {{{Quoted}}}                               # a tuple of Python
                 | [:=]\[ ((Bearer|Basic|Token)\ )? (?<value>[^\[\]\n]{1,4096}) \]         # headers of Go and Java
-                | > (?<value>[^<\n]{1,4096}) </                                           # XML
+                | > (?<value>(?>[^<\n]{1,4096})) </                                       # XML
                 | ":\ ? (?<value>\d{4,})
-                | (= | \]?\ ?=>\ ? | :(?!v?\d{1,5}\b|latest\b|/)) {{{Bare}}}
+                | (= | \]?\ ?=>\ ? | :(?<!/[\w.-]{1,64}:)(?!v?\d{1,5}\b|latest\b|/)) {{{Bare}}}
             )
             """,
         Options

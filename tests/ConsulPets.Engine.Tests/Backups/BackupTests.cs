@@ -144,7 +144,7 @@ public class BackupTests : FakeClusterTest
             }
         );
         ConsulPetsException refusal = await FailsAsync(ErrorId.BackupNotManaged, () => EnableAsync());
-        Assert.Matches("Deleting it .* first", refusal.RecommendedAction);
+        Assert.Matches("Deleting the .* first", refusal.RecommendedAction);
         await FailsAsync(ErrorId.BackupNotEnabled, () =>
             new BackupStopper(Lab.Cluster, "default", "consul").PlanAsync(purgesVolume: true, Token)
         );

@@ -28,6 +28,8 @@ public class ResourceDriftTests : RecordedMeshTest
     [InlineData("""{"JWT":{"Providers":[{"Name":"sesame"}]}}""", "^(?!.*sesame).*values of 'jwt'")]
     [InlineData("""{"Sources":[{"Name":"web","Action":"allow"}]}""", "has all rules.*delete the entry")]
     [InlineData("""{"Meta":{"consul.hashicorp.com/source-datacenter":"dc2"}}""", "^(?!.*delete).*'dc2' manages")]
+    [InlineData("""{"Sources":[{"Name":"web","Namespace":"a","Action":"allow"}]}""", "not compared")]
+    [InlineData("""{"Config":{"local_request_timeout_ms":0}}""", "not compared")]
     [InlineData(null, "not compared.*first.*Then delete")]
     public void Advice_to_delete_an_entry_names_what_its_resource_lacks(string? entry, string expected)
     {

@@ -45,6 +45,7 @@ public sealed class LoggedSecretsTests
     [InlineData("redis-cli -h cache -a <sesame> ping")]
     [InlineData("https://hooks.slack.com/services/<T0/B0/sesame>")]
     [InlineData("-----BEGIN RSA PRIVATE KEY-----< sesame>")]
+    [InlineData("postgres://app:<123/Zq8x>@db/x")]
     public void Marked_secret_is_hidden_and_the_rest_stays(string line)
     {
         var marks = new System.Text.RegularExpressions.Regex("<(.*?)>");
@@ -84,6 +85,7 @@ public sealed class LoggedSecretsTests
     [InlineData("--- PASS: TestLogin bypass=always pass=2 PWD=/app auth=failed sig=SIGTERM")]
     [InlineData("at Token::parse and auth:8080, see mailto:ops@example.com")]
     [InlineData("""missing fields ["password", "username"]""")]
+    [InlineData("""Failed to pull image "example.com/acme/auth:main-3fa9c1" for app""")]
     public void Ordinary_error_stays(string line) => Assert.Equal(line, SecretPatterns.Hide(line));
 
     [Fact]

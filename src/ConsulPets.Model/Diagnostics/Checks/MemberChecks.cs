@@ -288,7 +288,7 @@ internal static class MemberChecks
         string[] names = [.. membersWithSameId.Select(static member => member.Name)];
         Suggestion? fix = SuggestFixForDuplicateId(subject, membersWithSameId);
         string? loss = fix is Suggestion.Reset reset
-            ? $" A reset deletes the data of {Phrases.List(reset.Servers)}, and copies it from the other servers."
+            ? $" A reset deletes the data of {Phrases.List(reset.Servers)}, and copies that of the other servers."
             : null;
         return CheckVerdict.Failed(
             $"{string.Join(" and ", names)} have the same node ID {duplicate.Key}.{loss}",
