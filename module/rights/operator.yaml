@@ -2,7 +2,7 @@
 #   kubectl apply -f operator.yaml
 #   kubectl create rolebinding consulpets-operator -n demo --clusterrole=consulpets-operator --serviceaccount=demo:operator
 #
-# -AllNamespaces needs a ClusterRoleBinding. Without one, the commands also cannot read nodes, namespaces, and storage classes, and skip those checks.
+# -AllNamespaces needs a ClusterRoleBinding. Without one, the commands also cannot read nodes, namespaces, volumes, and storage classes, and skip those checks.
 # The objects of Argo CD and Flux are usually in another namespace: see docs/runbooks/gitops.md.
 #
 # The role can read all Secrets of its namespaces, because Kubernetes cannot limit a permission to a pattern of names. An account that can use pods/proxy
@@ -36,6 +36,9 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims, pods]
     verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]

@@ -72,8 +72,8 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         if (hasRun && !hasReadHistory && ReconnectedAgents.Length == 0)
         {
             cluster.OnNotice?.Invoke(
-                $"Cannot read which client agents have used '{workload.FullName}', so none was reconnected. "
-                    + "That needs the permission for pods/exec, and -Verbose shows the error. "
+                $"Cannot read from every server of '{workload.FullName}' which client agents have used it, "
+                    + "so none was reconnected. The read needs pods/exec, and -Verbose shows its error. "
                     + "Restart each agent that reports \"No known Consul servers\"."
             );
         }

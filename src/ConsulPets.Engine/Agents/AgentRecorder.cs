@@ -1,9 +1,8 @@
 using System.Text.Json.Nodes;
-using ConsulPets.Agents;
 
 namespace ConsulPets.Engine.Agents;
 
-/// <summary>Writes the <see cref="AgentRecord"/> of each claim, before all servers of a set stop.</summary>
+/// <summary>Writes the <see cref="AgentRecord"/> of each claim whose server runs.</summary>
 internal static class AgentRecorder
 {
     /// <summary>If a write fails, a later start relies on the age of the claim.</summary>

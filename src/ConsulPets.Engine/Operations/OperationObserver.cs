@@ -39,6 +39,9 @@ internal sealed class OperationObserver(
     /// <summary>The operation whose servers are compared. Null for no comparison.</summary>
     private OperationRequest? Operation { get; init; }
 
+    /// <summary>When the latest observation has read the servers, on <see cref="Deadline.Clock"/>.</summary>
+    public long VotersReadAt { get; private set; }
+
     /// <summary>Null to send no ordinary reads, and to try no writes.</summary>
     private ServingReader? ServingReader { get; init; }
 
@@ -189,6 +192,7 @@ internal sealed class OperationObserver(
             ChooseQuestions(currentWorkload),
             cancellationToken
         );
+        VotersReadAt = Deadline.Clock.GetTimestamp();
         set = await neighborFinder.AddNeighborsAsync(set, cancellationToken);
         recentObservations.Add(set);
         PetSetObservation? confirmingObservation = FindEarlierObservation(set, OperationView.ConfirmationInterval);

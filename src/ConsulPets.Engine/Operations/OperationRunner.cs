@@ -49,11 +49,6 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             OperationRequest operation = confirmedRollout.Operation;
             bool shouldReconnect =
                 !operation.NoWait && AgentRules.CanLoseAgents(operation.Kind, confirmedRollout.Observation.Set);
-            if (operation.Kind == OperationKind.Suspend || (shouldReconnect && rollout.Workload.Replicas == 1))
-            {
-                await AgentRecorder.RecordAsync(cluster, confirmedRollout.Observation.Set, leaseToken);
-            }
-
             loop = new OperationLoop(cluster, confirmedRollout, timeout)
             {
                 OnStep = OnStep,

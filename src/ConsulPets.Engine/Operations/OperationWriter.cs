@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Engine.Agents;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Raft;
@@ -14,7 +15,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
 {
     private readonly LogCompactor compactor = new(cluster);
     private ClientServices? services;
-    private bool isImageRecorded;
+    private bool areVolumesRecorded;
 
     /// <summary>Null to change the version without a snapshot.</summary>
     public UpgradeSaver? Saver { get; init; }
@@ -64,7 +65,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
             return false;
         }
 
-        await RecordImageAsync(observation.Set.Workload, cancellationToken);
+        await RecordOnVolumesAsync(step, observation.Set, cancellationToken);
         if (!await PrepareStepAsync(step, observation, cancellationToken))
         {
             return false;
@@ -263,15 +264,31 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
 
     // Before the first step, because any later one can start a server with the image, and the command can be killed at
     // any time.
-    private async Task RecordImageAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    private async Task RecordOnVolumesAsync(
+        OperationStep step,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
     {
-        if (!isImageRecorded && (template is not null || workload.Replicas == 0))
+        if (areVolumesRecorded)
+        {
+            return;
+        }
+
+        // A repair cannot be foreseen, and has no other proof for a claim that the user has supplied.
+        if (step.State?.Kind == OperationKind.Suspend || set.Claims.Any(static claim => claim.IsSupplied))
+        {
+            await AgentRecorder.RecordAsync(cluster, set, cancellationToken);
+        }
+
+        ObservedWorkload workload = set.Workload;
+        if (template is not null || workload.Replicas == 0)
         {
             var volumes = new VolumeImages(cluster, workload.Namespace, workload.Name);
             await volumes.RecordAsync(workload.ClaimTemplates, template?.Image ?? workload.Image, cancellationToken);
         }
 
-        isImageRecorded = true;
+        areVolumesRecorded = true;
     }
 
     private Task<bool> PatchAsync(
@@ -321,7 +338,14 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         IEnumerable<string> addedClaimUids = step.State!.AcceptedClaims.Except(observation.State!.AcceptedClaims);
         IEnumerable<ObservedClaim> claims = observation.Set.Claims.Where(claim => addedClaimUids.Contains(claim.Uid));
-        await new DataAgeResetter(cluster).ResetAsync(
+
+        // The servers of other sets can depend on their gossip history to find each other.
+        bool joinsByName = workload.IsCreatedByModule || workload.IsFromChart;
+        var resetter = new DataAgeResetter(cluster)
+        {
+            SeparatesCopies = step.State.Kind == OperationKind.Resume && joinsByName,
+        };
+        await resetter.ResetAsync(
             workload.Namespace,
             json.GetProperty("spec").GetProperty("template"),
             [.. claims.Select(static claim => claim.Name)],

@@ -3,7 +3,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Checks the voters again just before a server stops, if the requests since the planner's decision were slow.
+/// Checks the voters again just before a server stops, if the requests since their observation were slow.
 /// Repeating the whole step would never end, because a slow webhook delays each attempt.
 /// </summary>
 internal sealed class StopPrecondition(
@@ -13,13 +13,13 @@ internal sealed class StopPrecondition(
     string server
 )
 {
-    private static readonly TimeSpan MaxDecisionAge = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxObservationAge = TimeSpan.FromSeconds(2);
 
-    private readonly long decidedAt = Deadline.Clock.GetTimestamp();
+    private readonly long observedAt = observer.VotersReadAt;
 
     public async Task<bool> HoldsAsync(CancellationToken cancellationToken)
     {
-        if (Deadline.Clock.GetElapsedTime(decidedAt) < MaxDecisionAge)
+        if (Deadline.Clock.GetElapsedTime(observedAt) < MaxObservationAge)
         {
             return true;
         }

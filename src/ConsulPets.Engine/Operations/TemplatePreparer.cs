@@ -40,8 +40,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             newMap = oldName == newName ? null : configMap;
         }
 
-        JsonNode selector = JsonObject.Create(workloadJson)!["spec"]!["selector"]!;
-        change = SpreadConstraints.AddDefaults(change, selector, workload.Replicas, workload.FirstOrdinal);
+        change = await AddSpreadDefaultsAsync(change, workload, workloadJson, cancellationToken);
         JsonObject newTemplate = PodTemplateEditor.Apply(template, change, mapNames);
         if (change.ReadyWhenVoting && !workload.IsReadyWhenVoting)
         {
@@ -352,6 +351,28 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             StartGuard.RemoveFrom(template);
             return template["spec"]!["volumes"];
         }
+    }
+
+    private async Task<TemplateChange> AddSpreadDefaultsAsync(
+        TemplateChange change,
+        ObservedWorkload workload,
+        JsonElement workloadJson,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!change.Values.ContainsKey(PodSetting.TopologySpread))
+        {
+            return change;
+        }
+
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
+        if (PlacementRules.HaveOwnNodes(pods, workload.Replicas))
+        {
+            change = SpreadConstraints.KeepNodeSpread(change, PlacementReader.ParsePlacement(workloadJson));
+        }
+
+        JsonNode selector = JsonObject.Create(workloadJson)!["spec"]!["selector"]!;
+        return SpreadConstraints.AddDefaults(change, selector, workload.Replicas, workload.FirstOrdinal);
     }
 
     private async Task<JsonElement> ReadWorkloadAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>

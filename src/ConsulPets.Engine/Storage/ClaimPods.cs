@@ -12,8 +12,8 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
 {
     public bool IsReadOnly { get; init; }
 
-    /// <summary>Returns the value of <c>$1</c> for a claim. Null if the script needs none.</summary>
-    public Func<JsonElement, string>? GetArgument { get; init; }
+    /// <summary>Returns the arguments from <c>$1</c> on for a claim. Null if the script needs none.</summary>
+    public Func<JsonElement, string[]>? GetArguments { get; init; }
 
     /// <param name="claims">
     /// The names of PersistentVolumeClaims. Unbound ones are skipped, and the volume of a ready server is never
@@ -85,7 +85,7 @@ internal sealed class ClaimPods(ClusterConnection cluster, string namespaceName,
             mount["readOnly"] = true;
         }
 
-        string[] arguments = GetArgument is null ? [] : [GetArgument(claim)];
+        string[] arguments = GetArguments?.Invoke(claim) ?? [];
         JsonObject pod = HelperPod.BuildForCommand(
             $"{name}-{nameSuffix}",
             namespaceName,

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using ConsulPets.Agents;
 
 namespace ConsulPets.Engine.Storage;
 
@@ -15,11 +14,13 @@ internal sealed class DataAgeResetter(ClusterConnection cluster)
     private const string Script =
         "rm -f \"$0\"/server_metadata.json \"$0\"/*/server_metadata.json \"$0\"/*/*/server_metadata.json";
 
-    // A server joins the members in its gossip history when it starts, unless that history ends with "leave".
+    // A server joins the members in its gossip history when it starts, unless that history ends with "leave". The
+    // data is a copy if it is older than the time $1, or has another node ID than $2.
     private const string CopyScript = """
         for data in "$0" "$0"/* "$0"/*/*; do
           history=$data/serf/local.snapshot
-          [ -w "$history" ] && [ "$(date -r "$data/raft/peers.info" +%s)" -lt "$1" ] || continue
+          [ -w "$history" ] || continue
+          [ "$(date -r "$data/raft/peers.info" +%s)" -lt "$1" ] || grep -qvF "$2" "$data/node-id" || continue
           grep -E '^(alive:|leave)' "$history" | tail -n 1 | grep -qx leave || printf '\nleave\n' >> "$history"
         done 2> /dev/null
 
@@ -39,7 +40,7 @@ internal sealed class DataAgeResetter(ClusterConnection cluster)
     {
         var pods = new ClaimPods(cluster, namespaceName, template)
         {
-            GetArgument = SeparatesCopies ? FormatEarliestStart : null,
+            GetArguments = SeparatesCopies ? DescribeOriginal : null,
         };
         string script = SeparatesCopies ? CopyScript.ReplaceLineEndings("\n") + Script : Script;
         (string, TemporaryPodResult)[] results = await pods.RunAsync(claims, "start", script, cancellationToken);
@@ -58,15 +59,16 @@ internal sealed class DataAgeResetter(ClusterConnection cluster)
         }
     }
 
-    private static string FormatEarliestStart(JsonElement json)
+    private static string[] DescribeOriginal(JsonElement json)
     {
         ObservedClaim claim = WorkloadReader.ParseClaim(json, string.Empty, []);
-        if (VolumeOrigin.GetRecordedAgents(claim).Count > 0)
+        string serverId = claim.AgentRecord?.ServerId ?? string.Empty;
+        if (serverId.Length > 0 && VolumeOrigin.GetRecordedAgents(claim).Count > 0)
         {
-            return "0";
+            return ["0", serverId];
         }
 
         DateTimeOffset time = VolumeOrigin.FindEarliestStart(claim) ?? DateTimeOffset.MaxValue;
-        return time.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
+        return [time.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture), serverId];
     }
 }

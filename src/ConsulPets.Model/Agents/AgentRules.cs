@@ -156,7 +156,8 @@ internal static class AgentRules
         {
             string path = $"agent/join/{agentsOfOriginal[0].Address}";
             Advice join = Advice.Run(
-                "Only if this set replaces the original for good, restart the agents or join them. To join them",
+                "If this set is the original, or replaces it permanently, restart the agents or join them. "
+                    + "To join the first agent and all that it knows",
                 $"Invoke-ConsulApi {path} {workload.Name} -Method Put"
             );
             parts.Add(

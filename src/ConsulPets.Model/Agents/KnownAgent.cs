@@ -6,7 +6,7 @@ namespace ConsulPets.Agents;
 /// <param name="IsRecent">Whether the server knew the agent until its last stop, or later.</param>
 internal sealed record KnownAgent(string Name, IPEndPoint Address, bool IsRecent = true)
 {
-    /// <summary>Whether the only source is a volume that can be a copy, so that the agent can use another set.</summary>
+    /// <summary>Whether the only source is a volume that can be a copy from another set.</summary>
     public bool IsFromCopy { get; init; }
 
     /// <summary>Returns the client agents in an observation that have neither failed nor left.</summary>

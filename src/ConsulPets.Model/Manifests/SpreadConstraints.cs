@@ -67,6 +67,30 @@ internal static class SpreadConstraints
         };
     }
 
+    /// <summary>
+    /// Returns a change that keeps a set's even spread over nodes. For servers that have their own nodes, the defaults
+    /// for their number would replace all Pods only to weaken that spread.
+    /// </summary>
+    public static TemplateChange KeepNodeSpread(TemplateChange change, ObservedPlacement placement)
+    {
+        bool isEven = placement.Rules.Any(static rule =>
+            rule is { TopologyKey: PlacementRules.HostnameLabel, MaxSkew: 1, MinDomains: DefaultMinDomains }
+        );
+        JsonArray constraints = change.Values[PodSetting.TopologySpread].DeepClone().AsArray();
+        foreach (JsonObject constraint in constraints.OfType<JsonObject>())
+        {
+            if (isEven && $"{constraint["topologyKey"]}" == PlacementRules.HostnameLabel)
+            {
+                constraint["maxSkew"] ??= 1;
+            }
+        }
+
+        return change with
+        {
+            Values = change.Values.SetItem(PodSetting.TopologySpread, constraints),
+        };
+    }
+
     /// <summary>Returns what a plan says about each constraint.</summary>
     public static IEnumerable<string> GetNotes(TemplateChange change)
     {

@@ -98,17 +98,22 @@ internal static class StoppedVolumes
             return [];
         }
 
-        bool wasSuspendedRecently = state.StoppedAt is { } stopTime && view.Set.ObservedAt - stopTime < MaxSafeDowntime;
-        bool hasJustStopped = nextState.StartedAgain != state.StartedAgain || wasSuspendedRecently;
-        if (hasJustStopped)
+        if (nextState.StartedAgain != state.StartedAgain)
         {
             return [];
         }
+
         int firstOrdinal = view.Workload.FirstOrdinal + view.Workload.Replicas;
         int endOrdinal = view.Workload.FirstOrdinal + Math.Max(size, state.TargetReplicas);
         return view.Set.Claims.Where(claim =>
-            claim.Ordinal is { } ordinal && ordinal >= firstOrdinal && ordinal < endOrdinal
+            claim.Ordinal is { } ordinal && ordinal >= firstOrdinal && ordinal < endOrdinal && !HasJustStopped(claim)
         );
+
+        // A claim that is younger than the suspension holds a copy of unknown age.
+        bool HasJustStopped(ObservedClaim claim) =>
+            state.StoppedAt is { } stopTime
+            && view.Set.ObservedAt - stopTime < MaxSafeDowntime
+            && (claim.Created is not { } createdAt || createdAt <= stopTime);
     }
 
     // Somebody can have started them without this module. Consul 1.15 runs for a minute before it exits.

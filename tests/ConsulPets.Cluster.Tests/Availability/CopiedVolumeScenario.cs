@@ -64,6 +64,13 @@ public sealed class CopiedVolumeScenario
         CopyFiles(original, copy);
 
         AssertOnlyNamed(witness, copy, shell.Ok($"{Adopt} {Parameters}"));
+
+        shell.Ok(Suspend);
+        copy.Api.Delete("persistentvolumeclaims", Claim);
+        Wait.Until(() => copy.Api.Names("persistentvolumeclaims").Length == 0, "the claim remains");
+        CreateClaim(copy);
+        CopyFiles(original, copy);
+        AssertOnlyNamed(witness, copy, shell.Ok(Resume));
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]

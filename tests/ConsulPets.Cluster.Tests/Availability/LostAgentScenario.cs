@@ -196,7 +196,9 @@ public sealed class LostAgentScenario
 
         Assert.Empty(shell.Ok(Resume).Warnings);
 
-        Assert.All(agents, agent => Assert.NotNull(ns.Api.Leader(agent, TimeSpan.FromSeconds(30))));
+        Assert.All(agents, agent =>
+            Assert.True(ns.Api.Leader(agent, TimeSpan.FromSeconds(30)) is not null, ns.Api.Log(agent))
+        );
     }
 
     private static string[] Members(TestNamespace ns, string server) =>

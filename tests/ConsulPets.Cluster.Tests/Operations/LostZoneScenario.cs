@@ -63,12 +63,28 @@ public sealed class LostZoneScenario
         Dictionary<string, string> uids = ns.Api.PodUids();
         shell.Bootstrap("consul", $"-Replicas 5 {Spread(zones)}");
         Assert.Empty(ns.ReplacedPods(uids));
-        Assert.Contains("-TopologySpread", shell.One(Check).Text("Detail"), StringComparison.Ordinal);
+        string detail = shell.One(Check).Text("Detail");
 
-        shell.Ok($"Update-ConsulPetSet consul @kube {Spread(zones)}");
+        shell.Ok(detail[detail.IndexOf("Update-ConsulPetSet", StringComparison.Ordinal)..]);
 
         Assert.DoesNotContain("-TopologySpread", shell.One(Check).Text("Detail"), StringComparison.Ordinal);
         shell.None("Compare-ConsulPetSet consul @kube");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void New_spread_is_refused_if_the_volumes_cannot_follow(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "pinned");
+        using var zones = new Zones(ns);
+        using var roles = new AppliedRoles(ns);
+        using Shell shell = roles.Shell("operator");
+        shell.Bootstrap("consul", $"-NodeSelector @{{ '{zones.Key}' = '{ns.Api.Names("nodes")[0]}' }} {ShortTimers}");
+        string update = $"Update-ConsulPetSet consul @kube {Spread(zones)} -NodeSelector @{{}} -WhatIf";
+        shell.Ok(update);
+
+        zones.PinVolumes();
+
+        Assert.Equal("PodRejected", shell.Run(update).ErrorId);
     }
 
     private static void AssertServerReturns(ClusterKind cluster, int initialSize, int size)

@@ -42,7 +42,8 @@ public sealed class ResizedPodScenario
         shell.Ok($"{Update} -ServerConfig @{{ log_level = 'debug' }} -WarningAction Stop");
         Assert.Equal("1Gi", ReadLimit(ns));
 
-        shell.Ok($"{Update} {MemoryLimitParameter("1Gi")} -WarningAction Stop");
+        string advice = shell.Run(commands[0]).Errors[0].ErrorDetails.RecommendedAction;
+        shell.Ok(advice[advice.IndexOf("Update-ConsulPetSet", StringComparison.Ordinal)..]);
         shell.Ok($"{commands[0]} -WhatIf");
     }
 

@@ -46,6 +46,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         new(string.Empty, "pods/exec", "create"),
         // Sets of a Helm release
         new(string.Empty, "secrets", "list"),
+        // Only for a set with a topology spread.
+        new(string.Empty, "persistentvolumes", "get"),
     ];
 
     // For a run with a firewall between the API server and the Pods. See tests/cluster/README.md.

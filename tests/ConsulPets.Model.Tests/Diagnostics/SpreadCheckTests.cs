@@ -45,6 +45,23 @@ public sealed class SpreadCheckTests
         Assert.Contains("can keep a new Pod Pending", input["Nodes"].Detail, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(5, 3, 1, "keeps even the new Pod")]
+    [InlineData(3, 5, 2, "allows a majority")]
+    public void Spread_for_another_size_passes_with_a_command(int replicas, int minDomains, int maxSkew, string risk)
+    {
+        var rule = new SpreadingRule(SpreadingForm.Even, "rack")
+        {
+            IsSpreadConstraint = true,
+            MinDomains = minDomains,
+            MaxSkew = maxSkew,
+        };
+        ConsulPetSetCheck check = CheckInput.Healthy(replicas).WithSpreading(rule)["Spread"];
+
+        Assert.Equal(CheckResult.Passed, check.Result);
+        Assert.Matches($"{risk}.*run: Update-ConsulPetSet consul -TopologySpread .*rack", check.Detail);
+    }
+
     private static CheckInput PlaceOnOneNode(int replicas) =>
         CheckInput
             .Healthy(replicas)

@@ -26,15 +26,16 @@ public sealed class SpreadRulesTests
     [Fact]
     public void Empty_zone_helps_only_if_the_volume_can_move_there()
     {
-        var ownZone = new LabelSelector(new Dictionary<string, string> { ["zone"] = "a" }, []);
+        var ownZone = new LabelSelector(new Dictionary<string, string> { [PlacementRules.ZoneLabel] = "a" }, []);
 
         Assert.False(IsKeptOut("aabb", "", honorsTaints: true, []));
         Assert.True(IsKeptOut("aabb", "", honorsTaints: true, [ownZone]));
+        Assert.True(IsKeptOut("aabb", "", honorsTaints: true, volumeAffinity: null));
     }
 
-    private static bool IsKeptOut(string servers, string lostZone, bool honorsTaints, LabelSelector[] volumeAffinity)
+    private static bool IsKeptOut(string servers, string lostZone, bool honorsTaints, LabelSelector[]? volumeAffinity)
     {
-        var rule = new SpreadingRule(SpreadingForm.Even, "zone") { MinDomains = 3, MaxSkew = 1 };
+        var rule = new SpreadingRule(SpreadingForm.Even, PlacementRules.ZoneLabel) { MinDomains = 3, MaxSkew = 1 };
         var spread = new EnforcedSpread(rule, new LabelSelector(NoLabels, []), HonorsAffinity: true, honorsTaints);
         OperationObservation observation = Given.Observation() with
         {
@@ -43,7 +44,7 @@ public sealed class SpreadRulesTests
         var taint = new ObservedTaint("node.kubernetes.io/unreachable", "", "NoSchedule");
         IEnumerable<ObservedNode> nodes =
             from zone in (string[])["a", "b", "c"]
-            let labels = new Dictionary<string, string> { ["zone"] = zone }
+            let labels = new Dictionary<string, string> { [PlacementRules.ZoneLabel] = zone }
             select new ObservedNode(zone, labels, zone != lostZone, Cordoned: false, zone == lostZone ? [taint] : []);
         var rules = new SpreadRules(
             new OperationView(Given.Request(OperationKind.Restart), observation),

@@ -12,7 +12,7 @@ internal sealed class ReplacementChecker(ClusterConnection cluster, RolloutConte
         OperationView view = subject.View;
         if (view.Operation is { Kind: OperationKind.Resize, Replicas: { } size })
         {
-            string? risk = PlacementRules.DescribeOutgrownSpread(view.Workload, view.Observation.Placement.Rules, size);
+            string? risk = PlacementRules.DescribeSpreadRisk(view.Set, view.Observation.Placement, size);
             return new RolloutFinding { Notes = risk is null ? [] : [risk] };
         }
 

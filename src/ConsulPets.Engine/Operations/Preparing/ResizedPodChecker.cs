@@ -82,7 +82,8 @@ internal sealed class ResizedPodChecker(ClusterConnection cluster, RolloutContex
 
     private static IEnumerable<string> FindLosses(JsonElement resources, JsonElement newResources) =>
         from entry in GetAmounts(resources)
-        let newAmount = newResources.TextOrNull(entry.Field, entry.Name)
+        let unsetAmount = entry.Field == "requests" ? newResources.TextOrNull("limits", entry.Name) ?? "0" : null
+        let newAmount = newResources.TextOrNull(entry.Field, entry.Name) ?? unsetAmount
         where Quantity.Parse(newAmount) is { } after && Quantity.Parse(entry.Amount) is { } before && after < before
         select $"{entry.Field}.{entry.Name} {entry.Amount} -> {newAmount}";
 

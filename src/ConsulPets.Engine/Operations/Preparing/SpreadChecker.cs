@@ -59,7 +59,7 @@ internal sealed class SpreadChecker(ClusterConnection cluster, OperationView vie
         return new SpreadRules(view, [.. nodes.Select(PlacementReader.ParseNode)], [.. placedPods]);
     }
 
-    private async Task<LabelSelector[]> ReadVolumeAffinityAsync(ObservedPod pod, CancellationToken cancellationToken)
+    private async Task<LabelSelector[]?> ReadVolumeAffinityAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
         bool getsNewVolume = view.Operation.Kind == OperationKind.Reset;
         if (getsNewVolume || view.FindDataClaim(pod) is not { Deleting: false, Volume: { } name })
@@ -70,7 +70,9 @@ internal sealed class SpreadChecker(ClusterConnection cluster, OperationView vie
         JsonElement? volume = await cluster.TryAsync($"cannot read which nodes can use the volume of {pod.Name}", () =>
             cluster.Api.FindAsync(KubernetesResource.Volumes, null, name, cancellationToken)
         );
-        IEnumerable<JsonElement> terms = volume?.Items("spec", "nodeAffinity", "required", "nodeSelectorTerms") ?? [];
-        return [.. terms.Select(PlacementReader.ParseNodeTerm)];
+        return volume
+            ?.Items("spec", "nodeAffinity", "required", "nodeSelectorTerms")
+            .Select(PlacementReader.ParseNodeTerm)
+            .ToArray();
     }
 }

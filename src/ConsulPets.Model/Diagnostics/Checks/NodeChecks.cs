@@ -81,12 +81,11 @@ internal static class NodeChecks
     public static CheckVerdict CheckSpread(CheckSubject subject)
     {
         CheckVerdict verdict = CheckSharedNodes(subject);
-
-        // A server that has a node to itself can always return to that node.
-        IEnumerable<SpreadingRule> rules = subject.Surroundings.Placement.Rules.Where(rule =>
-            rule.TopologyKey != Hostname || verdict.Result != CheckResult.Passed
+        string? risk = PlacementRules.DescribeSpreadRisk(
+            subject.Observation,
+            subject.Surroundings.Placement,
+            subject.Workload.Replicas
         );
-        string? risk = PlacementRules.DescribeOutgrownSpread(subject.Workload, rules, subject.Workload.Replicas);
         return risk is null ? verdict : verdict with { Detail = $"{verdict.Detail} {risk}", IsNotable = true };
     }
 

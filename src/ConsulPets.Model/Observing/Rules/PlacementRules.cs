@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Observing;
 
 /// <summary>Where the scheduler can place Pods. Ignores CPU and memory.</summary>
@@ -69,23 +71,54 @@ internal static class PlacementRules
         return null;
     }
 
-    /// <summary>Returns the risk of a topology spread that was chosen for fewer servers. Null if there is none.</summary>
-    public static string? DescribeOutgrownSpread(
-        ObservedWorkload workload,
-        IEnumerable<SpreadingRule> rules,
-        int replicas
-    )
+    /// <summary>Returns whether each server has its own node, to which a spread over nodes lets it return.</summary>
+    public static bool HaveOwnNodes(IEnumerable<ObservedPod> pods, int replicas) =>
+        pods.Select(static pod => pod.Node).OfType<string>().Distinct().Count() >= replicas;
+
+    /// <summary>Returns the risk of a topology spread that suits another size. Null if there is none.</summary>
+    public static string? DescribeSpreadRisk(PetSetObservation set, ObservedPlacement placement, int replicas)
     {
-        if (rules.FirstOrDefault(rule => rule.IsOutgrownBy(replicas)) is not { } rule)
+        SpreadingRule[] rules = [.. placement.Rules.Where(static rule => rule.IsSpreadConstraint)];
+        if (rules.Select(FindRisk).OfType<string>().FirstOrDefault() is not { } risk)
         {
             return null;
         }
 
-        string remedy = workload.DeploymentTool is { } tool
-            ? $"raise 'maxSkew' in {tool}"
-            : "run Update-ConsulPetSet with -TopologySpread again, without 'minDomains' and 'maxSkew'";
-        return $"If fewer than {rule.MinDomains} values of {rule.TopologyKey} remain, the topology spread keeps even "
-            + $"the new Pod of a healthy server Pending. To prevent that for {replicas} servers, {remedy}.";
+        if (set.Workload.DeploymentTool is { } tool)
+        {
+            return $"{risk} To prevent that, adapt 'maxSkew' in {tool}.";
+        }
+
+        var constraints = new JsonArray([.. rules.Select(ToParameterValue)]);
+        var update = new Suggestion.Change(
+            ShellCommand.CreateParameter(PodSetting.TopologySpread.Parameter, constraints)
+        );
+        string time = replicas == set.Workload.Replicas ? string.Empty : " after the resize";
+        return $"{risk} To get the defaults for {replicas} servers{time}, run: {update.ToCommandText(set.Workload)}";
+
+        string? FindRisk(SpreadingRule rule)
+        {
+            bool canReturn = rule.TopologyKey == HostnameLabel && HaveOwnNodes(set.Pods, replicas);
+            if (rule.IsOutgrownBy(replicas) && !canReturn)
+            {
+                return $"If fewer than {rule.MinDomains} values of {rule.TopologyKey} remain, "
+                    + "the topology spread keeps even the new Pod of a healthy server Pending.";
+            }
+
+            bool isForLargerSet = replicas >= 3 && rule.MinDomains > replicas && rule.MaxSkew > replicas / 2;
+            return isForLargerSet ? $"The topology spread allows a majority in one value of {rule.TopologyKey}." : null;
+        }
+    }
+
+    private static JsonObject ToParameterValue(SpreadingRule rule)
+    {
+        var constraint = new JsonObject { ["topologyKey"] = rule.TopologyKey };
+        if (rule.Form == SpreadingForm.Preferred)
+        {
+            constraint["whenUnsatisfiable"] = "ScheduleAnyway";
+        }
+
+        return constraint;
     }
 
     // Kubernetes adds these taints to nodes that are not ready or cordoned.

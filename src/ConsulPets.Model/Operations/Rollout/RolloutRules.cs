@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ConsulPets.Keys;
 
 namespace ConsulPets.Operations;
@@ -16,9 +17,10 @@ internal static class RolloutRules
     {
         string loss =
             $"{pod.Name} loses the resources that its Pod has beyond the template: {string.Join(", ", losses)}.";
+        var update = new Suggestion.Change(ShellCommand.CreateParameter("Resources", JsonNode.Parse(pod.Resources)));
         string remedy = view.Workload.DeploymentTool is { } tool
             ? $"To keep them, first set them in {tool}."
-            : "To keep them, first set them with Update-ConsulPetSet -Resources.";
+            : $"To keep them, first run: {update.ToCommandText(view.Workload)}";
         if (memory?.Check(view.Workload) is not { } refusal)
         {
             return new RolloutFinding { Notes = [$"{loss} {remedy}"] };
@@ -28,7 +30,7 @@ internal static class RolloutRules
         return view.Operation.Waivers.HarmfulChanges
             ? new RolloutFinding { Risks = [$"{message} {remedy}"] }
             : RolloutFinding.Refuse(
-                new PlanRefusal(refusal.ErrorId, message, $"{remedy} To skip this check, use -Force.")
+                new PlanRefusal(refusal.ErrorId, message, $"To give up these resources, use -Force. {remedy}")
             );
     }
 

@@ -24,7 +24,7 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
         return view.IsStatefulSet && view.Observation.Placement.EnforcedSpreads.Count > 0 && pod.Running && !isWaived;
     }
 
-    /// <summary>Decides for an account that cannot list nodes. A server without a node suggests a lost domain.</summary>
+    /// <summary>Decides without the list of nodes. A server without a node suggests a lost domain.</summary>
     public static PlanRefusal? CheckWithoutNodes(OperationView view, ObservedPod pod)
     {
         ObservedPod? lostPod = view.Pods.FirstOrDefault(other =>
@@ -47,8 +47,8 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
         );
     }
 
-    /// <param name="volumeAffinity">The terms that tie its volume to nodes. Empty if there are none, or if unknown.</param>
-    public PlanRefusal? Check(ObservedPod pod, IReadOnlyList<LabelSelector> volumeAffinity)
+    /// <param name="volumeAffinity">The terms that tie its volume to nodes. Null if they are unknown.</param>
+    public PlanRefusal? Check(ObservedPod pod, IReadOnlyList<LabelSelector>? volumeAffinity)
     {
         // A server on a lost node has nothing to lose.
         if (!Nodes.Any(node => node.Name == pod.Node && node.Ready))
@@ -56,11 +56,13 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
             return null;
         }
 
+        string? zone = PlacementRules.FindZone(pod.Node, Nodes);
+        string assumption = volumeAffinity is null && zone is not null ? $" if its volume is tied to {zone}" : "";
         List<ObservedNode> candidates =
         [
             .. from node in Nodes
             where PlacementRules.CanScheduleOn(node, Placement)
-            where volumeAffinity.Count == 0 || volumeAffinity.Any(term => term.Matches(node.Labels))
+            where CanUseVolume(node)
             select node,
         ];
         foreach (EnforcedSpread spread in Placement.EnforcedSpreads)
@@ -73,7 +75,7 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
                 return new PlanRefusal(
                     ErrorId.PodRejected,
                     $"A new Pod of '{pod.Name}' would stay Pending, because the topology spread over {key} "
-                        + "excludes each node that the server can use.",
+                        + $"excludes each node that the server can use{assumption}.",
                     "Bring the missing nodes back, or add others. If all servers are ready, you can also change "
                         + "-TopologySpread with Update-ConsulPetSet, or use -Force so that an autoscaler adds a node."
                 );
@@ -81,6 +83,12 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
         }
 
         return null;
+
+        // Most disks in a cluster with zones cannot leave their zone.
+        bool CanUseVolume(ObservedNode node) =>
+            volumeAffinity is null
+                ? zone is null || node.Labels.GetValueOrDefault(PlacementRules.ZoneLabel) == zone
+                : volumeAffinity.Count == 0 || volumeAffinity.Any(term => term.Matches(node.Labels));
     }
 
     private HashSet<string?> FindOpenDomains(EnforcedSpread spread, ObservedPod pod)

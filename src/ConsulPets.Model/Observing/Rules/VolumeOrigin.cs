@@ -1,4 +1,4 @@
-namespace ConsulPets.Agents;
+namespace ConsulPets.Observing;
 
 /// <summary>
 /// Distinguishes the set that client agents have used from a set that runs on a copy of its data. The data is the same
@@ -12,11 +12,10 @@ internal static class VolumeOrigin
     // The time of a file comes from the node, and the time of a claim from the API server.
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns the record for the claim of a server that is about to stop.</summary>
+    /// <summary>Returns the record for the claim of a running server.</summary>
     public static AgentRecord CreateRecord(PetSetObservation set, ObservedPod pod, ObservedClaim claim)
     {
-        IEnumerable<string> agentIds = AgentRules
-            .GetMembers(set)
+        IEnumerable<string> agentIds = (set.Consul?.Members ?? [])
             .Where(static member => member is { IsServer: false, Status: ConsulMemberStatus.Alive })
             .Select(static member => member.NodeId)
             .OfType<string>()

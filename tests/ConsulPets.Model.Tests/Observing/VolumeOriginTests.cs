@@ -1,7 +1,4 @@
-using ConsulPets.Agents;
-using ConsulPets.Model.Tests.Observing;
-
-namespace ConsulPets.Model.Tests.Agents;
+namespace ConsulPets.Model.Tests.Observing;
 
 public sealed class VolumeOriginTests
 {
