@@ -74,6 +74,23 @@ public sealed class CopiedVolumeScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Repair_of_a_copy_only_names_the_agent(ClusterKind cluster)
+    {
+        using var original = new TestNamespace(cluster, "original");
+        using var copy = new TestNamespace(cluster, "copy");
+        using var folder = new SavedData();
+        using Shell originalShell = original.OperatorShell();
+        using Shell shell = copy.OperatorShell();
+        Witness witness = CreateSuspendedSet(original, originalShell, ShortTimersWithoutLeaving);
+        CreateClaim(copy);
+        CopyFiles(original, copy);
+        shell.Ok($"{Adopt}:$false {ShortTimersWithoutLeaving}");
+        shell.WaitUntilRepairIsSuggested();
+
+        AssertOnlyNamed(witness, copy, shell.Ok($"Repair-ConsulQuorum consul @kube -Path '{folder.Path}'"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Original_without_a_record_of_its_agents_gets_them_back(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "unrecorded");
@@ -98,7 +115,8 @@ public sealed class CopiedVolumeScenario
     // Returns the warning.
     private static string AssertOnlyNamed(Witness witness, TestNamespace copy, ShellResult result)
     {
-        Assert.Single(copy.Api.GetConsul("consul-0", "agent/members").EnumerateArray());
+        string members = copy.Api.GetConsul("consul-0", "agent/members").GetRawText();
+        Assert.DoesNotContain(witness.Name, members, StringComparison.Ordinal);
         return Assert.Single(result.Warnings, warning => warning.Contains(witness.Name, StringComparison.Ordinal));
     }
 

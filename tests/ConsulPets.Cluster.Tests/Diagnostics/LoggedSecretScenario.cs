@@ -12,6 +12,9 @@ public sealed class LoggedSecretScenario
         AddPod(set, "agent", "[consul, agent, -retry-join=consul, -sesame-agent]");
         const string Results = "@(Test-ConsulService -Pod shop @kube; Test-ConsulPetSet consul @kube)";
         string details = string.Empty;
+
+        // A container looks healthy for a moment at each restart. After the third one, the next is 40 seconds away.
+        Wait.Until(() => HasRestartedThreeTimes(set, "shop") && HasRestartedThreeTimes(set, "agent"), "no crash loop");
         Wait.Until(
             () =>
             {
@@ -43,6 +46,9 @@ public sealed class LoggedSecretScenario
         Assert.Matches("kubectl logs agent", File.ReadAllText($"{folder}/checks.txt"));
         Assert.Contains("app:[hidden]@tcp(db:3306)", details, StringComparison.Ordinal);
     }
+
+    private static bool HasRestartedThreeTimes(BrokenSet set, string pod) =>
+        set.Ns.Api.Get("pods", pod).At("status.phase").GetString() == "Running" && set.Ns.Restarts(pod) >= 3;
 
     private static void AddPod(BrokenSet set, string name, string command) =>
         set.Ns.Api.Create(
