@@ -20,7 +20,12 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
 
     // These run last, one after another. A drain cordons nodes, which changes where the Pods of others run and what
     // their checks report.
-    private static readonly string[] ExclusiveScenarios = [nameof(UnnoticedUpdateScenario), nameof(DrainScenario)];
+    private static readonly string[] ExclusiveScenarios =
+    [
+        nameof(UnnoticedUpdateScenario),
+        nameof(DrainScenario),
+        nameof(ExistingEntryScenario),
+    ];
 
     // More busy scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster,
     // which uses the same cores.
