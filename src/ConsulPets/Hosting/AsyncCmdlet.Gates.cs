@@ -28,6 +28,9 @@ public abstract partial class AsyncCmdlet
         WriteError(error);
     }
 
+    /// <summary>Receives a nonterminating error of an earlier command, whose output is therefore incomplete.</summary>
+    private protected virtual void OnMissingInput(AsyncCmdlet source, ErrorId errorId) => hasUntestedInput = true;
+
     private protected Task AnswerAsync(bool hasPassed) => OnPipelineThreadAsync(() => Answer(hasPassed));
 
     /// <summary>
@@ -53,6 +56,29 @@ public abstract partial class AsyncCmdlet
         hasEnded = true;
         gate.lastAnswer = false;
         WriteError(error);
+    }
+
+    private void WriteInputError(ConsulPetsException exception)
+    {
+        WriteInputError(ErrorRecords.FromException(exception, Location));
+        CloseLaterGates(exception.ErrorId);
+    }
+
+    // A script that hides the error expects it, and a command such as Where-Object might have dropped that input.
+    private void CloseLaterGates(ErrorId errorId)
+    {
+        if (CommandStreams.AreErrorsHidden(this))
+        {
+            return;
+        }
+
+        List<object> laterCommands = CommandStreams.FindLaterCommands(this) ?? [];
+        foreach (
+            AsyncCmdlet command in laterCommands.TakeWhile(static later => later is AsyncCmdlet).Cast<AsyncCmdlet>()
+        )
+        {
+            command.OnMissingInput(this, errorId);
+        }
     }
 
     private static bool StopsScript(Exception exception) =>

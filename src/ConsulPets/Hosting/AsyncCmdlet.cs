@@ -147,7 +147,11 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
 
     /// <summary>Writes a non-terminating error.</summary>
     protected Task WriteErrorAsync(ConsulPetsException exception) =>
-        OnPipelineThreadAsync(() => WriteError(ErrorRecords.FromException(exception, Location)));
+        OnPipelineThreadAsync(() =>
+        {
+            WriteError(ErrorRecords.FromException(exception, Location));
+            CloseLaterGates(exception.ErrorId);
+        });
 
     /// <summary>Writes a warning.</summary>
     protected internal Task WarnAsync(string text) =>
@@ -395,7 +399,7 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            WriteInputError(ErrorRecords.FromException(exception, Location));
+            WriteInputError(exception);
         }
         catch (ConsulPetsException exception)
         {
@@ -403,7 +407,7 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
-            WriteInputError(ErrorRecords.FromException(ErrorRecords.ConnectionLost(exception, ErrorTarget), Location));
+            WriteInputError(ErrorRecords.ConnectionLost(exception, ErrorTarget));
         }
         catch (Exception exception) when (IsGate && !StopsScript(exception) && !IsCaught(exception))
         {

@@ -29,6 +29,14 @@ internal static class CommandStreams
         return endsInFile || ReadProperty(pipe, "NullPipe") is true || HasOwnRedirection(cmdlet);
     }
 
+    /// <summary>Returns whether the call hides its errors, with -ErrorAction or a redirection to $null.</summary>
+    public static bool AreErrorsHidden(PSCmdlet cmdlet)
+    {
+        object? action = cmdlet.MyInvocation.BoundParameters.GetValueOrDefault("ErrorAction");
+        bool areDiscarded = ReadProperty(ReadProperty(cmdlet.CommandRuntime, "ErrorOutputPipe"), "NullPipe") is true;
+        return areDiscarded || action is ActionPreference.SilentlyContinue or ActionPreference.Ignore;
+    }
+
     /// <summary>Returns whether PowerShell formats the results for a reader, because nothing else takes them.</summary>
     public static bool AreResultsDisplayed(PSCmdlet cmdlet) =>
         FindNextCommandName(cmdlet) is "Out-Default" or "Out-Host" or "Format-Table";

@@ -44,6 +44,25 @@ public sealed class AssertConsulPetSetTests : FolderTest
         Assert.Matches($@"{check} of .*\s+<failure", Read("a.xml"));
     }
 
+    [Theory]
+    [InlineData("Get-ConsulPetSet consul, none-such @kube", false)]
+    [InlineData("'none-such', 'consul' | Test-ConsulPetSet @kube", false)]
+    [InlineData("Get-ConsulPetSet consul, none-such @kube | Test-ConsulPetSet @kube", false)]
+    [InlineData("Get-ConsulPetSet consul, none-such @kube -ErrorAction SilentlyContinue", true)]
+    [InlineData("Get-ConsulPetSet consul, none-such @kube -ErrorAction Ignore", true)]
+    [InlineData("Get-ConsulPetSet consul, none-such @kube 2>$null", true)]
+    [InlineData("Get-ConsulPetSet consul, none-such @kube | Where-Object Name -eq consul", true)]
+    public void Error_for_a_part_of_the_input_closes_a_gate_unless_the_script_can_expect_it(string input, bool passes)
+    {
+        ShellResult assertion = Shell.Run(
+            $"try {{ {input} | Assert-ConsulPetSet @kube; 'deployed' }} catch {{ $_.FullyQualifiedErrorId }}"
+        );
+        ShellResult test = Shell.Run($"{input} | Test-ConsulPetSet @kube -Quiet");
+
+        Assert.Equal(passes ? "deployed" : "PetSetCheckFailed", Assert.Single(assertion.Output).BaseObject);
+        Assert.Equal(passes, Assert.Single(test.Output).BaseObject);
+    }
+
     [Fact]
     public void Warnings_pass_but_an_unwritable_report_fails()
     {

@@ -81,6 +81,20 @@ public abstract class ReportCmdlet : PetSetCmdlet
         return new Report(ReportedSet.DisambiguateNames(sets), startedAt, clock.Elapsed, warningAsError);
     }
 
+    private protected override void OnMissingInput(AsyncCmdlet source, ErrorId errorId)
+    {
+        // Test-ConsulService passes a failed result for each of its errors.
+        if (IsAssertion && source is not TestConsulServiceCommand)
+        {
+            // The error itself can quote a log.
+            string command = source.MyInvocation.MyCommand.Name;
+            string detail =
+                $"The input is incomplete, because {command} reported an error. "
+                + $"If you expect that error, add -ErrorAction SilentlyContinue to {command}.";
+            sets.Add(ReportedSet.FromError(command, errorId, detail));
+        }
+    }
+
     /// <summary>Receives the error of a set that cannot be checked.</summary>
     private protected virtual Task OnErrorAsync(ConsulPetsException exception) => Task.CompletedTask;
 

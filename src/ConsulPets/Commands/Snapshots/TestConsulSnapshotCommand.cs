@@ -56,6 +56,9 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
     // A script can delete a snapshot for which the answer is false, so a lost cluster must stop it instead.
     private protected override bool IsAssertion => Quiet;
 
+    // Missing input says nothing about the snapshots that were tested.
+    private protected override void OnMissingInput(AsyncCmdlet source, ErrorId errorId) { }
+
     protected override async Task ProcessAsync()
     {
         if (ValidateGateArgumentAttribute.FindError(this) is { } inputError)
