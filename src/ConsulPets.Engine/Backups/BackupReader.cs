@@ -182,8 +182,14 @@ internal sealed class BackupReader(KubernetesApi api)
             KubeConfig = api.Connection.Choice.KubeConfig,
         };
 
-    // An upload that still runs has no result, so the report of the previous run counts.
     private static BackupReport? FindReport(JsonElement pod, string setName)
+    {
+        BackupReport? report = ParseReport(pod, setName);
+        return report?.Problem is { } problem ? report with { Problem = SecretPatterns.Hide(problem) } : report;
+    }
+
+    // An upload that still runs has no result, so the report of the previous run counts.
+    private static BackupReport? ParseReport(JsonElement pod, string setName)
     {
         JsonElement backup = GetContainerStatus(pod, BackupManifest.BackupContainer);
         BackupReport? report = BackupReport.Parse(backup.Text("state", "terminated", "message"), setName);

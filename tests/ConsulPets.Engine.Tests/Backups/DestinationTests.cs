@@ -114,6 +114,7 @@ public class DestinationTests : FakeClusterTest
     [Theory]
     [InlineData("""{"terminated":{"message":"done\n"}}""", null, 2)]
     [InlineData("""{"terminated":{"message":"failed: Cannot write\n"}}""", "Cannot write", 2)]
+    [InlineData("""{"terminated":{"message":"failed: https://a:hunter22@s3"}}""", "https://a:[hidden]@s3", 2)]
     [InlineData("""{"terminated":{"reason":"OOMKilled"}}""", "The upload was interrupted (OOMKilled)", 2)]
     [InlineData(
         """{"terminated":{"reason":"Error","message":"sh: No space left\n"}}""",
