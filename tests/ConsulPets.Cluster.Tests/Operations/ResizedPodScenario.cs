@@ -47,6 +47,28 @@ public sealed class ResizedPodScenario
         shell.Ok($"{commands[0]} -WhatIf");
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Defaults_of_Kubernetes_are_not_taken_for_a_resize(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "defaulted");
+        using Shell shell = ns.OperatorShell();
+        new Kubectl(ns).Run(
+            "create -f -",
+            """
+            apiVersion: v1
+            kind: LimitRange
+            metadata: { name: defaults }
+            spec: { limits: [{ type: Container, default: { cpu: "1" }, defaultRequest: { cpu: 50m } }] }
+            """
+        );
+        shell.Bootstrap("consul", "-Replicas 1 -Resources @{ limits = @{ memory = '256Mi' } }");
+        string[] limits = ["memory = '200Mi'", "memory = '256Mi'; cpu = '500m'"];
+
+        Assert.All(limits, limit =>
+            Assert.DoesNotMatch("loses", shell.Show($"{Update} -Resources @{{ limits = @{{ {limit} }} }} -WhatIf"))
+        );
+    }
+
     private static string? ReadLimit(TestNamespace ns) =>
         ns.Api.Get("pods", "consul-0").At("status.containerStatuses")[0].At("resources.limits.memory").GetString();
 

@@ -3,10 +3,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>
-/// Finds the resources that a person or an autoscaler has added to a running Pod, and that its server loses when it
-/// gets the resources of the template.
-/// </summary>
+/// <summary>Reads the resources and the memory in use for <see cref="ResizedPodRules"/>.</summary>
 internal sealed class ResizedPodChecker(ClusterConnection cluster, RolloutContext subject)
 {
     private readonly ObservedWorkload workload = subject.View.Workload;
@@ -18,16 +15,19 @@ internal sealed class ResizedPodChecker(ClusterConnection cluster, RolloutContex
         JsonElement? newResources = null;
         ObservedPod[] resizedPods =
         [
-            .. pods.Where(pod => !checkedPods.Contains((pod.Uid, pod.Resources)) && DiffersFromTemplate(pod)),
+            .. pods.Where(pod => !checkedPods.Contains((pod.Uid, pod.Resources)) && FindAdded(pod).Any()),
         ];
         foreach (ObservedPod pod in resizedPods)
         {
             newResources ??= await ReadNewResourcesAsync(cancellationToken);
-            string[] losses = [.. FindLosses(Parse(pod.Resources), newResources.Value)];
+            string[] losses = [.. ResizedPodRules.DescribeLosses(FindAdded(pod), GetAmounts(newResources.Value))];
             if (losses.Length > 0)
             {
                 LowerMemoryLimit? memory = await MeasureAsync(pod, newResources.Value, cancellationToken);
-                findings = findings.Merge(RolloutRules.CheckLostResources(subject.View, pod, losses, memory));
+                IEnumerable<ResourceAmount> amounts = subject
+                    .View.Pods.Append(pod)
+                    .SelectMany(static server => GetAmounts(server.Resources));
+                findings = findings.Merge(ResizedPodRules.Check(subject.View, pod, losses, memory, amounts));
             }
         }
 
@@ -36,18 +36,17 @@ internal sealed class ResizedPodChecker(ClusterConnection cluster, RolloutContex
     }
 
     // The template of an outdated Pod is that of its revision. The plan already names what differs between templates.
-    private bool DiffersFromTemplate(ObservedPod pod)
+    private IEnumerable<ResourceAmount> FindAdded(ObservedPod pod)
     {
-        ServerSetup? setup = subject.Change.Servers.GetValueOrDefault(pod.Name);
-        JsonElement template = Parse(workload.Resources);
-        return pod.LastInPlaceChange is not { IsComplete: false }
-            && GetAmounts(Parse(pod.Resources))
-                .Any(entry => Quantity.Parse(entry.Amount) != Quantity.Parse(FindInTemplate(entry.Field, entry.Name)));
+        if (pod.LastInPlaceChange is { IsComplete: false })
+        {
+            return [];
+        }
 
-        string? FindInTemplate(string field, string name) =>
-            setup is null
-                ? template.TextOrNull(field, name)
-                : setup[new SetupKey(SetupKey.Resources, $"{field}.{name}")];
+        ServerSetup? setup = subject.Change.Servers.GetValueOrDefault(pod.Name);
+        ResourceAmount[] template = setup is null ? GetAmounts(workload.Resources) : GetAmounts(setup);
+        ResourceAmount[] newTemplate = setup is null ? template : GetAmounts(subject.Change.NextTemplate);
+        return ResizedPodRules.FindAdded(GetAmounts(pod.Resources), template, newTemplate);
     }
 
     // The webhook of an autoscaler can give the added resources to the new Pod too.
@@ -80,17 +79,24 @@ internal sealed class ResizedPodChecker(ClusterConnection cluster, RolloutContex
         return await MemoryReader.MeasureAsync(cluster, workload, [pod], newLimit.Value, cancellationToken);
     }
 
-    private static IEnumerable<string> FindLosses(JsonElement resources, JsonElement newResources) =>
-        from entry in GetAmounts(resources)
-        let unsetAmount = entry.Field == "requests" ? newResources.TextOrNull("limits", entry.Name) ?? "0" : null
-        let newAmount = newResources.TextOrNull(entry.Field, entry.Name) ?? unsetAmount
-        where Quantity.Parse(newAmount) is { } after && Quantity.Parse(entry.Amount) is { } before && after < before
-        select $"{entry.Field}.{entry.Name} {entry.Amount} -> {newAmount}";
+    private static ResourceAmount[] GetAmounts(string json) =>
+        GetAmounts(JsonSerializer.Deserialize<JsonElement>(json));
 
-    private static IEnumerable<(string Field, string Name, string Amount)> GetAmounts(JsonElement resources) =>
-        from field in (string[])["limits", "requests"]
-        from entry in resources.Map(field)
-        select (field, entry.Key, entry.Value);
+    private static ResourceAmount[] GetAmounts(JsonElement resources) =>
+        [
+            .. from field in (string[])["limits", "requests"]
+            from entry in resources.Map(field)
+            select ParseAmount(field, entry.Key, entry.Value),
+        ];
 
-    private static JsonElement Parse(string json) => JsonSerializer.Deserialize<JsonElement>(json);
+    private static ResourceAmount[] GetAmounts(ServerSetup setup) =>
+        [
+            .. from entry in setup.Values
+            let path = entry.Key.Name.Split('.', 2)
+            where entry.Key.Group == SetupKey.Resources && path is ["limits" or "requests", _]
+            select ParseAmount(path[0], path[1], entry.Value),
+        ];
+
+    private static ResourceAmount ParseAmount(string field, string name, string text) =>
+        new(field, name, text, Quantity.Parse(text) ?? 0);
 }

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using ConsulPets.Keys;
 
 namespace ConsulPets.Operations;
@@ -6,34 +5,6 @@ namespace ConsulPets.Operations;
 /// <summary>The checks before the prompt that need nothing but observations.</summary>
 internal static class RolloutRules
 {
-    /// <summary>Names the resources that a Pod has beyond its template, and refuses to take memory in use.</summary>
-    /// <param name="memory">Null if the memory limit does not get lower.</param>
-    public static RolloutFinding CheckLostResources(
-        OperationView view,
-        ObservedPod pod,
-        string[] losses,
-        LowerMemoryLimit? memory
-    )
-    {
-        string loss =
-            $"{pod.Name} loses the resources that its Pod has beyond the template: {string.Join(", ", losses)}.";
-        var update = new Suggestion.Change(ShellCommand.CreateParameter("Resources", JsonNode.Parse(pod.Resources)));
-        string remedy = view.Workload.DeploymentTool is { } tool
-            ? $"To keep them, first set them in {tool}."
-            : $"To keep them, first run: {update.ToCommandText(view.Workload)}";
-        if (memory?.Check(view.Workload) is not { } refusal)
-        {
-            return new RolloutFinding { Notes = [$"{loss} {remedy}"] };
-        }
-
-        string message = $"{refusal.Message} {loss}";
-        return view.Operation.Waivers.HarmfulChanges
-            ? new RolloutFinding { Risks = [$"{message} {remedy}"] }
-            : RolloutFinding.Refuse(
-                new PlanRefusal(refusal.ErrorId, message, $"To give up these resources, use -Force. {remedy}")
-            );
-    }
-
     /// <summary>
     /// Says in the prompt if a rollback leads to a template that never ran on all servers, or leaves the cause of the
     /// trouble in place.
