@@ -44,6 +44,7 @@ internal static class PlacementReader
             ],
             Rules = [.. ParseSpreadingRules(spec, labels).Distinct()],
             EnforcedSpreads = [.. ParseEnforcedSpreads(spec, labels)],
+            Constraints = spec.Find("topologySpreadConstraints")?.GetRawText() ?? "[]",
         };
     }
 

@@ -49,6 +49,9 @@ internal sealed record ObservedPlacement
 
     /// <summary>The topology spread constraints that the scheduler enforces.</summary>
     public IReadOnlyList<EnforcedSpread> EnforcedSpreads { get; init; } = [];
+
+    /// <summary>All topology spread constraints, as JSON.</summary>
+    public string Constraints { get; init; } = "[]";
 }
 
 /// <param name="Selector">Selects the Pods that the constraint counts.</param>
@@ -89,6 +92,10 @@ internal sealed record SpreadingRule(SpreadingForm Form, string TopologyKey)
             SpreadingForm.Even when domainCount < MinDomains => AddUncountedServer(domainCount * MaxSkew),
             _ => int.MaxValue,
         };
+
+    /// <summary>Returns how many values of the topology key a spread constraint needs for this many Pods.</summary>
+    public int CountNeededDomains(int replicas) =>
+        Enumerable.Range(1, MinDomains).First(count => GetMaxPods(count) >= replicas);
 
     private int AddUncountedServer(int count) =>
         UncountedOrdinal is { } ordinal && ordinal <= count ? count + 1 : count;

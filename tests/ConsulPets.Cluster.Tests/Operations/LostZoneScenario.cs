@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace ConsulPets.Cluster.Tests.Operations;
 
 /// <summary>What the real scheduler does with a new Pod after one of three zones has disappeared.</summary>
@@ -85,6 +87,25 @@ public sealed class LostZoneScenario
         zones.PinVolumes();
 
         Assert.Equal("PodRejected", shell.Run(update).ErrorId);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Five_servers_grow_to_nine_with_the_advice_of_the_plan(ClusterKind cluster)
+    {
+        const string Resize = "Resize-ConsulPetSet consul @kube -Replicas 9";
+        using var ns = new TestNamespace(cluster, "nine");
+        using var zones = new Zones(ns);
+        using var roles = new AppliedRoles(ns);
+        using Shell shell = roles.Shell("operator");
+        shell.Bootstrap("consul", $"-Replicas 5 {Spread(zones)} {ShortTimers}");
+        zones.PinVolumes();
+
+        Match advice = Regex.Match(shell.Show($"{Resize} -WhatIf"), "Update-ConsulPetSet.*");
+        Assert.True(advice.Success);
+        shell.Ok(advice.Value);
+        shell.Ok(Resize);
+
+        Assert.Equal([3, 3, 3], zones.GetServers().Select(static zone => zone.Count()));
     }
 
     private static void AssertServerReturns(ClusterKind cluster, int initialSize, int size)

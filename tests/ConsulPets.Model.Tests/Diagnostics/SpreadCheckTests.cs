@@ -56,7 +56,18 @@ public sealed class SpreadCheckTests
             MinDomains = minDomains,
             MaxSkew = maxSkew,
         };
-        ConsulPetSetCheck check = CheckInput.Healthy(replicas).WithSpreading(rule)["Spread"];
+        var selector = new LabelSelector(new Dictionary<string, string> { ["app"] = "consul" }, []);
+        var placement = new ObservedPlacement
+        {
+            Rules = [rule],
+            EnforcedSpreads = [new(rule, selector, HonorsAffinity: true, HonorsTaints: true)],
+            Constraints = """[{"topologyKey":"rack","whenUnsatisfiable":"DoNotSchedule"}]""",
+        };
+        CheckInput input = CheckInput
+            .Healthy(replicas)
+            .WithObservation(static set => set.Workload(static workload => workload with { Selector = "app=consul" }))
+            .WithSurroundings(surroundings => surroundings with { Placement = placement });
+        ConsulPetSetCheck check = input["Spread"];
 
         Assert.Equal(CheckResult.Passed, check.Result);
         Assert.Matches($"{risk}.*run: Update-ConsulPetSet consul -TopologySpread .*rack", check.Detail);

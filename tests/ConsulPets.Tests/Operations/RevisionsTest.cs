@@ -68,6 +68,13 @@ public abstract class RevisionsTest : FakeShellTest
         }
     }
 
+    protected void AddGossipKey()
+    {
+        const string Key = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=";
+        Set.PutSecret("consul-server-secrets", "secrets.json", new JsonObject { ["encrypt"] = Key }.ToJsonString());
+        Set.Consul.GossipKeys[Set.Consul.PrimaryKey = Key] = 3;
+    }
+
     protected void Annotate(string name, string value) =>
         Set.Change(set => set["metadata"]!["annotations"]![$"consulpets.io/{name}"] = value);
 

@@ -12,7 +12,7 @@ internal sealed class ReplacementChecker(ClusterConnection cluster, RolloutConte
         OperationView view = subject.View;
         if (view.Operation is { Kind: OperationKind.Resize, Replicas: { } size })
         {
-            string? risk = PlacementRules.DescribeSpreadRisk(view.Set, view.Observation.Placement, size);
+            string? risk = SpreadAdvice.DescribeRisk(view.Set, view.Observation.Placement, size);
             return new RolloutFinding { Notes = risk is null ? [] : [risk] };
         }
 
@@ -28,17 +28,17 @@ internal sealed class ReplacementChecker(ClusterConnection cluster, RolloutConte
 
         // A rollout first waits for a server that has no node yet, which changes the spread.
         int placedCount = view.Pods.Count(static pod => pod is { Node: not null, Deleting: false });
-        PlanRefusal? refusal =
+        RolloutFinding spread =
             isNamed || placedCount == view.Workload.Replicas
-                ? await new SpreadChecker(cluster, view).CheckAsync(deletedPods, cancellationToken)
-                : null;
+                ? await new SpreadChecker(cluster, view, subject.Change).CheckAsync(deletedPods, cancellationToken)
+                : RolloutFinding.None;
 
         IEnumerable<ObservedPod> changedPods = view.Pods.Where(pod =>
             view.Operation.Kind == OperationKind.Suspend
             || deletedPods.Contains(pod)
             || (view.FindUpdate(pod) is { } update && update.Requires(UpdateMethod.Resources))
         );
-        return RolloutFinding.Refuse(refusal).Merge(await resizedPodChecker.CheckAsync(changedPods, cancellationToken));
+        return spread.Merge(await resizedPodChecker.CheckAsync(changedPods, cancellationToken));
     }
 
     /// <summary>
@@ -53,8 +53,11 @@ internal sealed class ReplacementChecker(ClusterConnection cluster, RolloutConte
         ObservedPod[] pods = isReset
             ? [.. view.Pods.Where(pod => step.Kind == OperationStepKind.DeleteClaim && pod.DataClaim == step.Target)]
             : [.. DataLossRules.GetDeletedPods(view, step).Where(pod => pod.Name == step.Target)];
-        PlanRefusal? refusal = await new SpreadChecker(cluster, view).CheckAsync(pods, cancellationToken);
-        refusal?.Throw(view.Workload.FullName);
+        RolloutFinding spread = await new SpreadChecker(cluster, view, subject.Change).CheckAsync(
+            pods,
+            cancellationToken
+        );
+        spread.Refusal?.Throw(view.Workload.FullName);
 
         RolloutFinding finding = await resizedPodChecker.CheckAsync(pods, cancellationToken);
         finding.Refusal?.Throw(view.Workload.FullName);

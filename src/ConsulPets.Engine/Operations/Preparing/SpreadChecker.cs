@@ -4,9 +4,9 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Reads the nodes, Pods, and volumes for <see cref="SpreadRules"/>.</summary>
-internal sealed class SpreadChecker(ClusterConnection cluster, OperationView view)
+internal sealed class SpreadChecker(ClusterConnection cluster, OperationView view, RolloutChange change)
 {
-    public async Task<PlanRefusal?> CheckAsync(
+    public async Task<RolloutFinding> CheckAsync(
         IEnumerable<ObservedPod> deletedPods,
         CancellationToken cancellationToken
     )
@@ -14,7 +14,7 @@ internal sealed class SpreadChecker(ClusterConnection cluster, OperationView vie
         ObservedPod[] servers = [.. deletedPods.Where(pod => SpreadRules.Applies(view, pod))];
         if (servers.Length == 0)
         {
-            return null;
+            return RolloutFinding.None;
         }
 
         SpreadRules? rules = await cluster.TryAsync(
@@ -22,18 +22,19 @@ internal sealed class SpreadChecker(ClusterConnection cluster, OperationView vie
             () => ReadAsync(cancellationToken),
             ErrorId.KubernetesForbidden
         );
+        RolloutFinding findings = RolloutFinding.None;
         foreach (ObservedPod server in servers)
         {
-            PlanRefusal? refusal = rules is null
-                ? SpreadRules.CheckWithoutNodes(view, server)
-                : rules.Check(server, await ReadVolumeAffinityAsync(server, cancellationToken));
-            if (refusal is not null)
-            {
-                return refusal;
-            }
+            RolloutFinding finding = rules is null
+                ? RolloutFinding.Refuse(SpreadRules.CheckWithoutNodes(view, server))
+                : rules.CheckChange(server, await ReadVolumeAffinityAsync(server, cancellationToken), change);
+            findings = findings.Merge(finding);
         }
 
-        return null;
+        return findings with
+        {
+            Notes = [.. findings.Notes.Distinct()],
+        };
     }
 
     private async Task<SpreadRules> ReadAsync(CancellationToken cancellationToken)

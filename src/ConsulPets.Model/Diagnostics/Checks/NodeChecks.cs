@@ -81,7 +81,7 @@ internal static class NodeChecks
     public static CheckVerdict CheckSpread(CheckSubject subject)
     {
         CheckVerdict verdict = CheckSharedNodes(subject);
-        string? risk = PlacementRules.DescribeSpreadRisk(
+        string? risk = SpreadAdvice.DescribeRisk(
             subject.Observation,
             subject.Surroundings.Placement,
             subject.Workload.Replicas

@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-
 namespace ConsulPets.Observing;
 
 /// <summary>Where the scheduler can place Pods. Ignores CPU and memory.</summary>
@@ -55,9 +53,7 @@ internal static class PlacementRules
             int domainCount = CountTopologyDomains(rule, availableNodes);
             if (rule.GetMaxPods(domainCount) < workload.Replicas)
             {
-                int neededCount = Enumerable
-                    .Range(1, rule.MinDomains)
-                    .First(count => rule.GetMaxPods(count) >= workload.Replicas);
+                int neededCount = rule.CountNeededDomains(workload.Replicas);
                 return new PlanRefusal(
                     ErrorId.PodRejected,
                     $"A server of '{workload.Name}' would stay Pending. The topology spread asks for "
@@ -74,52 +70,6 @@ internal static class PlacementRules
     /// <summary>Returns whether each server has its own node, to which a spread over nodes lets it return.</summary>
     public static bool HaveOwnNodes(IEnumerable<ObservedPod> pods, int replicas) =>
         pods.Select(static pod => pod.Node).OfType<string>().Distinct().Count() >= replicas;
-
-    /// <summary>Returns the risk of a topology spread that suits another size. Null if there is none.</summary>
-    public static string? DescribeSpreadRisk(PetSetObservation set, ObservedPlacement placement, int replicas)
-    {
-        SpreadingRule[] rules = [.. placement.Rules.Where(static rule => rule.IsSpreadConstraint)];
-        if (rules.Select(FindRisk).OfType<string>().FirstOrDefault() is not { } risk)
-        {
-            return null;
-        }
-
-        if (set.Workload.DeploymentTool is { } tool)
-        {
-            return $"{risk} To prevent that, adapt 'maxSkew' in {tool}.";
-        }
-
-        var constraints = new JsonArray([.. rules.Select(ToParameterValue)]);
-        var update = new Suggestion.Change(
-            ShellCommand.CreateParameter(PodSetting.TopologySpread.Parameter, constraints)
-        );
-        string time = replicas == set.Workload.Replicas ? string.Empty : " after the resize";
-        return $"{risk} To get the defaults for {replicas} servers{time}, run: {update.ToCommandText(set.Workload)}";
-
-        string? FindRisk(SpreadingRule rule)
-        {
-            bool canReturn = rule.TopologyKey == HostnameLabel && HaveOwnNodes(set.Pods, replicas);
-            if (rule.IsOutgrownBy(replicas) && !canReturn)
-            {
-                return $"If fewer than {rule.MinDomains} values of {rule.TopologyKey} remain, "
-                    + "the topology spread keeps even the new Pod of a healthy server Pending.";
-            }
-
-            bool isForLargerSet = replicas >= 3 && rule.MinDomains > replicas && rule.MaxSkew > replicas / 2;
-            return isForLargerSet ? $"The topology spread allows a majority in one value of {rule.TopologyKey}." : null;
-        }
-    }
-
-    private static JsonObject ToParameterValue(SpreadingRule rule)
-    {
-        var constraint = new JsonObject { ["topologyKey"] = rule.TopologyKey };
-        if (rule.Form == SpreadingForm.Preferred)
-        {
-            constraint["whenUnsatisfiable"] = "ScheduleAnyway";
-        }
-
-        return constraint;
-    }
 
     // Kubernetes adds these taints to nodes that are not ready or cordoned.
     private static bool IsTemporary(ObservedTaint taint) =>

@@ -18,9 +18,7 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
     /// </summary>
     public static bool Applies(OperationView view, ObservedPod pod)
     {
-        bool isOutage =
-            view.Pods.Count(static other => other is { Ready: true, Deleting: false }) < view.Workload.Replicas;
-        bool isWaived = view.Operation.Waivers.Preflight && !(isOutage && pod.Ready);
+        bool isWaived = view.Operation.Waivers.Preflight && !(IsOutage(view) && pod.Ready);
         return view.IsStatefulSet && view.Observation.Placement.EnforcedSpreads.Count > 0 && pod.Running && !isWaived;
     }
 
@@ -45,6 +43,25 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
                 + $"{rule.TopologyKey}, {lostPod.Name} has no working node, and the command cannot list the nodes.",
             "Use an account that can list nodes. If you know that enough values remain, use -Force."
         );
+    }
+
+    /// <inheritdoc cref="Check"/>
+    public RolloutFinding CheckChange(
+        ObservedPod pod,
+        IReadOnlyList<LabelSelector>? volumeAffinity,
+        RolloutChange change
+    )
+    {
+        PlanRefusal? refusal = Check(pod, volumeAffinity);
+        if (refusal is null || volumeAffinity is not null || !TriesUnknownVolume(change))
+        {
+            return RolloutFinding.Refuse(refusal);
+        }
+
+        const string Note =
+            "The command cannot read whether the volumes can change zones. "
+            + "If they cannot, one server stays Pending until you roll back the new topology spread.";
+        return new RolloutFinding { Refusal = Check(pod, volumeAffinity: []), Notes = [Note] };
     }
 
     /// <param name="volumeAffinity">The terms that tie its volume to nodes. Null if they are unknown.</param>
@@ -90,6 +107,15 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
                 ? zone is null || node.Labels.GetValueOrDefault(PlacementRules.ZoneLabel) == zone
                 : volumeAffinity.Count == 0 || volumeAffinity.Any(term => term.Matches(node.Labels));
     }
+
+    private static bool IsOutage(OperationView view) =>
+        view.Pods.Count(static pod => pod is { Ready: true, Deleting: false }) < view.Workload.Replicas;
+
+    // A new spread is meant to move servers, and a rollback brings a Pending one back.
+    private bool TriesUnknownVolume(RolloutChange change) =>
+        !IsOutage(View)
+        && View.Operation.Kind == OperationKind.Update
+        && change.Differences.Any(static difference => difference.Key.Group == PodSetting.TopologySpread.Noun);
 
     private HashSet<string?> FindOpenDomains(EnforcedSpread spread, ObservedPod pod)
     {
