@@ -1,4 +1,5 @@
 using ConsulPets.Engine.Operations;
+using ConsulPets.Fakes;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
@@ -86,6 +87,32 @@ public class OperationObserverTests : FakeClusterTest
         Assert.Equal((PetSetStatus.Healthy, "consul-0"), (set.Status, set.Leader));
         Assert.Null(ConsulPreconditions.Check(observation.Set));
         Assert.NotNull(observation.Autopilot);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    public async Task Voters_are_read_again_before_a_stop_if_the_rest_of_the_observation_was_slow(
+        int seconds,
+        bool stops
+    )
+    {
+        var time = TestClock.Frozen();
+        DeadlineClock.Use(time);
+        Lab.Server.On("POST", ".*/pods", call =>
+        {
+            time.Freeze(TimeSpan.FromSeconds(seconds), isAsleep: false);
+            return call.AnswerAsync("{}");
+        });
+        OperationRequest restart = GivenOperation.Request(OperationKind.Restart);
+        var observer = new OperationObserver(Lab.Cluster, restart.Kind)
+        {
+            Prerequisites = new StartPrerequisiteReader(Lab.Cluster, restart, template: null),
+        };
+        var view = new OperationView(restart, await LookAsync(observer));
+        Lab.Set.Consul.Fail(2);
+
+        Assert.Equal(stops, await new StopPrecondition(Lab.Cluster, observer, view, "consul-1").HoldsAsync(Token));
     }
 
     private async Task<OperationObservation> LookAsync(OperationObserver observer) =>
