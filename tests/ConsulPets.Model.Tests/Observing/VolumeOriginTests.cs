@@ -17,6 +17,16 @@ public sealed class VolumeOriginTests
     [Fact]
     public void Data_of_unknown_age_can_be_a_copy() => Assert.False(IsOriginal(Claim, null));
 
+    [Theory]
+    [InlineData("data", false)]
+    [InlineData(null, true)]
+    public void Age_of_the_set_does_not_replace_a_claim_that_was_not_read(string? claim, bool isOriginal)
+    {
+        ObservedPod pod = Set.Pods[0] with { DataClaim = claim };
+
+        Assert.Equal(isOriginal, VolumeOrigin.IsOriginal(Set with { Claims = [] }, pod, Given.Now));
+    }
+
     [Fact]
     public void Claim_that_somebody_supplied_can_hold_a_copy() =>
         Assert.False(IsOriginal(Claim with { IsSupplied = true }, Given.Now));

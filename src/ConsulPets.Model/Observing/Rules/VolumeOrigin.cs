@@ -33,7 +33,8 @@ internal static class VolumeOrigin
     /// <param name="firstStart">When Consul has created the data. Null if that is unknown.</param>
     public static bool IsOriginal(PetSetObservation set, ObservedPod pod, DateTimeOffset? firstStart)
     {
-        DateTimeOffset? earliestStart = set.Workload.Created - ClockTolerance;
+        // A claim that was not read proves nothing.
+        DateTimeOffset? earliestStart = pod.DataClaim is null ? set.Workload.Created - ClockTolerance : null;
         if (set.Claims.FirstOrDefault(claim => claim.Name == pod.DataClaim) is { } dataClaim)
         {
             string? serverId = new ServerMatcher(set).FindMember(pod)?.NodeId;
