@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Agents;
 /// <param name="before">The set before the command. It helps if the servers have lost their volumes.</param>
 internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorkload workload, PetSetObservation? before)
 {
-    // One answer usually lists all agents, and can be large. Only agents that are gone need many requests.
+    // One answer usually lists all agents, and can be large.
     private const int FirstBatchSize = 4;
     private const int LaterBatchSize = 48;
 
@@ -143,14 +143,22 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
                     continue;
                 }
 
-                // Agents that gossip with each other share their servers, so one join connects all of them.
-                KnownAgent[] pool = answer.Members.Any(agent.Matches)
+                AgentState state = AgentRules.Classify(agent, answer, currentMembers, knownIds);
+                KnownAgent[] pool = AgentRules.AppliesToPool(agent, answer, state)
                     ? [.. uncheckedAgents.Where(otherAgent => answer.Members.Any(otherAgent.Matches))]
                     : [agent];
-                AgentState state = AgentRules.Classify(agent, answer, currentMembers, knownIds);
                 if (state == AgentState.Lost && !AgentRules.HaveUsed(set, pool, answer))
                 {
                     state = AgentState.OfOriginal;
+                }
+                else if (state == AgentState.KnowsPreviousServer && !AgentRules.HaveUsed(set, pool, answer))
+                {
+                    KnownAgent[] servers = AgentRules.GetServers(answer);
+                    GossipAnswer[] serverAnswers = await reader.AskAsync(set, servers, cancellationToken);
+                    if (servers.Zip(serverAnswers, AgentRules.IsFromServer).Contains(true))
+                    {
+                        state = AgentState.UsesOriginal;
+                    }
                 }
                 else if (state == AgentState.Lost)
                 {

@@ -17,6 +17,9 @@ internal enum AgentState
     /// <summary>The agent knows no server, but can belong to the set that the data was copied from.</summary>
     OfOriginal,
 
+    /// <summary>The agent uses a running server of the set that the data was copied from.</summary>
+    UsesOriginal,
+
     Gone,
 
     Unproven,
@@ -28,6 +31,8 @@ internal enum AgentState
 /// </summary>
 internal static class AgentRules
 {
+    private const int MaxSmallPoolSize = 50;
+
     /// <summary>Returns the members that any server reports.</summary>
     public static IEnumerable<ObservedMember> GetMembers(PetSetObservation? set) =>
         set is null ? [] : set.Servers.SelectMany(static server => server.Members).Concat(set.Consul?.Members ?? []);
@@ -107,8 +112,8 @@ internal static class AgentRules
         {
             return answer.Kind switch
             {
-                GossipAnswerKind.NoConnection => AgentState.Gone,
                 _ when currentMembers.Any(agent.Matches) => AgentState.Connected,
+                GossipAnswerKind.NoConnection => AgentState.Gone,
                 GossipAnswerKind.OtherKey => AgentState.Foreign,
                 _ => agent.IsRecent ? AgentState.Unproven : AgentState.Gone,
             };
@@ -133,6 +138,31 @@ internal static class AgentRules
             currentMembers
                 .Where(IsLiveServer)
                 .Any(member => member.NodeId == server.NodeId && member.GossipAddress == server.GossipAddress);
+    }
+
+    /// <summary>Returns whether the state of an agent is also that of the agents that it gossips with.</summary>
+    public static bool AppliesToPool(KnownAgent agent, GossipAnswer answer, AgentState state)
+    {
+        // An agent passes on a join only a few times, to random members. In a small pool, all of these messages can
+        // miss another agent, which then has no servers until its next full sync (hashicorp/memberlist, util.go).
+        bool canOthersBeLost = state == AgentState.Connected && answer.Members.Count <= MaxSmallPoolSize;
+        return !canOthersBeLost && answer.Members.Any(agent.Matches);
+    }
+
+    /// <summary>Returns the servers that an agent regards as alive.</summary>
+    public static KnownAgent[] GetServers(GossipAnswer answer) =>
+        [.. KnownAgent.FromMembers(answer.Members.Where(IsLiveServer))];
+
+    /// <summary>Returns whether an answer comes from a server, and not from a member that has its address now.</summary>
+    public static bool IsFromServer(KnownAgent server, GossipAnswer answer)
+    {
+        ObservedMember[] membersAtAddress =
+        [
+            .. answer.Members.Where(member =>
+                member.Status == ConsulMemberStatus.Alive && member.GossipAddress == server.Address.ToString()
+            ),
+        ];
+        return membersAtAddress is [{ IsServer: true } sender] && sender.Name == server.Name;
     }
 
     /// <summary>Returns the warning for agents that remain without servers. Null if there are none.</summary>

@@ -10,12 +10,18 @@ internal sealed record KnownAgent(string Name, IPEndPoint Address, bool IsRecent
     public bool IsFromCopy { get; init; }
 
     /// <summary>Returns the client agents in an observation that have neither failed nor left.</summary>
-    public static IEnumerable<KnownAgent> FromObservation(PetSetObservation? set)
+    public static IEnumerable<KnownAgent> FromObservation(PetSetObservation? set) =>
+        FromMembers(
+            AgentRules
+                .GetMembers(set)
+                .Where(static member => member is { IsServer: false, Status: ConsulMemberStatus.Alive })
+        );
+
+    public static IEnumerable<KnownAgent> FromMembers(IEnumerable<ObservedMember> members)
     {
-        foreach (ObservedMember member in AgentRules.GetMembers(set))
+        foreach (ObservedMember member in members)
         {
-            bool isAgent = member is { IsServer: false, Status: ConsulMemberStatus.Alive };
-            if (isAgent && IPEndPoint.TryParse(member.GossipAddress, out IPEndPoint? address))
+            if (IPEndPoint.TryParse(member.GossipAddress, out IPEndPoint? address))
             {
                 yield return new KnownAgent(member.Name, address);
             }

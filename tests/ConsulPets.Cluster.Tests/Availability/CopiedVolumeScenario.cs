@@ -103,6 +103,47 @@ public sealed class CopiedVolumeScenario
         witness.AssertWorks();
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Copy_beside_the_running_original_does_not_call_the_agent_lost(ClusterKind cluster)
+    {
+        using var original = new TestNamespace(cluster, "original");
+        using var copy = new TestNamespace(cluster, "copy");
+        using Shell originalShell = original.OperatorShell();
+        using Shell shell = copy.OperatorShell();
+        Witness witness = CreateSuspendedSet(original, originalShell, OneServer);
+        CreateClaim(copy);
+        CopyFiles(original, copy);
+        originalShell.Ok(Resume);
+
+        string screen = shell.Show($"{Adopt} {OneServer} -WarningAction Stop");
+
+        Assert.DoesNotContain(witness.Name, screen, StringComparison.Ordinal);
+        Assert.Equal(1, copy.Api.GetConsul("consul-0", "agent/members").GetArrayLength());
+        witness.AssertWorks();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Adoption_keeps_the_gossip_history_of_servers_without_retry_join(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "history");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        CreateClaim(ns);
+        ns.Api.Create(ns.Fixture("only-server.yaml", ("OPTION", "-ui")));
+        shell.WaitUntilStable();
+
+        Assert.DoesNotContain("leave", AdoptAndReadHistory("-ui"));
+        Assert.Contains("leave", AdoptAndReadHistory("-retry-join=127.0.0.1"));
+
+        string[] AdoptAndReadHistory(string option)
+        {
+            shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
+            shell.Set("manifest", ns.Fixture("only-server.yaml", ("OPTION", option)));
+            shell.Ok("New-ConsulPetSet consul @kube -Manifest $manifest -AdoptVolumes -Wait");
+            return ns.Api.Run("consul-0", "cat", "/consul/data/serf/local.snapshot").Split('\n');
+        }
+    }
+
     private static Witness CreateSuspendedSet(TestNamespace ns, Shell shell, string parameters)
     {
         SetMode.AllowUnsecuredSets(shell);

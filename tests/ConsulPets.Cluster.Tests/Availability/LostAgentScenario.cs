@@ -127,11 +127,7 @@ public sealed class LostAgentScenario
         shell.Bootstrap("consul", OneServer);
         var witness = new Witness(ns, new() { UsesNodeName = true });
         shell.Ok(Suspend);
-        string address = ns.Api.Get("pods", witness.Name).At("status.podIP").GetString()!;
-        const string Block = """
-            nsenter -t "$(pgrep -n -f -- "[-]bind=$0\$")" -n iptables -A INPUT -p tcp --dport 8301 -j REJECT
-            """;
-        AdminProgram.Start("sh", ["-ec", Block, address]);
+        string address = BlockGossip(ns, witness, "tcp");
 
         Assert.Contains(address, Assert.Single(shell.Ok(Resume).Warnings), StringComparison.Ordinal);
     }
@@ -199,6 +195,34 @@ public sealed class LostAgentScenario
         Assert.All(agents, agent =>
             Assert.True(ns.Api.Leader(agent, TimeSpan.FromSeconds(30)) is not null, ns.Api.Log(agent))
         );
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Agents_that_miss_the_gossip_about_a_join_have_a_leader_after_a_suspension(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "missed");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        Witness[] agents = [.. Enumerable.Range(0, 5).Select(index => new Witness(ns, new() { Name = $"a{index}" }))];
+        shell.Ok(Suspend);
+
+        // The agents remain members, because their probes fall back to TCP.
+        Array.ForEach(agents, agent => BlockGossip(ns, agent, "udp"));
+
+        Assert.Empty(shell.Ok(Resume).Warnings);
+
+        Assert.All(agents, static agent => Assert.Matches(":8300\"", agent.Get("status/leader")));
+    }
+
+    // Returns the address of the agent.
+    private static string BlockGossip(TestNamespace ns, Witness witness, string protocol)
+    {
+        string address = ns.Api.Get("pods", witness.Name).At("status.podIP").GetString()!;
+        const string Block = """
+            nsenter -t "$(pgrep -n -f -- "[-]bind=$0\$")" -n iptables -A INPUT -p "$1" --dport 8301 -j REJECT
+            """;
+        AdminProgram.Start("sh", ["-ec", Block, address, protocol]);
+        return address;
     }
 
     private static string[] Members(TestNamespace ns, string server) =>

@@ -62,6 +62,36 @@ public sealed class AgentRulesTests
         Assert.Equal(AgentState.Connected, AgentRules.Classify(Known, answer, [Server, Agent], ids));
     }
 
+    [Fact]
+    public void Member_that_accepts_no_connection_is_connected()
+    {
+        var answer = new GossipAnswer(GossipAnswerKind.NoConnection);
+
+        Assert.Equal(AgentState.Connected, AgentRules.Classify(Known, answer, [Server, Agent], new HashSet<string>()));
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(500, true)]
+    public void Connected_agent_stands_for_the_others_only_in_a_large_pool(int size, bool applies)
+    {
+        var answer = new GossipAnswer(GossipAnswerKind.Members) { Members = [.. Enumerable.Repeat(Agent, size)] };
+
+        Assert.Equal(applies, AgentRules.AppliesToPool(Known, answer, AgentState.Connected));
+        Assert.True(AgentRules.AppliesToPool(Known, answer, AgentState.Lost));
+    }
+
+    [Fact]
+    public void Agent_at_the_address_of_a_stopped_server_is_not_taken_for_that_server()
+    {
+        var answer = new GossipAnswer(GossipAnswerKind.Members) { Members = [Server, Agent] };
+        GossipAnswer agentAnswer = answer with { Members = [Server, Agent with { Address = Server.Address }] };
+        KnownAgent server = Assert.Single(AgentRules.GetServers(answer));
+
+        Assert.True(AgentRules.IsFromServer(server, answer));
+        Assert.False(AgentRules.IsFromServer(server, agentAnswer));
+    }
+
     private static AgentState StateWith(params ObservedMember[] members)
     {
         var answer = new GossipAnswer(GossipAnswerKind.Members) { Members = members };
