@@ -153,7 +153,7 @@ internal static class AgentRules
     public static KnownAgent[] GetServers(GossipAnswer answer) =>
         [.. KnownAgent.FromMembers(answer.Members.Where(IsLiveServer))];
 
-    /// <summary>Returns whether an answer comes from a server, and not from a member that has its address now.</summary>
+    /// <summary>Returns whether an answer is from a server, and not from a member that has its address now.</summary>
     public static bool IsFromServer(KnownAgent server, GossipAnswer answer)
     {
         ObservedMember[] membersAtAddress =

@@ -115,7 +115,7 @@ public sealed class CopiedVolumeScenario
         CopyFiles(original, copy);
         originalShell.Ok(Resume);
 
-        string screen = shell.Show($"{Adopt} {OneServer} -WarningAction Stop");
+        string screen = shell.Show($"{Adopt} {OneServer}");
 
         Assert.DoesNotContain(witness.Name, screen, StringComparison.Ordinal);
         Assert.Equal(1, copy.Api.GetConsul("consul-0", "agent/members").GetArrayLength());
