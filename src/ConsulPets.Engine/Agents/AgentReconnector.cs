@@ -78,8 +78,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             );
         }
 
-        KnownAgent[] agentsOfOriginal = GetAgentsInState(AgentState.OfOriginal);
-        if (AgentRules.DescribeLostAgents(PendingAgents, agentsOfOriginal, workload) is { } warning)
+        if (AgentRules.DescribeLostAgents(states, workload) is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
         }

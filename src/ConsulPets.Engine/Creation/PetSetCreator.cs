@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
@@ -102,10 +101,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
             {
                 // The Pods that prepare the volumes need the set's service account.
                 JsonElement template = JsonSerializer.SerializeToElement(item.Json["spec"]!["template"]);
-
-                // Without retry_join, the servers can depend on their gossip history to find each other.
-                bool hasRetryJoin = objects.Any(static other => RetryJoin().IsMatch(other.Json.ToJsonString()));
-                var resetter = new DataAgeResetter(cluster) { SeparatesCopies = hasRetryJoin };
+                var resetter = new DataAgeResetter(cluster) { SeparatesCopies = true };
                 await resetter.ResetAsync(
                     (string)item.Json["metadata"]!["namespace"]!,
                     template,
@@ -120,9 +116,6 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
 
         return appliedObject;
     }
-
-    [GeneratedRegex("retry[-_]join(?![-_]wan)", RegexOptions.CultureInvariant)]
-    private static partial Regex RetryJoin();
 
     // After a correction of the image, the controller still waits for the Pods with the wrong one
     // (kubernetes/kubernetes#67250). Deleting Pods that do not run is safe. But before the controller has seen the new

@@ -338,13 +338,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         IEnumerable<string> addedClaimUids = step.State!.AcceptedClaims.Except(observation.State!.AcceptedClaims);
         IEnumerable<ObservedClaim> claims = observation.Set.Claims.Where(claim => addedClaimUids.Contains(claim.Uid));
-
-        // The servers of other sets can depend on their gossip history to find each other.
-        bool joinsByName = workload.IsCreatedByModule || workload.IsFromChart;
-        var resetter = new DataAgeResetter(cluster)
-        {
-            SeparatesCopies = step.State.Kind == OperationKind.Resume && joinsByName,
-        };
+        var resetter = new DataAgeResetter(cluster) { SeparatesCopies = step.State.Kind == OperationKind.Resume };
         await resetter.ResetAsync(
             workload.Namespace,
             json.GetProperty("spec").GetProperty("template"),

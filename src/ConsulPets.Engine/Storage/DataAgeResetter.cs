@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Storage;
 
@@ -8,7 +9,7 @@ namespace ConsulPets.Engine.Storage;
 /// ran (hashicorp/consul, agent/consul/server_metadata.go). Without the file, the server starts and writes a new one.
 /// Older versions have no such file.
 /// </summary>
-internal sealed class DataAgeResetter(ClusterConnection cluster)
+internal sealed partial class DataAgeResetter(ClusterConnection cluster)
 {
     // The data can be in a folder of the volume.
     private const string Script =
@@ -38,11 +39,13 @@ internal sealed class DataAgeResetter(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
+        // Without retry_join, the servers can depend on their gossip history to find each other.
+        bool separates = SeparatesCopies && await CanHaveRetryJoinAsync(namespaceName, template, cancellationToken);
         var pods = new ClaimPods(cluster, namespaceName, template)
         {
-            GetArguments = SeparatesCopies ? DescribeOriginal : null,
+            GetArguments = separates ? DescribeOriginal : null,
         };
-        string script = SeparatesCopies ? CopyScript.ReplaceLineEndings("\n") + Script : Script;
+        string script = separates ? CopyScript.ReplaceLineEndings("\n") + Script : Script;
         (string, TemporaryPodResult)[] results = await pods.RunAsync(claims, "start", script, cancellationToken);
         foreach ((string name, TemporaryPodResult result) in results)
         {
@@ -58,6 +61,39 @@ internal sealed class DataAgeResetter(ClusterConnection cluster)
             }
         }
     }
+
+    private async Task<bool> CanHaveRetryJoinAsync(
+        string namespaceName,
+        JsonElement template,
+        CancellationToken cancellationToken
+    )
+    {
+        var workload = new { metadata = new { @namespace = namespaceName }, spec = new { template } };
+        TemplateSources sources = await TemplateSources.ReadAsync(
+            cluster,
+            JsonSerializer.SerializeToElement(workload),
+            cancellationToken
+        );
+        IEnumerable<string> texts = sources.ListAllEntries().Select(static entry => $"{entry.Key}\n{entry.Text}");
+        if (texts.Append(template.GetRawText()).Any(RetryJoin().IsMatch))
+        {
+            return true;
+        }
+
+        if (sources.UnreadFiles.Count > 0)
+        {
+            cluster.OnNotice?.Invoke(
+                $"Cannot read whether 'retry_join' is set in {Phrases.List(sources.UnreadFiles)}. "
+                    + "If it is not, connect servers on copied volumes with 'consul join'."
+            );
+        }
+
+        return sources.UnreadFiles.Count > 0;
+    }
+
+    // It leaves out comments, retry_join_wan, and empty lists.
+    [GeneratedRegex("""(?im)^(?!\s*(#|//)).*retry[-_]join(?![-_]wan|["\s:=]*\[\s*\])""", RegexOptions.CultureInvariant)]
+    private static partial Regex RetryJoin();
 
     private static string[] DescribeOriginal(JsonElement json)
     {

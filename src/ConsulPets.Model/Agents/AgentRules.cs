@@ -167,11 +167,13 @@ internal static class AgentRules
 
     /// <summary>Returns the warning for agents that remain without servers. Null if there are none.</summary>
     public static string? DescribeLostAgents(
-        IReadOnlyList<KnownAgent> agents,
-        IReadOnlyList<KnownAgent> agentsOfOriginal,
+        IReadOnlyDictionary<KnownAgent, AgentState> states,
         ObservedWorkload workload
     )
     {
+        ILookup<AgentState, KnownAgent> agentsByState = states.Keys.ToLookup(agent => states[agent]);
+        List<KnownAgent> agents = [.. agentsByState[AgentState.Lost], .. agentsByState[AgentState.Unproven]];
+        List<KnownAgent> agentsOfOriginal = [.. agentsByState[AgentState.OfOriginal]];
         List<string> parts = [];
         if (agents.Count > 0)
         {
@@ -179,6 +181,15 @@ internal static class AgentRules
             parts.Add(
                 $"These client agents have lost the servers of '{workload.FullName}', and the command cannot "
                     + $"reconnect them safely: {Describe(agents)}. Restart these agents."
+            );
+        }
+
+        if (agentsByState.Contains(AgentState.KnowsPreviousServer))
+        {
+            parts.Add(
+                "These client agents still report a server at another address: "
+                    + $"{Describe(agentsByState[AgentState.KnowsPreviousServer])}. "
+                    + $"If '{workload.FullName}' is a copy and the original runs, leave them. Otherwise, restart them."
             );
         }
 

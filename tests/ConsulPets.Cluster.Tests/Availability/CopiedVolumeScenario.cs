@@ -129,16 +129,18 @@ public sealed class CopiedVolumeScenario
         using Shell shell = ns.OperatorShell();
         SetMode.AllowUnsecuredSets(shell);
         CreateClaim(ns);
-        ns.Api.Create(ns.Fixture("only-server.yaml", ("OPTION", "-ui")));
+        new Kubectl(ns).Run("create secret generic settings");
+        shell.Set("manifest", ns.Fixture("only-server.yaml"));
+        ns.Api.Create(ns.Fixture("only-server.yaml"));
         shell.WaitUntilStable();
 
-        Assert.DoesNotContain("leave", AdoptAndReadHistory("-ui"));
-        Assert.Contains("leave", AdoptAndReadHistory("-retry-join=127.0.0.1"));
+        Assert.DoesNotContain("leave", AdoptAndReadHistory("retry_join = []"));
+        Assert.Contains("leave", AdoptAndReadHistory("""retry_join = [\"127.0.0.1\"]"""));
 
-        string[] AdoptAndReadHistory(string option)
+        string[] AdoptAndReadHistory(string setting)
         {
             shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
-            shell.Set("manifest", ns.Fixture("only-server.yaml", ("OPTION", option)));
+            ns.Api.Patch("secrets", "settings", $$$"""{"stringData":{"SETTINGS":"{{{setting}}}"}}""");
             shell.Ok("New-ConsulPetSet consul @kube -Manifest $manifest -AdoptVolumes -Wait");
             return ns.Api.Run("consul-0", "cat", "/consul/data/serf/local.snapshot").Split('\n');
         }

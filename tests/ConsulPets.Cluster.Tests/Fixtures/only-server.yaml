@@ -11,8 +11,9 @@ spec:
       containers:
         - name: consul
           image: CONSUL_IMAGE
-          command: [consul, agent, -server, -bootstrap-expect=1, -data-dir=/consul/data, -client=0.0.0.0, OPTION]
+          command: [consul, agent, -server, -bootstrap-expect=1, -data-dir=/consul/data, -client=0.0.0.0]
           volumeMounts: [{ name: data, mountPath: /consul/data }]
+          envFrom: [{ secretRef: { name: settings } }]
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }

@@ -10,6 +10,16 @@ public sealed class AgentRulesTests
     private static readonly ObservedMember Server = Member("consul-0", "10.1.0.2", "consul", "server-id");
 
     [Fact]
+    public void Agent_that_reports_another_server_is_not_called_lost()
+    {
+        var states = new Dictionary<KnownAgent, AgentState> { [Known] = AgentState.KnowsPreviousServer };
+
+        string? warning = AgentRules.DescribeLostAgents(states, Given.Healthy().Workload);
+
+        Assert.Matches("^These client agents still report.*If 'default/consul' is a copy", warning);
+    }
+
+    [Fact]
     public void History_has_the_last_address_of_each_member_that_did_not_end()
     {
         string[] lines =

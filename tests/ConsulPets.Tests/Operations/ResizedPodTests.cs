@@ -14,6 +14,14 @@ public sealed class ResizedPodTests : RevisionsTest
     }
 
     [Fact]
+    public void Request_can_come_from_a_LimitRange_if_no_dry_run_shows_the_new_Pod()
+    {
+        Resize("consul-1", """{"requests":{"cpu":"2"}}""");
+        Server.On("POST", ".*/pods", static call => call.StatusAsync(403, "Forbidden", "cannot create resource"));
+        Assert.DoesNotMatch("loses", Question(Restart));
+    }
+
+    [Fact]
     public void Suggested_command_lowers_no_server()
     {
         SetTemplate("""{"limits":{"cpu":"1","memory":"256Mi"}}""");

@@ -12,18 +12,22 @@ internal sealed class ResizedPodChecker(ClusterConnection cluster, RolloutContex
     public async Task<RolloutFinding> CheckAsync(IEnumerable<ObservedPod> pods, CancellationToken cancellationToken)
     {
         RolloutFinding findings = RolloutFinding.None;
-        JsonElement? newResources = null;
+        (JsonElement, bool)? newPod = null;
         ObservedPod[] resizedPods =
         [
             .. pods.Where(pod => !checkedPods.Contains((pod.Uid, pod.Resources)) && FindAdded(pod).Any()),
         ];
         foreach (ObservedPod pod in resizedPods)
         {
-            newResources ??= await ReadNewResourcesAsync(cancellationToken);
-            string[] losses = [.. ResizedPodRules.DescribeLosses(FindAdded(pod), GetAmounts(newResources.Value))];
+            newPod ??= await ReadNewResourcesAsync(cancellationToken);
+            (JsonElement newResources, bool hasDefaults) = newPod.Value;
+            string[] losses =
+            [
+                .. ResizedPodRules.DescribeLosses(FindAdded(pod), GetAmounts(newResources), hasDefaults),
+            ];
             if (losses.Length > 0)
             {
-                LowerMemoryLimit? memory = await MeasureAsync(pod, newResources.Value, cancellationToken);
+                LowerMemoryLimit? memory = await MeasureAsync(pod, newResources, cancellationToken);
                 IEnumerable<ResourceAmount> amounts = subject
                     .View.Pods.Append(pod)
                     .SelectMany(static server => GetAmounts(server.Resources));
@@ -50,7 +54,9 @@ internal sealed class ResizedPodChecker(ClusterConnection cluster, RolloutContex
     }
 
     // The webhook of an autoscaler can give the added resources to the new Pod too.
-    private async Task<JsonElement> ReadNewResourcesAsync(CancellationToken cancellationToken)
+    private async Task<(JsonElement Resources, bool HasDefaults)> ReadNewResourcesAsync(
+        CancellationToken cancellationToken
+    )
     {
         JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
         JsonElement template = subject.Template?.Template ?? workloadJson.Template();
@@ -61,7 +67,8 @@ internal sealed class ResizedPodChecker(ClusterConnection cluster, RolloutContex
                 cancellationToken
             )
         );
-        return ConsulContainer.Find((newPod ?? template).GetProperty("spec")).Find("resources") ?? default;
+        JsonElement container = ConsulContainer.Find((newPod ?? template).GetProperty("spec"));
+        return (container.Find("resources") ?? default, newPod is not null);
     }
 
     private async Task<LowerMemoryLimit?> MeasureAsync(

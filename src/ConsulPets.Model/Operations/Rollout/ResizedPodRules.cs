@@ -26,13 +26,18 @@ internal static class ResizedPodRules
             Find(template, amount) is { } declared ? amount.Value > declared.Value : Find(newTemplate, amount) is null;
     }
 
-    public static IEnumerable<string> DescribeLosses(IEnumerable<ResourceAmount> added, ResourceAmount[] newPod)
+    /// <param name="hasDefaults">Whether the amounts of the new Pod include those that a LimitRange adds.</param>
+    public static IEnumerable<string> DescribeLosses(
+        IEnumerable<ResourceAmount> added,
+        ResourceAmount[] newPod,
+        bool hasDefaults
+    )
     {
         foreach (ResourceAmount amount in added)
         {
             ResourceAmount? newAmount = Find(newPod, amount);
             bool isLower = newAmount is null
-                ? amount is { Field: "requests", Value: > 0 }
+                ? hasDefaults && amount is { Field: "requests", Value: > 0 }
                 : newAmount.Value < amount.Value;
             if (isLower)
             {

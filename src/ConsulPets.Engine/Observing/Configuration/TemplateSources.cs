@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace ConsulPets.Engine.Diagnostics;
+namespace ConsulPets.Engine.Observing;
 
 /// <summary>An entry of a Secret or a ConfigMap.</summary>
 /// <param name="Content">Null if the object lacks the entry.</param>
@@ -101,6 +101,11 @@ internal sealed record TemplateSources(
 
         return Array.Find(candidates, static entry => entry?.Content is not null);
     }
+
+    public IEnumerable<SourceEntry> ListAllEntries() =>
+        from source in Files
+        from key in source.Item.Map("data").Keys
+        select FindEntry(source.Kind, source.Item.Name(), key)!;
 
     /// <summary>Returns the entries of the ConfigMaps and Secrets that the Consul container mounts.</summary>
     public IEnumerable<SourceEntry> ListMountedEntries()
