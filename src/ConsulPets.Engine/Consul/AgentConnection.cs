@@ -46,10 +46,11 @@ internal sealed partial class AgentConnection(
         string namespaceName,
         ObservedPod pod,
         string? token,
-        ITokenSource? credentials = null
+        ITokenSource? credentials = null,
+        bool isProxyChosen = false
     )
     {
-        var route = PodRoute.GetOrCreate(api.Connection, namespaceName, pod);
+        var route = PodRoute.GetOrCreate(api.Connection, namespaceName, pod, isProxyChosen);
         return new AgentConnection(
             pod.Name,
             ConsulRoute.ApiProxy,

@@ -18,7 +18,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
     private static readonly ConditionalWeakTable<
         KubernetesConnection,
-        ConcurrentDictionary<string, NamespaceRoutes>
+        ConcurrentDictionary<(string Namespace, bool IsProxyChosen), NamespaceRoutes>
     > RoutesByConnection = [];
 
     private readonly NamespaceRoutes namespaceRoutes;
@@ -66,11 +66,17 @@ internal sealed partial class PodRoute : HttpMessageHandler
     /// Returns the route to a Pod. It lasts as long as the connection and the Pod, and starts with what worked last in
     /// the namespace.
     /// </summary>
-    public static PodRoute GetOrCreate(KubernetesConnection connection, string namespaceName, ObservedPod pod)
+    /// <param name="isProxyChosen">Whether the user has asked for the proxy, and must learn if it is forbidden.</param>
+    public static PodRoute GetOrCreate(
+        KubernetesConnection connection,
+        string namespaceName,
+        ObservedPod pod,
+        bool isProxyChosen
+    )
     {
         NamespaceRoutes routes = RoutesByConnection
             .GetOrCreateValue(connection)
-            .GetOrAdd(namespaceName, static _ => new());
+            .GetOrAdd((namespaceName, isProxyChosen), static key => new() { IsProxyChosen = key.IsProxyChosen });
         return routes.Pods.AddOrUpdate(
             pod.Name,
             _ => Create(),
@@ -140,7 +146,8 @@ internal sealed partial class PodRoute : HttpMessageHandler
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A server that answered a moment ago and refuses now is restarting.
-        bool shouldProbe = !sendTask.IsCompleted || (IsBlocked(sendTask) && !HasRecentResponse);
+        bool shouldProbe =
+            !sendTask.IsCompleted || IsForbidden(sendTask) || (IsBlocked(sendTask) && !HasRecentResponse);
         if (shouldProbe && !cancellationToken.IsCancellationRequested)
         {
             Task selectionTask = SelectRouteAsync();
@@ -160,7 +167,15 @@ internal sealed partial class PodRoute : HttpMessageHandler
         return await SendAsync(!usedPortForward, request, cancellationToken);
     }
 
-    private static bool IsBlocked(Task sendTask) => sendTask.Exception?.InnerException is HttpRequestException;
+    private bool IsBlocked(Task sendTask) =>
+        sendTask.Exception?.InnerException is HttpRequestException || IsForbidden(sendTask);
+
+    // Only a forbidden read changes the route. A role that allows reads through the proxy means to forbid writes.
+    // Status 403 counts as KubernetesInvalid if a gateway does not use the words of Kubernetes.
+    private bool IsForbidden(Task sendTask) =>
+        !namespaceRoutes.IsProxyChosen
+        && sendTask.Exception?.InnerException
+            is ConsulPetsException { ErrorId: ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid };
 
     private HttpClient GetClient(bool usePortForward) => usePortForward ? portForward.Value : proxy;
 
@@ -252,6 +267,8 @@ internal sealed partial class PodRoute : HttpMessageHandler
     private sealed class NamespaceRoutes
     {
         public ConcurrentDictionary<string, PodRoute> Pods { get; } = new();
+
+        public bool IsProxyChosen { get; init; }
 
         public bool PrefersPortForward { get; set; }
     }

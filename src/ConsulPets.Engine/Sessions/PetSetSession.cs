@@ -17,6 +17,8 @@ internal sealed record SessionRequest(
     bool OmitsPassword = false
 )
 {
+    public bool IsViaSpecified { get; init; }
+
     /// <summary>
     /// Returns a current connection to the same context. The kubeconfig can have a new token or another current context
     /// by now.
@@ -104,7 +106,7 @@ internal sealed class PetSetSession : IDisposable
         token ??= request.Token;
         AgentConnection agent =
             request.Via == ConsulRoute.ApiProxy
-                ? AgentConnection.ThroughApiServer(api, Namespace, pod, token, credentials)
+                ? AgentConnection.ThroughApiServer(api, Namespace, pod, token, credentials, request.IsViaSpecified)
                 : new AgentConnection(
                     pod.Name,
                     request.Via,

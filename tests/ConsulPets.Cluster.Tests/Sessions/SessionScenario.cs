@@ -16,7 +16,9 @@ public sealed class SessionScenario
 
         using Shell shell = ns.NewShell(ns.KubeConfigOf("forwarder"));
         ns.Api.Create(Rights(ns, "forwarder", "pods/portforward"));
-        AssertForbidden(shell.Run("Connect-ConsulPetSet consul @kube"), "pods/proxy");
+        Assert.Equal("consul-0", shell.One("Get-ConsulMember -PetSet consul @kube").Text("Name"));
+        shell.Ok("Connect-ConsulPetSet consul @kube; Disconnect-ConsulPetSet");
+        AssertForbidden(shell.Run("Connect-ConsulPetSet consul @kube -Via ApiProxy"), "pods/proxy");
 
         PSObject session = shell.One("Connect-ConsulPetSet consul @kube -Via PortForward");
         Assert.Equal(("PortForward", "consul-0"), (session.Text("Via"), session.Text("Pet")));
@@ -25,7 +27,6 @@ public sealed class SessionScenario
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet -TimeoutSeconds 300").Text("Status"));
         Assert.Equal("consul", shell.One("Get-ConsulPetSet consul @kube").Text("Name"));
         shell.Ok("Disconnect-ConsulPetSet");
-        AssertForbidden(shell.Run("Get-ConsulMember -PetSet consul @kube"), "pods/proxy");
 
         using Shell stranger = ns.NewShell(ns.KubeConfigOf("stranger"));
         ns.Api.Create(Rights(ns, "stranger", "pods/log"));

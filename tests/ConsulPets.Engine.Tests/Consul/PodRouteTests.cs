@@ -5,6 +5,7 @@ namespace ConsulPets.Engine.Tests.Consul;
 public sealed class PodRouteTests : FakeClusterTest
 {
     private const string Proxy = ".*/proxy/.*";
+    private const string Denial = """pods is forbidden: User "a" cannot get resource "pods/proxy" in API group""";
     private const string Restricted = "Access is restricted";
     private static readonly TimeSpan SlowRequestTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
@@ -42,6 +43,23 @@ public sealed class PodRouteTests : FakeClusterTest
     {
         Lab.Set.DeadPods.UnionWith(["consul-0", "consul-1", "consul-2"]);
         Assert.True((await Lab.ObserveAsync()).Consul!.HasLeader);
+    }
+
+    [Theory]
+    [InlineData(Denial)]
+    [InlineData("access denied")]
+    public async Task Port_forward_replaces_a_forbidden_proxy(string message)
+    {
+        Lab.Server.On("*", Proxy, call => call.StatusAsync(403, "Forbidden", message));
+        Assert.True((await Lab.ObserveAsync()).Consul!.HasLeader);
+    }
+
+    [Fact]
+    public async Task Account_that_can_only_read_through_the_proxy_does_not_write_through_a_port_forward()
+    {
+        Lab.Server.On("PUT", Proxy, static call => call.StatusAsync(403, "Forbidden", Denial));
+        await FailsAsync(ErrorId.KubernetesForbidden, () => SendAsync("PUT"));
+        Assert.Empty(agent.Writes);
     }
 
     [Fact]

@@ -34,7 +34,10 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             RunspaceId,
             tls,
             isDiscovered
-        );
+        )
+        {
+            IsViaSpecified = IsBound(nameof(Via)),
+        };
         PetSetSession session = PetSetSessions.Prepare(request, TimeProvider.System);
         bool isOpen = false;
         try
