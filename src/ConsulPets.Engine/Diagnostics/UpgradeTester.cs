@@ -39,6 +39,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
                 return result;
             }
 
+            await new TemporaryServer(cluster, workload) { Image = image }.CheckAsync(cancellationToken);
             await new SnapshotSaver(cluster, workload, stale: false).SaveAsync(
                 originalSnapshot,
                 overwrites: false,

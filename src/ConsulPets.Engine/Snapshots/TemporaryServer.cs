@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Snapshots;
 
@@ -25,13 +26,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     /// <exception cref="ConsulPetsException">TemporaryServerFailed, KubernetesForbidden, and others.</exception>
     public async Task<T> UseAsync<T>(Func<ConsulClient, Task<T>> work, CancellationToken cancellationToken)
     {
-        JsonElement set = await cluster.GetAsync(workload, cancellationToken);
-        string? license = await ServerLicense.FindConfiguredPathAsync(
-            cluster,
-            workload,
-            set.GetProperty("spec").GetProperty("template"),
-            cancellationToken
-        );
+        JsonObject manifest = await BuildPodAsync(cancellationToken);
         var port = new ConsulPort(Uri.UriSchemeHttp, TemporaryServerPod.HttpPort);
         var pod = new PodPort(
             connectToken => KubernetesConnection.OpenAsync(cluster.Api.Connection.Choice, connectToken),
@@ -44,7 +39,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
             new AgentConnection(Name, ConsulRoute.PortForward, _ => Task.FromResult(client), token: string.Empty)
         );
         return await new TemporaryPod(cluster).UseAsync(
-            TemporaryServerPod.Build(Name, workload, set, license, Image, Options),
+            manifest,
             async _ =>
             {
                 await WaitUntilReadyAsync(agent, cancellationToken);
@@ -53,6 +48,10 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
             cancellationToken
         );
     }
+
+    /// <summary>Refuses a server that is known not to start. It creates nothing.</summary>
+    /// <exception cref="ConsulPetsException">TemporaryServerFailed.</exception>
+    public Task CheckAsync(CancellationToken cancellationToken) => BuildPodAsync(cancellationToken);
 
     /// <summary>Returns why the server has ended.</summary>
     /// <param name="failure">The error if it still runs.</param>
@@ -76,6 +75,31 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         }
 
         return FindExitReason(pod)!;
+    }
+
+    private async Task<JsonObject> BuildPodAsync(CancellationToken cancellationToken)
+    {
+        JsonElement set = await cluster.GetAsync(workload, cancellationToken);
+        string? license = await ServerLicense.FindConfiguredPathAsync(
+            cluster,
+            workload,
+            set.GetProperty("spec").GetProperty("template"),
+            cancellationToken
+        );
+        JsonObject pod = TemporaryServerPod.Build(Name, workload, set, license, Image, Options);
+        JsonElement container = JsonSerializer.SerializeToElement(pod["spec"]!["containers"]![0]);
+        if (ServerLicense.IsMissingWithoutVault(set.Template(), container))
+        {
+            throw new ConsulPetsException(
+                ErrorId.TemporaryServerFailed,
+                $"Cannot start a temporary server for '{workload.Name}', because the servers get their license from "
+                    + "Vault, whose agent writes it only into their own Pods.",
+                $"Also store the license in a Secret, and pass it to the servers as {ServerLicense.Variable}.",
+                $"{workload.Namespace}/{Name}"
+            );
+        }
+
+        return pod;
     }
 
     // The rules of the namespace can have lowered the limit. The end of the server then says nothing about the

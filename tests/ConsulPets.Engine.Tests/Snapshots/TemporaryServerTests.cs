@@ -26,6 +26,37 @@ public sealed class TemporaryServerTests : FakeClusterTest
         Assert.Equal("it ended with code 137", await ReadExitReasonAsync());
     }
 
+    [Theory]
+    [InlineData("consul-enterprise:1.21.4-ent", "/vault/secrets/license.txt", "OTHER", true)]
+    [InlineData("consul-enterprise:1.21.4-ent", "/vault/secrets/license.txt", "CONSUL_LICENSE", false)]
+    [InlineData("consul-enterprise:1.21.4-ent", "/in/the/image", "OTHER", false)]
+    [InlineData("consul-enterprise:1.9.17-ent", "/vault/secrets/license.txt", "OTHER", false)]
+    [InlineData("consul:1.21.4", "/vault/secrets/license.txt", "OTHER", false)]
+    public async Task Server_is_refused_only_if_it_needs_a_license_from_Vault(
+        string image,
+        string path,
+        string otherVariable,
+        bool isRefused
+    )
+    {
+        Lab.Set.Change(set =>
+        {
+            JsonNode template = set["spec"]!["template"]!;
+            template["metadata"]!["annotations"] = new JsonObject { ["vault.hashicorp.com/agent-inject"] = "true" };
+            template["spec"]!["containers"]![0]!["env"] = JsonNode.Parse(
+                $$"""[{"name":"CONSUL_LICENSE_PATH","value":"{{path}}"},{"name":"{{otherVariable}}","value":"a"}]"""
+            );
+        });
+        Lab.Server.On("POST", ".*/pods", static call => call.StatusAsync(422, "Invalid", "the Pod was requested"));
+        var server = new TemporaryServer(Lab.Cluster, await Lab.WorkloadAsync()) { Image = image };
+
+        ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() =>
+            server.UseAsync(static _ => Task.FromResult(true), Token)
+        );
+
+        Assert.Matches(isRefused ? "license from Vault" : "the Pod was requested", error.Message);
+    }
+
     private async Task<string> ReadExitReasonAsync()
     {
         Lab.Set.Cluster.Put("pods", JsonNode.Parse(KilledPod)!.AsObject());

@@ -9,6 +9,8 @@ internal static partial class ServerLicense
     public const string Variable = "CONSUL_LICENSE";
     public const string PathVariable = "CONSUL_LICENSE_PATH";
 
+    private const string VaultFolder = "/vault/secrets/";
+
     /// <summary>Returns the entry with the license: the only one, or <c>key</c>.</summary>
     /// <exception cref="ConsulPetsException">SecretIncomplete, KubernetesForbidden.</exception>
     public static async Task<CredentialReference> FindAsync(
@@ -70,6 +72,26 @@ internal static partial class ServerLicense
                 FindPath(await new ServerConfigMaps(cluster.Api).ReadFilesAsync(workload, template, cancellationToken)),
             ErrorId.KubernetesForbidden
         );
+
+    /// <summary>
+    /// Returns whether Consul cannot start in a helper Pod, because Vault's agent writes the license only into the Pods
+    /// of the servers.
+    /// </summary>
+    /// <param name="template">The Pod template of the servers.</param>
+    public static bool IsMissingWithoutVault(JsonElement template, JsonElement helperContainer)
+    {
+        var image = ImageReference.Parse(helperContainer.Text("image"));
+        bool needsLicense = image is { IsEnterprise: true, Version: not { Major: 1, Minor: < 10 } };
+        bool usesVault = template.Text("metadata", "annotations", "vault.hashicorp.com/agent-inject") == "true";
+        JsonElement[] variables = [.. helperContainer.Items("env")];
+        string path = variables.LastOrDefault(static variable => variable.Text("name") == PathVariable).Text("value");
+        bool hasOtherSource =
+            variables.Any(static variable => variable.Text("name") == Variable)
+            || helperContainer
+                .Items("volumeMounts")
+                .Any(mount => path.StartsWith(mount.Text("mountPath"), StringComparison.Ordinal));
+        return needsLicense && usesVault && path.StartsWith(VaultFolder, StringComparison.Ordinal) && !hasOtherSource;
+    }
 
     /// <param name="texts">JSON, HCL, or command lines.</param>
     public static string? FindPath(IEnumerable<string> texts) =>
