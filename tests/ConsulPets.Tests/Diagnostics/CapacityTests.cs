@@ -5,7 +5,6 @@ namespace ConsulPets.Tests.Diagnostics;
 /// <summary>Servers with 2 GB of data and 500 writes a second.</summary>
 public sealed class CapacityTests : Operations.RevisionsTest
 {
-    private const string Key = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=";
     private const string Risk = "A restarted server may never catch up.";
 
     private const string Gauges = """
@@ -15,8 +14,7 @@ public sealed class CapacityTests : Operations.RevisionsTest
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
-        Set.PutSecret("consul-server-secrets", "secrets.json", new JsonObject { ["encrypt"] = Key }.ToJsonString());
-        Set.Consul.GossipKeys[Set.Consul.PrimaryKey = Key] = 3;
+        AddGossipKey();
         Server.On(
             "GET",
             ".*/agent/metrics",
@@ -45,6 +43,21 @@ public sealed class CapacityTests : Operations.RevisionsTest
         Assert.Equal("Warning", Check("CatchUp", "Result"));
         Server.On("GET", ".*/agent/metrics", 200, $"{{ {Gauges} }}");
         Assert.Equal(("Skipped", "Passed"), (Check("CatchUp", "Result"), Check("Memory", "Result")));
+    }
+
+    [Theory]
+    [InlineData("CatchUp")]
+    [InlineData("Writes")]
+    public void Error_of_a_follower_does_not_explain_missing_metrics_of_the_leader(string name)
+    {
+        Server.On("GET", ".*:consul-1:.*/agent/metrics", 500, "json: unsupported value: NaN");
+        Assert.NotEqual("Skipped", Check(name, "Result"));
+
+        Server.On("GET", ".*:consul-0:.*/agent/metrics", 200, $"{{ {Gauges} }}");
+        Assert.Matches("leader consul-0.*after an election", Check(name, "Detail"));
+
+        Server.On("GET", ".*:consul-0:.*/agent/metrics", 500, "json: unsupported value: NaN");
+        Assert.Matches("leader consul-0.*NaN.*after an election", Check(name, "Detail"));
     }
 
     [Fact]

@@ -35,7 +35,7 @@ internal static class WritesCheck
         ServerReadings<ObservedLoad> loads = subject.Surroundings.Loads;
         if (FindLeader(loads.Items) is not { } leader)
         {
-            return CapacityChecks.SkipAsUnreadable("the Raft metrics of a leader", loads.FirstFailure);
+            return CapacityChecks.SkipWithoutRaftMetrics(subject.Observation, loads);
         }
 
         if (NeedsSecondMeasurement(loads.Items))

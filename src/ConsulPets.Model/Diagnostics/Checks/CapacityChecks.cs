@@ -263,7 +263,7 @@ internal static class CapacityChecks
         ObservedLoad? leader = loads.Items.FirstOrDefault(static load => load.Log is not null);
         if (leader?.Log is not { } log)
         {
-            return SkipAsUnreadable("the Raft metrics of a leader", loads.FirstFailure);
+            return SkipWithoutRaftMetrics(set, loads);
         }
 
         // The age grows until the next snapshot, so only the share of the trailing entries counts. It covers more time
@@ -295,6 +295,29 @@ internal static class CapacityChecks
                 ),
                 null
             );
+    }
+
+    /// <summary>Says why the leader's metrics are missing. The error of another server does not explain that.</summary>
+    public static CheckVerdict SkipWithoutRaftMetrics(PetSetObservation set, ServerReadings<ObservedLoad> loads)
+    {
+        string? leader = set.FindLeaderName();
+        if (!set.Pods.Any(pod => pod.Name == leader))
+        {
+            ObservedFailure? denial = loads.FirstFailure is { IsDenied: true } ? loads.FirstFailure : null;
+            return SkipAsUnreadable("the Raft metrics of a leader", denial);
+        }
+
+        ObservedFailure? failure = loads.Unread.FirstOrDefault(server => server.Pod == leader)?.Failure;
+        CheckVerdict verdict = SkipAsUnreadable($"the Raft metrics of the leader {leader}", failure);
+
+        // Consul returns its last complete interval of ten seconds. It cannot encode one in which the server started
+        // or lost its leadership (hashicorp/consul, agent/consul/leader_metrics.go).
+        bool canBeEarly =
+            failure is null or { IsNotApplicable: true }
+            || failure.Message.Contains("unsupported value: NaN", StringComparison.Ordinal);
+        return canBeEarly
+            ? CheckVerdict.Skipped($"{verdict.Detail} That is normal for up to 20 seconds after an election.")
+            : verdict;
     }
 
     public static CheckVerdict SkipAsUnreadable(string dataName, ObservedFailure? failure)
