@@ -64,6 +64,39 @@ internal static class RestoreRules
                 + "The restore ends each session that is newer than the snapshot, and brings ended ones back. "
                 + "An application can notice that late, so stop those that hold locks first.";
 
+    /// <summary>Returns the note about the ACL tokens that a restore ends. Null if there are none.</summary>
+    public static string? DescribeEndedTokens(
+        IEnumerable<(string Accessor, string? Description)> tokens,
+        HashSet<string?> keptAccessors,
+        bool hasEnded
+    )
+    {
+        string[] names =
+        [
+            .. from token in tokens
+            where !keptAccessors.Contains(token.Accessor)
+            select string.IsNullOrEmpty(token.Description)
+                ? token.Accessor
+                : $"{token.Accessor} ({SecretPatterns.Hide(token.Description)})",
+        ];
+        string verb = hasEnded ? "has ended" : "ends";
+        return names.Length == 0
+            ? null
+            : $"The restore {verb} {Phrases.Count(names.Length, "ACL token")} that the snapshot lacks. "
+                + "Agents and applications need a new token if theirs has one of these accessor IDs: "
+                + $"{Phrases.List(names, maxNames: 10)}.";
+    }
+
+    /// <summary>Returns the note about the services of client agents. Null if the set has no agents.</summary>
+    public static string? DescribeAgentDelay(PetSetObservation set)
+    {
+        IEnumerable<ObservedMember> members = set.Consul?.Members ?? [];
+        return members.Any(static member => member is { IsServer: false, Status: ConsulMemberStatus.Alive })
+            ? "The catalog shows the services and health from the snapshot until the client agents sync again, "
+                + "which takes up to two minutes, and longer with more than 128 members."
+            : null;
+    }
+
     /// <summary>
     /// Returns what the user must know if the servers are newer than the snapshot. Null if they have its version.
     /// </summary>

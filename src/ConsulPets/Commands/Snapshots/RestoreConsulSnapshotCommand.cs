@@ -20,6 +20,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     // The Consul sessions that existed when the command asked for confirmation.
     private IReadOnlyList<ObservedSession> sessions = [];
     private RestoredMesh? mesh;
+    private EndedTokens? endedTokens;
 
     private const string ByPath = "Path";
     private const string ByBackup = "Backup";
@@ -177,11 +178,13 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         plan += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
         sessions = isResuming ? [] : await cluster.ReadSessionsAsync(set, StopToken) ?? [];
         mesh = new RestoredMesh(cluster, set);
+        endedTokens = new EndedTokens(cluster, set);
         IReadOnlyList<string> meshNotes = isResuming ? [] : await mesh.PlanAsync(request, StopToken);
         string?[] notes =
         [
             RestoreRules.DescribeVersionGap(request.Snapshot, set),
             RestoreRules.DescribeSessionImpact(sessions),
+            isResuming ? null : await endedTokens.PlanAsync(request, StopToken),
             .. meshNotes,
         ];
         return await ConfirmAsync(plan, question, notes.OfType<string>(), []);
@@ -297,7 +300,14 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         string?[] sentences = [$"Restored '{request.File}' into {target}.", versionNote, sessionNote];
         await NotifyAsync(string.Join(' ', sentences.OfType<string>()));
         IEnumerable<string> meshNotes = await mesh!.DescribeResultAsync(restorer.RestoredSet!, StopToken);
-        foreach (string line in restorer.TokenNotes.Concat(meshNotes))
+        string?[] lines =
+        [
+            RestoreRules.DescribeAgentDelay(restorer.RestoredSet!),
+            await endedTokens!.DescribeResultAsync(request, restorer.PreviousSnapshot, StopToken),
+            .. restorer.TokenNotes,
+            .. meshNotes,
+        ];
+        foreach (string line in lines.OfType<string>())
         {
             await NotifyAsync(line);
         }

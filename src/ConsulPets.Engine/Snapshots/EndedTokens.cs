@@ -1,0 +1,89 @@
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Engine.Snapshots;
+
+/// <summary>Finds the ACL tokens that a restore of all data ends. A failed read never fails the restore.</summary>
+internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation set)
+{
+    // The servers can create this token again from their configuration. Otherwise, its loss has its own error.
+    private string? callerAccessor;
+
+    /// <summary>Returns the note for the plan. Null if no token is known to end.</summary>
+    public async Task<string?> PlanAsync(RestoreRequest request, CancellationToken cancellationToken)
+    {
+        // Without ACLs, the request fails.
+        callerAccessor = await cluster.ReadOptionalAsync<string?>(
+            async deadline => await cluster.Agent(set).ReadCurrentAccessorAsync(deadline),
+            cancellationToken
+        );
+        if (string.IsNullOrEmpty(callerAccessor))
+        {
+            return null;
+        }
+
+        IEnumerable<TokenEntry>? tokens = await new LargeReader(cluster, set).ReadOptionalAsync(
+            "tokens",
+            static sizes => sizes.UncountedList,
+            static async (agent, deadline) => (await agent.ReadTokensAsync(string.Empty, stale: true, deadline)).Tokens,
+            cancellationToken
+        );
+        if (tokens is null)
+        {
+            return "The restore ends each ACL token that the snapshot lacks. The result names these tokens.";
+        }
+
+        // Before the prompt, only the time of a backup is known.
+        IEnumerable<TokenEntry>? savedTokens = request.Snapshot.Checksum is null
+            ? tokens.Where(token => request.Snapshot.Time is not { } time || token.CreateTime <= time)
+            : await ReadFileAsync(request.Path, cancellationToken);
+        return Describe(tokens, savedTokens, hasEnded: false);
+    }
+
+    /// <summary>Returns the line for the result. Null if no token is known to have ended.</summary>
+    /// <param name="previous">The data from just before the restore.</param>
+    public async Task<string?> DescribeResultAsync(
+        RestoreRequest request,
+        ConsulSnapshot? previous,
+        CancellationToken cancellationToken
+    )
+    {
+        if (previous is not { Tokens: > 0 } || await ReadFileAsync(previous.Path, cancellationToken) is not { } tokens)
+        {
+            return null;
+        }
+
+        return Describe(tokens, await ReadFileAsync(request.Path, cancellationToken), hasEnded: true);
+    }
+
+    private string? Describe(IEnumerable<TokenEntry> tokens, IEnumerable<TokenEntry>? savedTokens, bool hasEnded) =>
+        savedTokens is null
+            ? null
+            : RestoreRules.DescribeEndedTokens(
+                tokens.Select(static token => (token.AccessorID, token.Description)),
+                [callerAccessor, .. savedTokens.Select(static token => token.AccessorID)],
+                hasEnded
+            );
+
+    private Task<List<TokenEntry>?> ReadFileAsync(string path, CancellationToken cancellationToken)
+    {
+        var tokens = new List<TokenEntry>();
+        return cluster.TryAsync($"cannot read the tokens in {path}", async () =>
+        {
+            using FileStream file = SnapshotFile.Open(path);
+            SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Add);
+            return content.Problem is null ? tokens : null;
+        });
+
+        void Add(byte type, MessagePackReader reader)
+        {
+            if (type != SnapshotRecordType.Token)
+            {
+                reader.Skip();
+                return;
+            }
+
+            RecordFields record = RecordFields.Read(type, reader, withFingerprint: true);
+            tokens.Add(new TokenEntry(record["AccessorID"], record["Description"], Local: false, CreateTime: default));
+        }
+    }
+}
