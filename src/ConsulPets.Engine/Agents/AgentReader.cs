@@ -130,9 +130,17 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     }
 
     /// <summary>Returns the answer from the address of each agent.</summary>
-    public async Task<GossipAnswer[]> AskAsync(
+    public Task<GossipAnswer[]> AskAsync(
         PetSetObservation set,
         KnownAgent[] agents,
+        CancellationToken cancellationToken
+    ) => SendAsync(set, agents, GossipMessage.CreateRequest(), cancellationToken);
+
+    /// <summary>Sends a message to the gossip port of each agent, and returns the answers.</summary>
+    public async Task<GossipAnswer[]> SendAsync(
+        PetSetObservation set,
+        KnownAgent[] agents,
+        byte[] message,
         CancellationToken cancellationToken
     )
     {
@@ -142,13 +150,13 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
             return Array.ConvertAll(agents, static _ => new GossipAnswer(GossipAnswerKind.NotAsked));
         }
 
-        GossipAnswer[] answers = await SendAsync(set, agents, keys, cancellationToken);
+        GossipAnswer[] answers = await SendAsync(set, agents, message, keys, cancellationToken);
         for (int index = 0; index < agents.Length; index++)
         {
             // While a set introduces encryption, its agents can lack the key.
             if (answers[index].Kind == GossipAnswerKind.Rejected && keys.Count > 0)
             {
-                answers[index] = (await SendAsync(set, [agents[index]], [], cancellationToken))[0];
+                answers[index] = (await SendAsync(set, [agents[index]], message, [], cancellationToken))[0];
             }
         }
 
@@ -162,11 +170,12 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     private async Task<GossipAnswer[]> SendAsync(
         PetSetObservation set,
         KnownAgent[] agents,
+        byte[] message,
         IReadOnlyList<byte[]> keyring,
         CancellationToken cancellationToken
     )
     {
-        byte[] request = GossipMessage.CreateRequest(keyring.FirstOrDefault());
+        byte[] request = GossipMessage.Encrypt(message, keyring.FirstOrDefault());
         List<string> command = [ShellScript.ReadWithoutComments("ask-gossip.sh"), Convert.ToBase64String(request)];
         foreach (KnownAgent agent in agents)
         {

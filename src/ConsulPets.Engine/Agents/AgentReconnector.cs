@@ -1,3 +1,4 @@
+using System.Net;
 using ConsulPets.Agents;
 
 namespace ConsulPets.Engine.Agents;
@@ -20,14 +21,31 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     // An agent that started without servers tries to join every 30 seconds.
     private static readonly TimeSpan UnprovenAgentTimeout = TimeSpan.FromSeconds(35);
     private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan EarlyJoinTimeout = TimeSpan.FromSeconds(10);
 
     private readonly AgentReader reader = new(cluster);
     private readonly Dictionary<KnownAgent, AgentState> states = [];
-    private readonly HashSet<KnownAgent> joinedAgents = [];
+    private readonly HashSet<IPEndPoint> joinedAddresses = [];
     private readonly HashSet<string> knownIds = [.. GetNodeIds(AgentRules.GetMembers(before))];
     private readonly HashSet<string> searchedIds = [];
     private bool hasReadHistory;
     private bool hasRun;
+
+    /// <summary>Joins the agents that are proven now, and waits for no others.</summary>
+    public async Task JoinEarlyAsync(CancellationToken cancellationToken)
+    {
+        await WaitAsync(EarlyJoinTimeout, JoinLostAgentsAsync, cancellationToken);
+
+        // The servers that start later can know more, so RunAsync checks all agents again.
+        states.Clear();
+        searchedIds.Clear();
+
+        async Task<string?> JoinLostAgentsAsync()
+        {
+            string? reason = await NextAsync(cluster.Clock.GetTimestamp(), cancellationToken);
+            return states.ContainsValue(AgentState.Lost) ? reason : null;
+        }
+    }
 
     /// <summary>Reconnects the agents. The caller has waited for a leader. Later calls do nothing.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -87,7 +105,8 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     private KnownAgent[] PendingAgents =>
         GetAgentsInState(AgentState.Lost, AgentState.KnowsPreviousServer, AgentState.Unproven);
 
-    private KnownAgent[] ReconnectedAgents => [.. GetAgentsInState(AgentState.Connected).Where(joinedAgents.Contains)];
+    private KnownAgent[] ReconnectedAgents =>
+        [.. GetAgentsInState(AgentState.Connected).Where(agent => joinedAddresses.Contains(agent.Address))];
 
     // Returns the reason to continue, or null.
     private async Task<string?> NextAsync(long startTime, CancellationToken cancellationToken)
@@ -165,7 +184,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
                     bool isJoined = hasKnownNodeId && await JoinAsync(set, agent.Address.ToString(), cancellationToken);
                     if (isJoined)
                     {
-                        joinedAgents.UnionWith(pool);
+                        joinedAddresses.UnionWith(pool.Select(static member => member.Address));
                     }
                     else
                     {

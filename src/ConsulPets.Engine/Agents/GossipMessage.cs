@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Security.Cryptography;
+using System.Text;
 using ConsulPets.Agents;
 using ConsulPets.Engine.Snapshots;
 
@@ -14,6 +15,7 @@ namespace ConsulPets.Engine.Agents;
 internal static class GossipMessage
 {
     private const byte PushPull = 6;
+    private const byte UserMessage = 8;
     private const byte Compressed = 9;
     private const byte Encrypted = 10;
     private const byte Error = 13;
@@ -29,10 +31,32 @@ internal static class GossipMessage
     private const int ContentStart = NonceStart + 12;
     private const int TagSize = 16;
 
-    /// <param name="key">The gossip key. Null for an unencrypted request.</param>
-    public static byte[] CreateRequest(byte[]? key)
+    public static byte[] CreateRequest() => [PushPull, EmptyMap];
+
+    /// <summary>Creates the message that a member joins (hashicorp/serf, messages.go). It adds no member.</summary>
+    /// <param name="podName">At most 253 characters.</param>
+    /// <param name="time">The logical clock of the gossip pool.</param>
+    public static byte[] CreateJoin(string podName, ulong time)
     {
-        byte[] content = [PushPull, EmptyMap];
+        const byte Join = 1;
+        const byte Text16 = 0xda;
+        const byte Number64 = 0xcf;
+        byte[] body = [Join, EmptyMap + 2, .. Text("LTime"), .. Number(time), .. Text("Node"), .. Text(podName)];
+        return [UserMessage, EmptyMap + 1, .. Text("UserMsgLen"), .. Number((ulong)body.Length), .. body];
+
+        static byte[] Text(string text) => [Text16, 0, (byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
+
+        static byte[] Number(ulong number)
+        {
+            byte[] bytes = new byte[sizeof(ulong)];
+            BinaryPrimitives.WriteUInt64BigEndian(bytes, number);
+            return [Number64, .. bytes];
+        }
+    }
+
+    /// <param name="key">The gossip key. Null to leave the content unencrypted.</param>
+    public static byte[] Encrypt(byte[] content, byte[]? key)
+    {
         if (key is null)
         {
             return content;

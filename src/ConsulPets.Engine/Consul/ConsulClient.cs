@@ -192,6 +192,13 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         && (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.Text("ACLDefaultPolicy"))
             != "allow";
 
+    /// <summary>Returns the logical clock that orders joins and leaves in the LAN pool. Zero if unknown.</summary>
+    public async Task<ulong> ReadGossipTimeAsync(CancellationToken cancellationToken)
+    {
+        JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
+        return ulong.TryParse(self.Text("Stats", "serf_lan", "member_time"), out ulong time) ? time : 0;
+    }
+
     /// <summary>Returns the agent's node ID and the address that it advertises.</summary>
     public async Task<(string? NodeId, string? Address)> ReadIdentityAsync(CancellationToken cancellationToken)
     {

@@ -1,3 +1,4 @@
+using ConsulPets.Agents;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
@@ -33,6 +34,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     private readonly List<StepOutcome> outcomes = [];
     private OperationView? firstView;
     private bool isReadyForRelease;
+    private bool hasSeenFirstLeader;
     private bool? canTransferLeadership;
     private long? refusedSince;
     private long? budgetRefusedSince;
@@ -45,6 +47,9 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
     /// <summary>Runs while the operation is still recorded, so that the run after a killed one repeats it.</summary>
     public Func<CancellationToken, Task>? BeforeRelease { get; init; }
+
+    /// <summary>Runs once, when a resume has a leader and more servers to start.</summary>
+    public Func<CancellationToken, Task>? OnFirstLeader { get; init; }
 
     /// <summary>The planner's latest decision.</summary>
     public OperationDecision? Decision { get; private set; }
@@ -112,6 +117,17 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             workload,
             cancellationToken
         );
+        if (
+            OnFirstLeader is not null
+            && !hasSeenFirstLeader
+            && AgentRules.CanJoinEarly(observation.Set, observation.State)
+        )
+        {
+            hasSeenFirstLeader = true;
+            await OnFirstLeader(cancellationToken);
+            return StepResult.Written;
+        }
+
         observation = observation with
         {
             CanTransferLeadership = canTransferLeadership,

@@ -53,6 +53,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             {
                 OnStep = OnStep,
                 OnObserved = OnObserved,
+                OnFirstLeader = shouldReconnect ? reconnector.JoinEarlyAsync : null,
                 BeforeRelease = shouldReconnect ? reconnector.RunAsync : null,
             };
             try

@@ -189,6 +189,16 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
             case OperationStepKind.ReleaseOperation when observation.State?.Kind == OperationKind.Reset:
                 return await CorrectCatalogAsync(observation, cancellationToken);
             case OperationStepKind.SetReplicas or OperationStepKind.SetPartition:
+                if (step.Kind == OperationStepKind.SetReplicas)
+                {
+                    await ServerAnnouncer.AnnounceAsync(
+                        cluster,
+                        observation.Set,
+                        step.Number!.Value,
+                        cancellationToken
+                    );
+                }
+
                 bool tookLong = await compactor.CompactAsync(step, observation.Set, cancellationToken);
                 return !tookLong;
             case OperationStepKind.WriteTemplate:

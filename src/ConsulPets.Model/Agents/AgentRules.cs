@@ -64,6 +64,26 @@ internal static class AgentRules
         return initialSet.Workload.Replicas == 1 && (isInterrupted || KnownAgent.FromObservation(initialSet).Any());
     }
 
+    /// <summary>Returns whether a resume has a leader that agents can use while the other servers start.</summary>
+    public static bool CanJoinEarly(PetSetObservation set, OperationState? state) =>
+        state is { Kind: OperationKind.Resume }
+        && set is { Consul.HasLeader: true, Workload.Replicas: > 0 }
+        && set.Workload.Replicas < state.TargetReplicas;
+
+    /// <summary>Returns the server that a new size adds, if client agents could use it before it is in Raft.</summary>
+    public static string? FindServerToAnnounce(PetSetObservation set, int replicas)
+    {
+        ObservedWorkload workload = set.Workload;
+        if (replicas != workload.Replicas + 1 || !KnownAgent.FromObservation(set).Any())
+        {
+            return null;
+        }
+
+        // A member that gossip still lists returns as alive.
+        string name = FormattableString.Invariant($"{workload.Name}-{workload.FirstOrdinal + workload.Replicas}");
+        return set.Consul is { } consul && consul.Members.All(member => member.Name != name) ? name : null;
+    }
+
     /// <summary>Returns the agents to check: each one once, and without the servers.</summary>
     public static List<KnownAgent> GetCandidates(IEnumerable<KnownAgent> knownAgents, PetSetObservation set)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using ConsulPets.Agents;
+using ConsulPets.Model.Tests.Observing;
 
 namespace ConsulPets.Model.Tests.Agents;
 
@@ -100,6 +101,22 @@ public sealed class AgentRulesTests
 
         Assert.True(AgentRules.IsFromServer(server, answer));
         Assert.False(AgentRules.IsFromServer(server, agentAnswer));
+    }
+
+    [Fact]
+    public void Only_an_unknown_server_of_a_growing_set_with_agents_is_announced()
+    {
+        Assert.Equal("consul-1", Find(2, Agent));
+        Assert.Null(Find(2));
+        Assert.Null(Find(0, Agent));
+        Assert.Null(Find(2, Agent, Server with { Name = "consul-1", Status = ConsulMemberStatus.Leaving }));
+
+        static string? Find(int replicas, params ObservedMember[] members)
+        {
+            PetSetObservation set = Given.Healthy(1);
+            set = set with { Consul = set.Consul! with { Members = [Server, .. members] } };
+            return AgentRules.FindServerToAnnounce(set, replicas);
+        }
     }
 
     private static AgentState StateWith(params ObservedMember[] members)
