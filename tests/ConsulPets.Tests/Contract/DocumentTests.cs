@@ -41,6 +41,16 @@ public sealed partial class DocumentTests
         }
     }
 
+    [Fact]
+    public void Client_agents_of_the_runbook_request_CPU_and_memory()
+    {
+        string runbook = File.ReadAllText(Repository.PathOf("docs", "runbooks", "connect-applications.md"));
+        string[] manifests = runbook.Split("kind: DaemonSet")[1..];
+
+        Assert.NotEmpty(manifests);
+        Assert.All(manifests, static manifest => Assert.Matches(@"requests: \{ cpu: \w+, memory: \w+", manifest));
+    }
+
     [Theory]
     [MemberData(nameof(Documents))]
     public void Examples_use_existing_cmdlets_and_parameters(string document)
