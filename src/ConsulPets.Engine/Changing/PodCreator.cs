@@ -27,6 +27,13 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
             {
                 return await cluster.Api.TryCreateAsync(KubernetesResource.Pods, pod, cancellationToken);
             }
+            catch (ConsulPetsException exception) when (InjectorExemption.MentionsInjector(exception.FailedWebhook))
+            {
+                if (!await TryExemptAsync(pod, exception, cancellationToken))
+                {
+                    throw;
+                }
+            }
             catch (ConsulPetsException exception) when (AdmissionRejection.FromException(exception) is { } rejection)
             {
                 IReadOnlyList<JsonElement> helperPods =
@@ -78,6 +85,37 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
             cancellationToken
         );
         return [.. pods.Where(IsActiveHelper)];
+    }
+
+    // The label comes only after a rejection, because NetworkPolicies and other tools can select it too.
+    private async Task<bool> TryExemptAsync(
+        JsonObject pod,
+        ConsulPetsException rejection,
+        CancellationToken cancellationToken
+    )
+    {
+        Dictionary<string, string> labels = JsonSerializer.SerializeToElement(pod).Labels();
+        if (labels.ContainsKey(InjectorExemption.Key))
+        {
+            return false;
+        }
+
+        InjectorExemption? exemption = await cluster.TryAsync("cannot exempt the Pod from the injector", () =>
+            new InjectorExemptionReader(cluster.Api, namespaceName).ReadAsync(cancellationToken)
+        );
+        if (exemption is null)
+        {
+            return false;
+        }
+
+        if (exemption.FindConflict(labels) is { } conflict)
+        {
+            string message = $"{rejection.Message} {conflict}";
+            throw new ConsulPetsException(rejection.ErrorId, message, rejection.Advice, rejection.Target, rejection);
+        }
+
+        pod["metadata"]!["labels"]![InjectorExemption.Key] = exemption.Value;
+        return true;
     }
 
     private static bool IsActiveHelper(JsonElement pod)

@@ -111,6 +111,9 @@ internal static class KubernetesErrors
                     "Retry in a minute.",
                     call.Target
                 );
+            case HttpStatusCode.InternalServerError
+                when message.Split("failed calling webhook \"") is [_, var rest, ..]:
+                return CreateWebhookError(connection, call, rest.Split('"')[0], message);
             default:
                 return new(
                     ErrorId.KubernetesRequestFailed,
@@ -196,6 +199,27 @@ internal static class KubernetesErrors
     private static bool HasBudgetCause(JsonElement? status) =>
         status is not null
         && status.Value.Items("details", "causes").Any(static cause => cause.Text("reason") == "DisruptionBudget");
+
+    private static ConsulPetsException CreateWebhookError(
+        KubernetesConnection connection,
+        KubernetesCall call,
+        string webhook,
+        string message
+    ) =>
+        new(
+            ErrorId.KubernetesRequestFailed,
+            $"The admission webhook '{webhook}' does not respond, and blocks '{call.Target}': {message}.",
+            Advice
+                .Run(
+                    "Repair the webhook, or exclude this namespace from it, then retry. To list the webhooks",
+                    $"kubectl get 'mutatingwebhookconfigurations,validatingwebhookconfigurations'"
+                )
+                .Format(connection.GetCommandScope(null)),
+            call.Target
+        )
+        {
+            FailedWebhook = webhook,
+        };
 
     private static ConsulPetsException CreateUnauthorizedError(KubernetesConnection connection)
     {

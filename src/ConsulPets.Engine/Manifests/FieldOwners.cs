@@ -18,6 +18,9 @@ internal sealed class FieldOwners(JsonElement item)
 
     public static string[] ReplicasPath { get; } = ["f:spec", "f:replicas"];
 
+    /// <summary>Copies of all entries, except those of this module's patches.</summary>
+    public IEnumerable<JsonObject> OtherOwners => otherEntries.Select(static entry => JsonObject.Create(entry)!);
+
     public static string[] GetImagePath(string container) =>
         ["f:spec", "f:template", "f:spec", "f:containers", $$"""k:{"name":"{{container}}"}""", "f:image"];
 
@@ -51,7 +54,7 @@ internal sealed class FieldOwners(JsonElement item)
         }
 
         // A partition without an owner would stay when the tool no longer sets it.
-        JsonObject[] otherOwners = [.. otherEntries.Select(static entry => JsonObject.Create(entry)!)];
+        JsonObject[] otherOwners = [.. OtherOwners];
         if (item.Count("spec", "updateStrategy", "rollingUpdate", "partition") > 0)
         {
             AssignPartitionToTool(otherOwners);

@@ -18,6 +18,9 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
 
     public long? Number { get; init; }
 
+    /// <summary>The version of HashiCorp's chart. Null for any other chart, also for one that includes it.</summary>
+    public string? ChartVersion { get; init; }
+
     /// <summary>Returns the revisions, with the oldest one first. None if they cannot be read.</summary>
     /// <param name="status">A selector for the status. Null for all revisions.</param>
     public static async Task<IReadOnlyList<HelmRevision>> ListAsync(
@@ -96,9 +99,13 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
 
         using var json = new GZipStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
         JsonElement release = JsonSerializer.Deserialize<JsonElement>(json);
+        JsonElement chart = release.Find("chart", "metadata") ?? default;
+        bool isOfficial =
+            chart.Text("description") == "Official HashiCorp Consul Chart" && !chart.Items("dependencies").Any();
         return new HelmRevision(secret.Created(), release.Text("manifest"), release.Find("config") ?? default)
         {
             Number = release.Number("version"),
+            ChartVersion = isOfficial ? chart.Text("version") : null,
         };
     }
 }

@@ -107,14 +107,33 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
                 : cluster.Api.TryMergeAsync(kind, workload.Namespace, name, patch, cancellationToken);
     }
 
+    /// <summary>
+    /// Gives the partition back to a tool that pauses rollouts itself, so that it also works after a killed command.
+    /// </summary>
+    public Task ReleasePartitionAsync(CancellationToken cancellationToken)
+    {
+        return cluster.TryAsync("cannot give the partition back", async () =>
+        {
+            await ConflictRetry.RunAsync(resource, workload.Name, TryReleaseAsync);
+            return true;
+        });
+
+        async Task<bool> TryReleaseAsync()
+        {
+            JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
+            JsonObject? patch = CreateReleasePatch(liveWorkload, helmWorkload: null);
+            return patch is null || await new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken);
+        }
+    }
+
     private SourceDifferences Compare(
         JsonElement liveWorkload,
-        (JsonObject? Workload, JsonElement Values) release,
+        (JsonObject? Workload, HelmRevision? Revision) release,
         JsonElement? template,
         int? replicas
     )
     {
-        (JsonObject? helmWorkload, JsonElement values) = release;
+        (JsonObject? helmWorkload, HelmRevision? revision) = release;
         JsonObject source = helmWorkload
             ?? (InfersFromFieldOwners ? InferSource(liveWorkload) : JsonObject.Create(liveWorkload)!);
         JsonObject plannedWorkload = JsonObject.Create(liveWorkload)!;
@@ -155,13 +174,14 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             differences,
             GetConsulContainer(liveWorkload).Text("name"),
             workload.IsFromChart,
-            values
+            revision?.Values ?? default
         );
         bool isSourceReadable = helmWorkload is not null;
         bool hasFieldsToRelease = CreateReleasePatch(liveWorkload, helmWorkload) is not null;
         return new SourceDifferences(workload.DeploymentTool!, valuesToSet, isSourceReadable, hasFieldsToRelease)
         {
             IsOfChart = workload.IsFromChart,
+            ChartVersion = revision?.ChartVersion,
         };
     }
 
@@ -229,7 +249,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         return source;
     }
 
-    private async Task<(JsonObject? Workload, JsonElement Values)> ReadHelmReleaseAsync(
+    private async Task<(JsonObject? Workload, HelmRevision? Revision)> ReadHelmReleaseAsync(
         string status,
         CancellationToken cancellationToken
     )
@@ -248,9 +268,9 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
 
         if (revisions is not [var revision])
         {
-            return (null, default);
+            return (null, null);
         }
 
-        return (revision.Find(resource.Kind, workload.Name), revision.Values);
+        return (revision.Find(resource.Kind, workload.Name), revision);
     }
 }

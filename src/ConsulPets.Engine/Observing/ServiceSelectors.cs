@@ -9,7 +9,7 @@ internal static class ServiceSelectors
     /// <summary>Returns null if the Service has its normal selector.</summary>
     public static TemporarySelector? FindTemporary(JsonElement service)
     {
-        if (!service.Annotations().ContainsKey(TemporarySelector.Annotation))
+        if (!service.Annotations().TryGetValue(TemporarySelector.Annotation, out string? mark))
         {
             return null;
         }
@@ -20,7 +20,7 @@ internal static class ServiceSelectors
             : [TemporarySelector.PodNameLabel];
         Dictionary<string, string> labels = service
             .Map("spec", "selector")
-            .Where(label => keys.Contains(label.Key))
+            .Where(label => keys.Contains(label.Key) || mark == $"{label.Key}={label.Value}")
             .ToDictionary();
         return labels.Count == 0 ? null : new(service.Name(), labels);
     }
@@ -43,6 +43,14 @@ internal static class ServiceSelectors
         }
 
         return JsonSerializer.SerializeToElement(restoredService);
+    }
+
+    /// <summary>Returns whether a Service has an address of its own, and normally selects the servers.</summary>
+    public static bool IsForClients(JsonElement service, ObservedWorkload workload)
+    {
+        Dictionary<string, string> selector = GetNormal(service);
+        bool isHeadless = service.Text("spec", "clusterIP") == "None";
+        return !isHeadless && selector.Count > 0 && selector.All(workload.TemplateLabels.Contains);
     }
 
     public static string GetClientServiceName(string setName) => $"{setName}-client";

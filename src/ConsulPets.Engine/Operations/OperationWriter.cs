@@ -77,7 +77,19 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
             return true;
         }
 
-        return await PatchAsync(step, observation, resourceVersion, cancellationToken);
+        if (!await PatchAsync(step, observation, resourceVersion, cancellationToken))
+        {
+            return false;
+        }
+
+        ObservedWorkload workload = observation.Set.Workload;
+        bool isPausedByHelm = workload.Release is not null && step.State is { OriginalSettings.Partition: > 0 };
+        if (isPausedByHelm && step.State!.WrittenShape != observation.Shape)
+        {
+            await new SetSource(cluster, workload).ReleasePartitionAsync(cancellationToken);
+        }
+
+        return true;
     }
 
     /// <summary>Writes the rest of a step.</summary>

@@ -49,6 +49,9 @@ internal sealed record ObservedBackups
     /// </summary>
     public bool HasOutdatedManifest { get; init; }
 
+    /// <summary>How to make the runs independent of the injector of HashiCorp's chart. Null if they are.</summary>
+    public string? InjectorAdvice { get; init; }
+
     /// <summary>Whether a scheduled run is active.</summary>
     public bool IsRunning { get; init; }
 
@@ -108,7 +111,10 @@ internal sealed record ObservedBackups
         string? manifestNote = HasOutdatedManifest
             ? " The manifest beside the uploads is outdated. To update it, run Enable-ConsulBackup again."
             : null;
-        return $"The schedule is '{Schedule.Cron}'{nextRunNote}. {uploadNote}{manifestNote}";
+        string? injectorNote = InjectorAdvice is null
+            ? null
+            : $" While Consul's injector is down, its webhook can reject the Pod of a run. {InjectorAdvice}";
+        return $"The schedule is '{Schedule.Cron}'{nextRunNote}. {uploadNote}{manifestNote}{injectorNote}";
     }
 
     private static string FormatAge(TimeSpan age) =>

@@ -54,5 +54,8 @@ public sealed class ConsulPetsException(
     /// <summary>Whether Consul has responded with status 400, which says nothing about its health.</summary>
     internal bool IsBadRequest { get; init; }
 
+    /// <summary>The admission webhook that the API server could not call. Null for all other errors.</summary>
+    internal string? FailedWebhook { get; init; }
+
     internal Advice Advice { get; } = recommendedAction;
 }

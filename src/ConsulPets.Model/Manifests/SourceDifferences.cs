@@ -14,6 +14,31 @@ internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Valu
 
     public bool IsOfChart { get; init; }
 
+    /// <summary>The installed version of HashiCorp's chart. Null if the release is of another chart, or unread.</summary>
+    public string? ChartVersion { get; init; }
+
+    /// <summary>Returns what a command that causes the differences says. Null if nothing differs.</summary>
+    public string? FindWarning(ObservedWorkload workload)
+    {
+        if (Values.Count == 0)
+        {
+            return null;
+        }
+
+        bool areAllAssignments = Values.All(static value => value.Contains('=', StringComparison.Ordinal));
+        if (!IsOfChart || !areAllAssignments || ChartVersion is null)
+        {
+            return $"When this command has succeeded, update the source of the set. {Advice}";
+        }
+
+        string values = string.Join(',', ["server.updatePartition=99", .. Values]);
+        string command = workload.Scope.FormatCommand(
+            $"helm upgrade {workload.Release} hashicorp/consul --version {ChartVersion} --reuse-values --set {values}"
+        );
+        return "The next 'helm upgrade' fails or reverts this change, unless its values match. "
+            + $"After the change, run this command, and then Update-ConsulPetSet: {command}";
+    }
+
     /// <summary>Null if nothing differs.</summary>
     public string? Advice
     {

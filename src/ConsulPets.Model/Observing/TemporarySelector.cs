@@ -2,19 +2,31 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Observing;
 
-/// <summary>What a restart in place has added to the selector of the client Service.</summary>
+/// <summary>What a restart in place has added to the selector of a Service.</summary>
 internal sealed record TemporarySelector(string Service, IReadOnlyDictionary<string, string> Labels)
 {
-    /// <summary>Marks the Service. The same request changes its selector.</summary>
+    /// <summary>
+    /// Marks the Service. The same request changes its selector. The value is "true" for the set's own Service, and the
+    /// added label for a Service of HashiCorp's chart.
+    /// </summary>
     public const string Annotation = "consulpets.io/temporary-selector";
 
     public const string PodNameLabel = "statefulset.kubernetes.io/pod-name";
 
-    /// <summary>Null if the Service selects all servers that have <see cref="ServiceLabel"/>.</summary>
+    /// <summary>The label of the client agents of HashiCorp's chart.</summary>
+    public static readonly (string Key, string Value) AgentLabel = ("component", "client");
+
+    public bool SelectsOnlyAgents => Labels.ContainsKey(AgentLabel.Key);
+
+    /// <summary>Null if the Service selects client agents, or all servers with <see cref="ServiceLabel"/>.</summary>
     public string? OnlyServer => Labels.GetValueOrDefault(PodNameLabel);
 
     /// <summary>The command that restores the selector in any state of the set.</summary>
     public Suggestion Fix => Suggestion.PatchService(Service, CreateRemovalPatch().ToJsonString());
+
+    /// <summary>Prefers a Service that depends on a single server. Returns null if all selectors are null.</summary>
+    public static TemporarySelector? FindMostUrgent(IEnumerable<TemporarySelector?> selectors) =>
+        selectors.OfType<TemporarySelector>().MinBy(static selector => selector.OnlyServer is null ? 1 : 0);
 
     /// <summary>Returns the merge patch that restores the selector.</summary>
     public JsonObject CreateRemovalPatch()

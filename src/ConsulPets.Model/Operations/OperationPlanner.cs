@@ -180,14 +180,23 @@ internal static class OperationPlanner
 
         if (isEdited)
         {
-            return view.Operation.Waivers.ForeignChanges && state.Run != view.Operation.RunId
-                ? OperationStart.Decide(view)
-                : RefuseEdit(view);
+            bool acceptsEdit = view.Operation.Waivers.ForeignChanges || IsPausedAgain(view, state);
+            return acceptsEdit && state.Run != view.Operation.RunId ? OperationStart.Decide(view) : RefuseEdit(view);
         }
 
         return state.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume
             ? ResizePlanner.Decide(view)
             : RolloutPlanner.Decide(view);
+    }
+
+    // Each 'helm upgrade' restores the partition with which the release pauses its rollouts. That stops no server.
+    private static bool IsPausedAgain(OperationView view, OperationState state)
+    {
+        int partition = state.OriginalSettings.Partition;
+        WorkloadShape pausedShape = state.WrittenShape with { Partition = partition };
+        return state.Kind == OperationKind.Update
+            && partition >= pausedShape.Replicas
+            && view.Observation.Shape == pausedShape;
     }
 
     private static OperationDecision RefuseEdit(OperationView view)

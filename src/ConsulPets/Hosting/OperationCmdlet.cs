@@ -216,9 +216,9 @@ public abstract class OperationCmdlet : ChangeCmdlet
             }
         }
 
-        if (rollout.Workload.GitOpsController is null && differences?.Advice is { } advice)
+        if (rollout.Workload.GitOpsController is null && differences?.FindWarning(rollout.Workload) is { } advice)
         {
-            warnings.Add($"When this command has succeeded, update the source of the set. {advice}");
+            warnings.Add(advice);
         }
 
         return warnings;

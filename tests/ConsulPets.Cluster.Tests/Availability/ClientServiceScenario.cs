@@ -237,7 +237,7 @@ public sealed class ClientServiceScenario
         shell.WaitUntilStable();
     }
 
-    private static void KillWithServerOutside(TestNamespace ns, string command) =>
+    internal static void KillWithServerOutside(TestNamespace ns, string command) =>
         Assert.NotNull(
             KilledProcess.Run(
                 ns,

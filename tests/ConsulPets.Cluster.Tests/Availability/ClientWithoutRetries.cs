@@ -48,13 +48,16 @@ internal sealed class ClientWithoutRetries : IDisposable
     };
     private readonly CancellationTokenSource stopSource = new();
     private readonly ConcurrentQueue<string> failures = new();
-    private readonly string address;
+    private readonly string httpAddress;
+    private readonly string dnsAddress;
     private readonly Task requestLoops;
     private int requests;
 
-    public ClientWithoutRetries(TestNamespace ns)
+    public ClientWithoutRetries(TestNamespace ns, bool isOfChart = false)
     {
-        address = $"{ns.Api.Get("services", "consul-client").At("spec.clusterIP")}";
+        string ReadAddress(string service) => $"{ns.Api.Get("services", service).At("spec.clusterIP")}";
+        dnsAddress = ReadAddress(isOfChart ? "consul-dns" : "consul-client");
+        httpAddress = isOfChart ? ReadAddress("consul-ui") : $"{dnsAddress}:8500";
         Wait.Until(() => CheckRequest(Read) is null && CheckRequest(Resolve) is null, "the Service does not work");
         requestLoops = Task.WhenAll(
             ((Action[])[Read, Resolve]).Select(request =>
@@ -121,7 +124,7 @@ internal sealed class ClientWithoutRetries : IDisposable
 
     private void Read()
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{address}:8500/v1/kv/no-retry");
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{httpAddress}/v1/kv/no-retry");
         using HttpResponseMessage response = http.Send(request);
         if (response.StatusCode != HttpStatusCode.NotFound)
         {
@@ -132,7 +135,7 @@ internal sealed class ClientWithoutRetries : IDisposable
 
     private void Resolve()
     {
-        using var socket = new UdpClient(address, 53)
+        using var socket = new UdpClient(dnsAddress, 53)
         {
             Client = { ReceiveTimeout = (int)RequestTimeout.TotalMilliseconds },
         };

@@ -8,7 +8,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>
 /// Servers as HashiCorp's Helm chart installs them, with the release name "consul". Its jobs need an image that the
 /// test cluster does not have, so this class does their work (hashicorp/consul-k8s, control-plane/subcommand: tls-init,
-/// gossip-encryption-autogenerate, server-acl-init).
+/// gossip-encryption-autogenerate, server-acl-init). On a real cluster, the injector is down.
 /// </summary>
 public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? program = null)
 {
@@ -42,6 +42,11 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? progra
         }
 
         Apply();
+        if (ns.Kind == ClusterKind.Real)
+        {
+            AddFailingWebhook("consul-connect-injector.consul.hashicorp.com", exemptApp: "consul");
+        }
+
         if (isSecured)
         {
             CreateToken();
@@ -59,6 +64,29 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? progra
         }
 
         Apply();
+    }
+
+    /// <summary>Adds a webhook that cannot be called, so that the namespace rejects new Pods.</summary>
+    public void AddFailingWebhook(string name, string exemptApp)
+    {
+        string uid = $"{ns.Api.Get($"/api/v1/namespaces/{ns.Name}").At("metadata.uid")}";
+        string manifest = $$"""
+            apiVersion: admissionregistration.k8s.io/v1
+            kind: MutatingWebhookConfiguration
+            metadata:
+              name: {{ns.Name}}-{{exemptApp}}
+              ownerReferences: [{ apiVersion: v1, kind: Namespace, name: {{ns.Name}}, uid: {{uid}} }]
+            webhooks:
+              - name: {{name}}
+                objectSelector: { matchExpressions: [{ key: app, operator: NotIn, values: [{{exemptApp}}] }] }
+                namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ns.Name}} } }
+                failurePolicy: Fail
+                sideEffects: None
+                admissionReviewVersions: [v1]
+                clientConfig: { service: { name: consul-connect-injector, namespace: {{ns.Name}}, path: /mutate } }
+                rules: [{ operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods] }]
+            """;
+        new Kubectl(ns).Run("create -f -", manifest);
     }
 
     // Helm stores its releases with Protocol Buffers, which the sandbox does not accept.

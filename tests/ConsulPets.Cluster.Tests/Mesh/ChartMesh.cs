@@ -46,16 +46,26 @@ internal sealed partial class ChartMesh : IDisposable
     /// <summary>The namespace of the applications.</summary>
     public string Apps => $"{ns.Name}-app";
 
-    public void Install()
+    /// <summary>Installs the chart with its default values, except that it stays in the test's namespaces.</summary>
+    public void InstallRelease(params string[] options)
     {
+        string requirement = $"{{ key: kubernetes.io/metadata.name, operator: In, values: [{ns.Name}, {Apps}] }}";
         helm.Run([
-            .. $"install consul {Chart} --values {GetFixturePath("values.yaml")}".Split(' '),
+            .. $"install consul {Chart} --set=global.name=consul".Split(' '),
             $"--set=global.image={ns.Cluster.ConsulImage},global.imageK8S={Image},global.imageConsulDataplane={Image}",
             $"--set=connectInject.k8sAllowNamespaces={{{ns.Name},{Apps}}}",
-            $"--set-literal=connectInject.namespaceSelector=matchLabels: {{ kubernetes.io/metadata.name: {Apps} }}",
+            $"--set-literal=connectInject.namespaceSelector=matchExpressions: [{requirement}]",
+            """--set-literal=server.extraConfig={"disable_update_check":true}""",
+            .. options,
         ]);
-        kubectl.Run($"create namespace {Apps}");
         kubectl.Run("rollout status deployment");
+    }
+
+    /// <summary>Installs three secured servers, gateways, and applications.</summary>
+    public void Install()
+    {
+        InstallRelease("--values", GetFixturePath("values.yaml"));
+        kubectl.Run($"create namespace {Apps}");
         KubectlInApps($"apply -f {GetFixturePath("resources.yaml")} -f {GetFixturePath("apps.yaml")}");
         Wait.Until(
             () => KubectlInApps("get deployment edge --ignore-not-found").Length > 0,

@@ -23,6 +23,7 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
     private static readonly string[] ExclusiveScenarios =
     [
         nameof(UnnoticedUpdateScenario),
+        nameof(DefaultChartScenario),
         nameof(DrainScenario),
         nameof(ExistingEntryScenario),
     ];

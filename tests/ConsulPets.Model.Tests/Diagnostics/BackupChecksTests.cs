@@ -65,7 +65,7 @@ public class BackupChecksTests
                 PodRejection = new(new BackupPodRejection("exceeded quota: q", CanFit: false)),
             },
             CheckResult.Warning,
-            "rejects their Pod: exceeded quota: q. Change the quota",
+            "rejects their Pod: exceeded quota: q. Fix that quota",
             null
         ),
         ["no room for the Pod of an upload"] = (

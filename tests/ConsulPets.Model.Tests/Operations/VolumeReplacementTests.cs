@@ -104,4 +104,12 @@ public class VolumeReplacementTests
             (plan.ChecksAgain, string.Join(", ", reset.NamedServers!), unconfirmed?.ErrorId)
         );
     }
+
+    [Fact]
+    public void Refusal_for_a_small_set_says_that_the_volumes_are_replaced()
+    {
+        PlanRefusal refusal = Plan("ro", "two servers").Refusal!;
+
+        Assert.Matches("needs new volumes.*Resize-ConsulPetSet", $"{refusal.Message} {refusal.Advice}");
+    }
 }

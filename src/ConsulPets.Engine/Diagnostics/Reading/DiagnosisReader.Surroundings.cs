@@ -202,14 +202,17 @@ internal sealed partial class DiagnosisReader
             Task<bool> isOutdated = backups.Schedule.Destination is null
                 ? Task.FromResult(false)
                 : new StoredManifest(cluster, workload).IsOutdatedAsync(cancellationToken);
+            var admission = new BackupAdmission(cluster, workload);
+            Task<string?> injectorAdvice = admission.FindInjectorAdviceAsync(cronJobs[0], cancellationToken);
             Reading<BackupPodRejection> obstacle = backups.HasActivePod
                 ? new(ObservedFailure.NotApplicable)
-                : await new BackupAdmission(cluster, workload).FindObstacleAsync(
-                    cronJobs[0],
-                    backups.NewestTestedBackup?.Time,
-                    cancellationToken
-                );
-            backups = backups with { PodRejection = obstacle, HasOutdatedManifest = await isOutdated };
+                : await admission.FindObstacleAsync(cronJobs[0], backups.NewestTestedBackup?.Time, cancellationToken);
+            backups = backups with
+            {
+                PodRejection = obstacle,
+                HasOutdatedManifest = await isOutdated,
+                InjectorAdvice = await injectorAdvice,
+            };
         }
 
         if (backups.Schedule.Destination is not { IsEncrypted: null } destination)

@@ -22,13 +22,17 @@ internal static class ServiceLister
                 cancellationToken
             )
         );
-        return [.. lists[0].Select(service => ParseService(service, lists[1]))];
+        return [.. lists[0].Select(service => ParseService(service, workload, lists[1]))];
     }
 
     public static bool Matches(Dictionary<string, string> selector, IReadOnlyDictionary<string, string> labels) =>
         selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value);
 
-    private static ListedService ParseService(JsonElement service, IReadOnlyList<JsonElement> pods)
+    private static ListedService ParseService(
+        JsonElement service,
+        ObservedWorkload workload,
+        IReadOnlyList<JsonElement> pods
+    )
     {
         Dictionary<string, string> selector = service.Map("spec", "selector");
         (string Name, int Number, bool IsOfSidecar)[] containerPorts =
@@ -44,6 +48,9 @@ internal static class ServiceLister
             .. pods.Where(pod => selector.Count > 0 && Matches(selector, pod.Labels()))
                 .Select(static pod => pod.Name()),
         ];
+        bool isOfSet =
+            service.Name() == ServiceSelectors.GetClientServiceName(workload.Name)
+            || (workload.IsFromChart && ServiceSelectors.IsForClients(service, workload));
         return new ListedService(
             service.Name(),
             service.Text("spec", "clusterIP") == "None",
@@ -52,7 +59,7 @@ internal static class ServiceLister
         )
         {
             Selector = selector,
-            Temporary = ServiceSelectors.FindTemporary(service),
+            Temporary = isOfSet ? ServiceSelectors.FindTemporary(service) : null,
         };
 
         int? FindTargetPort(JsonElement port)

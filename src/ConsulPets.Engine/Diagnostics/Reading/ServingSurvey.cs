@@ -37,7 +37,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         ServerReadings<ContainerUsage> usages = await capacity.ReadUsageAsync(cancellationToken);
         string clientService = ServiceSelectors.GetClientServiceName(workload.Name);
         TemporarySelector? selector = services.TryGet(out IReadOnlyList<ListedService>? listedServices, out _)
-            ? listedServices.FirstOrDefault(service => service.Name == clientService)?.Temporary
+            ? TemporarySelector.FindMostUrgent(listedServices.Select(static service => service.Temporary))
             : null;
         var serving = new ObservedServing
         {

@@ -7,24 +7,26 @@ namespace ConsulPets.Engine.Operations;
 
 /// <summary>
 /// Carries out <see cref="ServiceMembership"/>. The selector of the set's own Service changes only while a server is
-/// outside. A permanent label would empty that Service after a rollback to a revision without it. Any other Service
-/// must have the label in its selector already.
+/// outside. A permanent label would empty that Service after a rollback to a revision without it. Except for
+/// <see cref="ChartServices"/>, any other Service must have the label in its selector already.
 /// </summary>
 internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload workload)
 {
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(5);
 
     private readonly string clientServiceName = ServiceSelectors.GetClientServiceName(workload.Name);
+    private readonly ChartServices chartServices = new(cluster, workload);
     private IReadOnlyList<JsonElement>? services;
 
     public async Task<ObservedServices> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         bool hasLabel = ServiceLabel.IsOnAllRevisions(set.Workload, set.Pods);
+        string[] chartNames = await chartServices.FindChangeableAsync(cancellationToken);
         var leavableNames = new List<string>();
         var otherNames = new List<string>();
         foreach (JsonElement service in await ListClientServicesAsync(cancellationToken))
         {
-            if (CanLeave(service, hasLabel))
+            if (CanLeave(service, hasLabel) || chartNames.Contains(service.Name()))
             {
                 leavableNames.Add(service.Name());
             }
@@ -52,17 +54,27 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesNotFound
         );
-        return json is { } service ? ServiceSelectors.FindTemporary(service) : null;
+        JsonElement[] candidates = json is { } service ? [service] : [];
+        candidates = [.. candidates, .. await chartServices.ListAsync(cancellationToken)];
+        return TemporarySelector.FindMostUrgent(candidates.Select(ServiceSelectors.FindTemporary));
     }
 
-    public Task<bool> RestoreSelectorAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
-        cluster.Api.TryMergeAsync(
+    public async Task<bool> RestoreSelectorAsync(TemporarySelector selector, CancellationToken cancellationToken)
+    {
+        if (selector.Service != clientServiceName)
+        {
+            await chartServices.RestoreAsync(cancellationToken);
+            return true;
+        }
+
+        return await cluster.Api.TryMergeAsync(
             KubernetesResource.Services,
             workload.Namespace,
             selector.Service,
             selector.CreateRemovalPatch(),
             cancellationToken
         );
+    }
 
     /// <summary>Removes a server from the Services' endpoints, and waits until Kubernetes has noticed that.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
@@ -87,6 +99,10 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             step.OnlyServer,
             cancellationToken
         );
+        (string, string) label = step.OnlyServer is { } server
+            ? (TemporarySelector.PodNameLabel, server)
+            : (ServiceLabel.Name, ServiceLabel.ServingValue);
+        await chartServices.NarrowAsync(serviceNames, label, cancellationToken);
         string selector = $"kubernetes.io/service-name in ({string.Join(',', serviceNames)})";
         var waiter = new ClusterWaiter(cluster.Clock, RemovalTimeout)
         {
@@ -118,7 +134,11 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         Task<PodPreview?> previewTask = podWriter.CheckAsync(patch, cancellationToken);
         Task selectorTask = cluster.TryAsync(
             "cannot restore the selector",
-            () => SetSelectorAsync(null, null, cancellationToken),
+            async () =>
+            {
+                await chartServices.RestoreAsync(cancellationToken);
+                return await SetSelectorAsync(null, null, cancellationToken);
+            },
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );
@@ -142,7 +162,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         return CanChangeSelector(service) && workload.Kind == PetSetKind.StatefulSet;
     }
 
-    // The module does not change a Service that another tool or a GitOps controller manages.
+    // Another tool or a GitOps controller can have taken over the set's own Service.
     private bool CanChangeSelector(JsonElement service) =>
         service.Name() == clientServiceName
         && workload is { DeploymentTool: null, GitOpsController: null }
@@ -158,19 +178,10 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
                 null,
                 cancellationToken
             );
-            services = [.. allServices.Where(IsClientService)];
+            services = [.. allServices.Where(service => ServiceSelectors.IsForClients(service, workload))];
         }
 
         return services;
-    }
-
-    private bool IsClientService(JsonElement service)
-    {
-        Dictionary<string, string> selector = ServiceSelectors.GetNormal(service);
-        bool isHeadless = service.Text("spec", "clusterIP") == "None";
-        return !isHeadless
-            && selector.Count > 0
-            && selector.All(label => workload.TemplateLabels.GetValueOrDefault(label.Key) == label.Value);
     }
 
     // Null removes an entry from the selector.

@@ -47,6 +47,17 @@ internal static partial class PodCauses
             && (clues.Set.Pods.Count == 0 || BootstrapRules.HasNothingToLose(clues.Set));
         string reason = rejection.Message.Split(" error: ", 2)[^1];
         string kind = workload.Kind.ToString().ToLowerInvariant();
+        string remedy = canCreateAgain
+            ? "Change the quota or the policy, or run New-ConsulPetSet again with other values, such as -Resources."
+            : "Change the quota, the policy, or the Pod template.";
+        if (InjectorExemption.MentionsInjector(reason))
+        {
+            remedy = canCreateAgain
+                ? "Repair Consul's injector, or run New-ConsulPetSet again with -Label @{ app = 'consul' }, "
+                    + "which the chart exempts by default."
+                : "Repair Consul's injector, or exclude this namespace from its webhook.";
+        }
+
         return new Cause(
             CauseKind.PodRejected,
             "Pods",
@@ -54,10 +65,7 @@ internal static partial class PodCauses
             []
         )
         {
-            Remedy = canCreateAgain
-                ? "Change the quota or the policy, or run New-ConsulPetSet again with other values, "
-                    + "such as -Resources."
-                : "Change the quota, the policy, or the Pod template.",
+            Remedy = remedy,
             Fix = new Suggestion.Show($"kubectl describe {kind}/{workload.Name}"),
         };
     }

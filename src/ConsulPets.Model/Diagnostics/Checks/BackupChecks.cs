@@ -60,7 +60,7 @@ internal static class BackupChecks
     {
         string remedy = obstacle.CanFit
             ? "Schedule the backups again, so that their Pod fits."
-            : "Change the quota or the policy of the namespace, then run Enable-ConsulBackup with -RunNow.";
+            : "Fix that quota, policy, or webhook, then run Enable-ConsulBackup with -RunNow.";
         return new CheckVerdict(
             lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
             $"Backups cannot run, because Kubernetes rejects their Pod: {obstacle.Reason}. {remedy} {newestBackup}",

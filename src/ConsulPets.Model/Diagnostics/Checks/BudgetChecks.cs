@@ -90,7 +90,8 @@ internal static class BudgetChecks
         int? allowedEvictions = CountAllowedEvictions(budget, size);
         if (size < 3)
         {
-            return CheckVerdict.Passed($"The disruption budget '{budget.Name}' selects the Pods.");
+            string effect = allowedEvictions is <= 0 ? " It allows no eviction, so a drain waits." : string.Empty;
+            return CheckVerdict.Passed($"The disruption budget '{budget.Name}' selects the Pods.{effect}");
         }
 
         var fix = new Suggestion.Configure(

@@ -41,7 +41,7 @@ internal sealed record ListedService(
     IReadOnlyList<ListedPort> Ports
 )
 {
-    /// <summary>Null if the Service has its normal selector.</summary>
+    /// <summary>Null if the Service has its normal selector, or belongs to another set.</summary>
     public TemporarySelector? Temporary { get; init; }
 
     /// <summary>Empty if Kubernetes does not manage the endpoints of the Service.</summary>

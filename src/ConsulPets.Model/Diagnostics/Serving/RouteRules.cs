@@ -27,7 +27,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             ?? PinnedServiceRule.Check(set, services, serving.ClientService);
     }
 
-    /// <summary>Reports the selector that a killed command has left in the client Service.</summary>
+    /// <summary>Reports the selector that a killed command has left in a Service.</summary>
     public CheckVerdict? CheckAbandonedSelector()
     {
         if (
@@ -42,7 +42,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             $"An interrupted command has left the Service '{selector.Service}' with the temporary selector {selector}.";
         IReadOnlyList<string> selectedServers = services.First(service => service.Name == selector.Service).Servers;
         string[] readyServers = [.. set.Pods.Where(static pod => pod.Ready).Select(static pod => pod.Name)];
-        if (readyServers.Length > 0 && !readyServers.Any(selectedServers.Contains))
+        if (!selector.SelectsOnlyAgents && readyServers.Length > 0 && !readyServers.Any(selectedServers.Contains))
         {
             return CheckVerdict.Failed(
                 $"{problem} No ready server matches it, so applications cannot reach Consul.",

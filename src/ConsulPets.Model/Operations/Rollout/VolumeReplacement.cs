@@ -60,7 +60,23 @@ internal sealed record VolumeReplacement(OperationRequest FirstReset, IReadOnlyL
         if (firstReset.NamedServers!.Count > 0)
         {
             ConsulPetPlan? preview = obstacle is null ? OperationPreview.CreatePlan(firstReset, observation) : null;
-            return plan with { Preview = preview, Refusal = obstacle ?? preview!.Refusal };
+            PlanRefusal? refusal = obstacle ?? preview!.Refusal;
+            if (refusal?.ErrorId == ErrorId.QuorumWouldBeLost && observation.Set.Workload.Replicas < 3)
+            {
+                refusal = PlanRefusal.Suggest(
+                    observation.Set.Workload,
+                    refusal.ErrorId,
+                    "This change needs new volumes, because the StorageClass changes or is not known to allow the "
+                        + $"new size. A server with a new volume copies the data of the others. {refusal.Message}",
+                    ("add servers first", new Suggestion.Resize(3))
+                );
+            }
+
+            return plan with
+            {
+                Preview = preview,
+                Refusal = refusal,
+            };
         }
 
         // Without a leader or during an operation, volumes can still be expanded. A full one can be the reason.

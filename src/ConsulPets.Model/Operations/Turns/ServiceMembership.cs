@@ -107,8 +107,7 @@ internal static class ServiceMembership
         {
             string remedy = ServiceLabel.IsOnAllRevisions(set.Workload, set.Pods)
                 ? $"To avoid that, add '{ServiceLabel.Name}: \"true\"' to the selector."
-                : "No selector can leave out a single server of this set. "
-                    + "New Pods take longer, but avoid these failures.";
+                : "New Pods take longer, but avoid these failures.";
             string serviceNames = DescribeServices(services.Others);
             yield return $"While a server restarts, some new connections through {serviceNames} fail. {remedy}";
         }

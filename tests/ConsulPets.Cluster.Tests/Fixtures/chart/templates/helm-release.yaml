@@ -77,6 +77,32 @@ spec:
     - { name: dns-udp, protocol: "UDP", port: 8600, targetPort: dns-udp }
   selector: { app: consul, release: "consul", component: server }
 ---
+apiVersion: v1
+kind: Service
+metadata:
+  name: consul-dns
+  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: dns }
+spec:
+  ports:
+    - { name: dns-tcp, protocol: "TCP", port: 53, targetPort: dns-tcp }
+    - { name: dns-udp, protocol: "UDP", port: 53, targetPort: dns-udp }
+  selector: { app: consul, release: "consul", hasDNS: "true" }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: consul-ui
+  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: ui }
+spec:
+  ports:
+{{- if not .Values.secured }}
+    - { name: http, port: 80, targetPort: 8500 }
+{{- end }}
+{{- if .Values.secured }}
+    - { name: https, port: 443, targetPort: 8501 }
+{{- end }}
+  selector: { app: consul, release: "consul", component: server }
+---
 apiVersion: policy/{{ .Values.policyVersion }}
 kind: PodDisruptionBudget
 metadata:

@@ -1,0 +1,154 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Engine.Manifests;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Gives the Services of HashiCorp's chart a <see cref="TemporarySelector"/>, and restores them.</summary>
+internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload workload)
+{
+    private static readonly string[] ReleaseLabels = ["app", "chart", "release"];
+
+    private readonly string releaseSelector = string.Join(
+        ',',
+        ReleaseLabels.Select(key => $"{key}={workload.TemplateLabels.GetValueOrDefault(key)}")
+    );
+
+    /// <summary>Returns the Services of the release that lead clients to the servers.</summary>
+    public async Task<JsonElement[]> ListAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<JsonElement> services = await ListInReleaseAsync(KubernetesResource.Services, cancellationToken);
+        return [.. services.Where(service => ServiceSelectors.IsForClients(service, workload))];
+    }
+
+    /// <summary>Returns the names of the Services whose selector the account can change without harm.</summary>
+    public async Task<string[]> FindChangeableAsync(CancellationToken cancellationToken)
+    {
+        JsonElement[] services = await ListAsync(cancellationToken);
+        JsonElement?[] results = await Task.WhenAll(services.Where(CanNarrow).Select(DryRunAsync));
+        return [.. results.OfType<JsonElement>().Select(static service => service.Name())];
+
+        Task<JsonElement?> DryRunAsync(JsonElement service) =>
+            cluster.TryAsync($"cannot change the selector of {service.Name()}", () =>
+            {
+                JsonObject patch = CreatePatch(service, (TemporarySelector.PodNameLabel, $"{workload.Name}-0"));
+                return MergeAsync(service, patch, dryRun: true, cancellationToken);
+            });
+    }
+
+    /// <summary>Adds a label to the selectors. A Service with client agents selects only the agents instead.</summary>
+    public async Task NarrowAsync(
+        IReadOnlyList<string> names,
+        (string Key, string Value) label,
+        CancellationToken cancellationToken
+    )
+    {
+        Task<IReadOnlyList<JsonElement>> daemonSetsTask = ListInReleaseAsync(
+            KubernetesResource.DaemonSets,
+            cancellationToken
+        );
+        JsonElement[] services = await ListAsync(cancellationToken);
+        IReadOnlyList<JsonElement> daemonSets = await daemonSetsTask;
+        await Task.WhenAll(
+            from service in services
+            where names.Contains(service.Name()) && CanNarrow(service)
+            let hasAgents = daemonSets.Any(daemonSet => HasReadyAgents(service, daemonSet))
+            select WriteAsync(service, hasAgents ? TemporarySelector.AgentLabel : label, cancellationToken)
+        );
+    }
+
+    public async Task RestoreAsync(CancellationToken cancellationToken)
+    {
+        JsonElement[] services = await ListAsync(cancellationToken);
+        await Task.WhenAll(
+            from service in services
+            where service.Annotations().ContainsKey(TemporarySelector.Annotation)
+            select WriteAsync(service, label: null, cancellationToken)
+        );
+    }
+
+    // A load balancer needs longer to add a server again than a restart takes. With the policy Local, the nodes of all
+    // other servers would stop answering.
+    private static bool CanNarrow(JsonElement service) =>
+        service.Text("spec", "type") != "LoadBalancer"
+        && service.Text("spec", "externalTrafficPolicy") != "Local"
+        && service.Text("spec", "internalTrafficPolicy") != "Local"
+        && !ServiceSelectors.GetNormal(service).ContainsKey(ServiceLabel.Name);
+
+    private static bool HasReadyAgents(JsonElement service, JsonElement daemonSet)
+    {
+        Dictionary<string, string> labels = daemonSet.Template().Labels();
+        return labels.GetValueOrDefault(TemporarySelector.AgentLabel.Key) == TemporarySelector.AgentLabel.Value
+            && ServiceSelectors.GetNormal(service).All(labels.Contains)
+            && daemonSet.Count("status", "numberReady") > 0;
+    }
+
+    /// <param name="label">Null for the normal selector.</param>
+    private static JsonObject CreatePatch(JsonElement service, (string Key, string Value)? label)
+    {
+        TemporarySelector currentSelector = ServiceSelectors.FindTemporary(service)
+            ?? new TemporarySelector(service.Name(), new Dictionary<string, string>());
+        JsonObject patch = currentSelector.CreateRemovalPatch();
+        if (label is var (key, value))
+        {
+            patch["metadata"]!["annotations"]![TemporarySelector.Annotation] = $"{key}={value}";
+            patch["spec"]!["selector"]![key] = value;
+        }
+
+        return patch;
+    }
+
+    private async Task WriteAsync(JsonElement service, (string, string)? label, CancellationToken cancellationToken)
+    {
+        // A selector is one field, and Helm 4 fails while this module owns it. So a second patch gives it back at once,
+        // and Ctrl-C must not separate the two.
+        cancellationToken.ThrowIfCancellationRequested();
+        JsonObject patch = CreatePatch(service, label);
+        patch["metadata"]!["resourceVersion"] = service.ResourceVersion();
+        if (await MergeAsync(service, patch, dryRun: false, CancellationToken.None) is not { } patchedService)
+        {
+            throw new ConsulPetsException(
+                ErrorId.KubernetesConflict,
+                $"The Service '{service.Name()}' changed while the command ran.",
+                "Retry.",
+                $"{workload.Namespace}/{service.Name()}"
+            );
+        }
+
+        JsonObject ownersPatch = new FieldOwners(patchedService).CreatePatch(new FieldOwners(service).OtherOwners);
+        await MergeAsync(service, ownersPatch, dryRun: false, CancellationToken.None);
+    }
+
+    private Task<JsonElement?> MergeAsync(
+        JsonElement service,
+        JsonObject patch,
+        bool dryRun,
+        CancellationToken cancellationToken
+    ) =>
+        cluster.Api.MergeAsync(
+            KubernetesResource.Services,
+            workload.Namespace,
+            service.Name(),
+            patch,
+            dryRun,
+            cancellationToken
+        );
+
+    private async Task<IReadOnlyList<JsonElement>> ListInReleaseAsync(
+        KubernetesResource resource,
+        CancellationToken cancellationToken
+    )
+    {
+        if (workload is not { IsFromChart: true, Kind: PetSetKind.StatefulSet })
+        {
+            return [];
+        }
+
+        return await cluster.TryAsync(
+            $"cannot list {resource.Plural}",
+            () => cluster.Api.ListAsync(resource, workload.Namespace, releaseSelector, null, cancellationToken),
+            ErrorId.KubernetesForbidden,
+            ErrorId.KubernetesNotFound
+        ) ?? [];
+    }
+}
