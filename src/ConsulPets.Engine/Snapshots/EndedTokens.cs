@@ -5,14 +5,14 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>Finds the ACL tokens that a restore of all data ends. A failed read never fails the restore.</summary>
 internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation set)
 {
-    // The servers can create this token again from their configuration. Otherwise, its loss has its own error.
-    private string? callerAccessor;
+    // Servers create the management token of their configuration again, with another accessor ID. The chart has none.
+    private string? recreatedAccessor;
 
     /// <summary>Returns the note for the plan. Null if no token is known to end.</summary>
     public async Task<string?> PlanAsync(RestoreRequest request, CancellationToken cancellationToken)
     {
         // Without ACLs, the request fails.
-        callerAccessor = await cluster.ReadOptionalAsync<string?>(
+        string? callerAccessor = await cluster.ReadOptionalAsync<string?>(
             async deadline => await cluster.Agent(set).ReadCurrentAccessorAsync(deadline),
             cancellationToken
         );
@@ -21,32 +21,46 @@ internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation s
             return null;
         }
 
+        recreatedAccessor = await cluster.ReadOptionalAsync(FindRecreatedAccessorAsync, cancellationToken);
         IEnumerable<TokenEntry>? tokens = await new LargeReader(cluster, set).ReadOptionalAsync(
             "tokens",
             static sizes => sizes.UncountedList,
             static async (agent, deadline) => (await agent.ReadTokensAsync(string.Empty, stale: true, deadline)).Tokens,
             cancellationToken
         );
+        const string GeneralNote = "The restore ends each ACL token that the snapshot lacks.";
         if (tokens is null)
         {
-            return "The restore ends each ACL token that the snapshot lacks. The result names these tokens.";
+            return GeneralNote;
+        }
+
+        if (request.Snapshot.Checksum is not null)
+        {
+            return Describe(tokens, await ReadFileAsync(request.Path, cancellationToken), hasEnded: false);
         }
 
         // Before the prompt, only the time of a backup is known.
-        IEnumerable<TokenEntry>? savedTokens = request.Snapshot.Checksum is null
-            ? tokens.Where(token => request.Snapshot.Time is not { } time || token.CreateTime <= time)
-            : await ReadFileAsync(request.Path, cancellationToken);
-        return Describe(tokens, savedTokens, hasEnded: false);
+        IEnumerable<TokenEntry> olderTokens = tokens.Where(token =>
+            request.Snapshot.Time is not { } time || token.CreateTime <= time
+        );
+        string? note = Describe(tokens, olderTokens, hasEnded: false);
+        return note is null ? GeneralNote : $"{note} A backup of another set also lacks the older tokens.";
     }
 
     /// <summary>Returns the line for the result. Null if no token is known to have ended.</summary>
-    /// <param name="previous">The data from just before the restore.</param>
+    /// <param name="previous">The data from just before the restore. Null if an earlier run has saved it.</param>
     public async Task<string?> DescribeResultAsync(
         RestoreRequest request,
         ConsulSnapshot? previous,
         CancellationToken cancellationToken
     )
     {
+        if (previous is null && request.Snapshot.Count(SnapshotRecordType.Token) > 0)
+        {
+            return "The restore has ended each ACL token that the snapshot lacks. "
+                + "To list these tokens, pass the previous data and the snapshot to Compare-ConsulSnapshot.";
+        }
+
         if (previous is not { Tokens: > 0 } || await ReadFileAsync(previous.Path, cancellationToken) is not { } tokens)
         {
             return null;
@@ -55,12 +69,23 @@ internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation s
         return Describe(tokens, await ReadFileAsync(request.Path, cancellationToken), hasEnded: true);
     }
 
+    private async Task<string?> FindRecreatedAccessorAsync(CancellationToken cancellationToken)
+    {
+        if (set.Workload.IsFromChart)
+        {
+            return null;
+        }
+
+        string? secret = await new PetSetCredentials(cluster.Api, set.Workload).GetTokenAsync(cancellationToken);
+        return secret is null ? null : await cluster.Agent(set).FindAccessorAsync(secret, cancellationToken);
+    }
+
     private string? Describe(IEnumerable<TokenEntry> tokens, IEnumerable<TokenEntry>? savedTokens, bool hasEnded) =>
         savedTokens is null
             ? null
             : RestoreRules.DescribeEndedTokens(
                 tokens.Select(static token => (token.AccessorID, token.Description)),
-                [callerAccessor, .. savedTokens.Select(static token => token.AccessorID)],
+                [recreatedAccessor, .. savedTokens.Select(static token => token.AccessorID)],
                 hasEnded
             );
 

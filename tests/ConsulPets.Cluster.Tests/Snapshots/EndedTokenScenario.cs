@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
@@ -28,5 +29,32 @@ public sealed class EndedTokenScenario
         Assert.DoesNotContain(token.At("SecretID").GetString()!, plan + result, StringComparison.Ordinal);
         witness.AssertWorks();
         data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Restore_of_another_set_mentions_older_tokens_but_not_the_one_that_returns(ClusterKind cluster)
+    {
+        const string Policies = """{"Policies":[{"Name":"global-management"}]}""";
+        const string Restore = "Restore-ConsulSnapshot -PetSet consul -PreviousPath $folder -SkipTest @kube";
+        using var ns = new TestNamespace(cluster, "standby");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Secure {ShortTimers}");
+        shell.Bootstrap("other", $"-Replicas 1 -Secure {ShortTimers}");
+        var token = JsonElement.Parse(ns.Api.PutConsul("consul-0", "acl/token", Policies));
+        shell.Set("token", new NetworkCredential(string.Empty, $"{token.At("SecretID")}").SecurePassword);
+        shell.Set("folder", ns.Folder);
+        shell.Set("backup", shell.One("Enable-ConsulBackup other @kube -StorageSize 1Gi -RunNow"));
+        shell.Set("saved", shell.One("Save-ConsulSnapshot other $folder @kube"));
+
+        string backupPlan = shell.Show($"$backup | {Restore} -WhatIf");
+        string filePlan = shell.Show($"$saved | {Restore} -Token $token -WhatIf");
+        Assert.Equal("TokenNotRestored", shell.Run($"$saved | {Restore} -Token $token").ErrorId);
+        string result = shell.Show($"$saved | {Restore}");
+
+        Assert.Multiple(
+            () => Assert.Matches("ends each ACL token", backupPlan),
+            () => Assert.Matches($"ends 1 ACL token.*{token.At("AccessorID")}", filePlan),
+            () => Assert.Matches("has ended each ACL token.*Compare-ConsulSnapshot", result)
+        );
     }
 }
