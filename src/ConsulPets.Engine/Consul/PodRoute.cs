@@ -158,6 +158,11 @@ internal sealed partial class PodRoute : HttpMessageHandler
             }
         }
 
+        if (!UsesPortForward && !usedPortForward && IsForbidden(sendTask))
+        {
+            return await TryPortForwardAsync(request, cancellationToken) ?? await sendTask;
+        }
+
         if (UsesPortForward == usedPortForward || (sendTask.IsCompleted && !IsBlocked(sendTask)))
         {
             return await sendTask;
@@ -165,6 +170,23 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
         await firstAttemptCancellation.CancelAsync();
         return await SendAsync(!usedPortForward, request, cancellationToken);
+    }
+
+    // If the kubelet reports that nothing listens, the account has a route, and the server is the problem.
+    private async Task<HttpResponseMessage?> TryPortForwardAsync(
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            return await SendAsync(usePortForward: true, request, cancellationToken);
+        }
+        catch (Exception exception) when (exception.GetBaseException() is not IOException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return null;
+        }
     }
 
     private bool IsBlocked(Task sendTask) =>

@@ -55,6 +55,14 @@ public sealed class PodRouteTests : FakeClusterTest
     }
 
     [Fact]
+    public async Task Stopped_server_is_not_blamed_on_the_forbidden_proxy()
+    {
+        Lab.Server.On("*", Proxy, static call => call.StatusAsync(403, "Forbidden", Denial));
+        forward.Problem = "nothing listens";
+        await FailsAsync(ErrorId.PodUnreachable, () => SendAsync("GET"));
+    }
+
+    [Fact]
     public async Task Account_that_can_only_read_through_the_proxy_does_not_write_through_a_port_forward()
     {
         Lab.Server.On("PUT", Proxy, static call => call.StatusAsync(403, "Forbidden", Denial));
