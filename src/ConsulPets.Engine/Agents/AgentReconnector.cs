@@ -34,15 +34,19 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
     /// <summary>Joins the agents that are proven now, and waits for no others.</summary>
     public async Task JoinEarlyAsync(CancellationToken cancellationToken)
     {
-        await WaitAsync(EarlyJoinTimeout, JoinLostAgentsAsync, cancellationToken);
+        await cluster.ReadEvidenceAsync(
+            deadline => WaitAsync(EarlyJoinTimeout, () => JoinLostAgentsAsync(deadline), deadline),
+            cancellationToken,
+            EarlyJoinTimeout
+        );
 
         // The servers that start later can know more, so RunAsync checks all agents again.
         states.Clear();
         searchedIds.Clear();
 
-        async Task<string?> JoinLostAgentsAsync()
+        async Task<string?> JoinLostAgentsAsync(CancellationToken deadline)
         {
-            string? reason = await NextAsync(cluster.Clock.GetTimestamp(), cancellationToken);
+            string? reason = await NextAsync(cluster.Clock.GetTimestamp(), deadline);
             return states.ContainsValue(AgentState.Lost) ? reason : null;
         }
     }

@@ -11,6 +11,8 @@ namespace ConsulPets.Engine.Agents;
 /// </remarks>
 internal static class ServerAnnouncer
 {
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
     /// <summary>Sends that join message to the leader. If this fails, the server only enters Raft later.</summary>
     /// <param name="replicas">The size that the set is about to get.</param>
     public static async Task AnnounceAsync(
@@ -20,39 +22,39 @@ internal static class ServerAnnouncer
         CancellationToken cancellationToken
     )
     {
-        if (AgentRules.FindServerToAnnounce(set, replicas) is not { } name)
+        if (AgentRules.FindServerToAnnounce(set, replicas) is { } name)
         {
-            return;
+            await cluster.ReadEvidenceAsync(
+                deadline => SendAsync(cluster, set.Workload, name, deadline),
+                cancellationToken,
+                Timeout
+            );
+        }
+    }
+
+    private static async Task<GossipAnswer[]?> SendAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        string name,
+        CancellationToken cancellationToken
+    )
+    {
+        var questions = new ConsulReadOptions(EveryServer: true);
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
+        ObservedPod[] pods = AgentReader.GetRespondingServers(set);
+        if (set.Consul is not { Leader: { } leader } consul || pods.Length == 0)
+        {
+            return null;
         }
 
-        await cluster.TryAsync($"cannot announce {name} to the leader", async () =>
-        {
-            var questions = new ConsulReadOptions(EveryServer: true);
-            PetSetObservation currentSet = await cluster.Observer.ObserveAgainAsync(
-                set.Workload,
-                questions,
-                cancellationToken
-            );
-            if (
-                currentSet.Consul is not { Leader: { } leader } consul
-                || AgentReader.GetRespondingServers(currentSet) is not [var pod, ..]
-            )
-            {
-                return false;
-            }
-
-            ulong time = await cluster.Agent(set.Workload, pod).ReadGossipTimeAsync(cancellationToken);
-            KnownAgent[] recipients =
-            [
-                .. KnownAgent.FromMembers(consul.Members.Where(member => member.NodeId == leader.Id)),
-            ];
-            await new AgentReader(cluster).SendAsync(
-                currentSet,
-                recipients,
-                GossipMessage.CreateJoin(name, time),
-                cancellationToken
-            );
-            return true;
-        });
+        // The leader ignores a time that is not newer than the leave, and the clock of a follower can lag.
+        ObservedPod source = Array.Find(pods, pod => pod.Name == set.FindLeaderName()) ?? pods[0];
+        ulong time = await cluster.Agent(workload, source).ReadGossipTimeAsync(cancellationToken);
+        KnownAgent[] recipients =
+        [
+            .. KnownAgent.FromMembers(consul.Members.Where(member => member.NodeId == leader.Id)),
+        ];
+        byte[] message = GossipMessage.CreateJoin(name, time);
+        return await new AgentReader(cluster).SendAsync(set, recipients, message, cancellationToken);
     }
 }
