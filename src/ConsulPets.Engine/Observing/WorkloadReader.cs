@@ -52,6 +52,7 @@ internal static class WorkloadReader
             HostNetwork = podSpec.Is("hostNetwork"),
             Image = container.Text("image"),
             Resources = container.Find("resources")?.GetRawText() ?? "{}",
+            ExtraSecrets = [.. CredentialLocator.FindExtraSecrets(workload)],
             SettingsConfigMap = VisibleSettings.FindConfigMapName(podSpec, workload.Name()),
             IsReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
             HasStartGuard =

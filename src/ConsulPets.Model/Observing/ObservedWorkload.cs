@@ -49,6 +49,9 @@ internal sealed record ObservedWorkload
     /// <summary>Whether the template is from HashiCorp's Helm chart.</summary>
     public bool IsFromChart => TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
 
+    /// <summary>The Secrets from the chart's value <c>server.extraVolumes</c>.</summary>
+    public IReadOnlyList<string> ExtraSecrets { get; init; } = [];
+
     /// <summary>The number of updated Pods. Null in a StatefulSet.</summary>
     public int? UpdatedPods { get; init; }
 

@@ -251,6 +251,14 @@ internal static class QuorumRepairPlanner
         }
 
         WaitVerdict stability = WaitRules.Evaluate(WaitCondition.Stable, set);
+        if (!stability.IsMet && set.Consul is { Peers: null, IsDenied: true })
+        {
+            return new(
+                WaitReason: "there is a leader, but the token cannot read the voters. "
+                    + "If that persists, run the command again without -Token, or with a token that has operator:read"
+            );
+        }
+
         if (!stability.IsMet)
         {
             return new(WaitReason: stability.Missing);

@@ -39,6 +39,18 @@ public class QuorumRepairPlannerTests
             }
         );
 
+    [Fact]
+    public void Repair_names_a_token_that_cannot_see_the_voters()
+    {
+        PetSetObservation set = Given.Healthy();
+        set = set with
+        {
+            Consul = set.Consul! with { LeaderAddress = "10.0.0.1:8300", Peers = null, Health = null, IsDenied = true },
+        };
+
+        Assert.Matches("operator:read", Decide(set, repaired: "consul-0").WaitReason);
+    }
+
     /// <summary>The term decides before the index.</summary>
     [Theory]
     [InlineData(null, false, QuorumRepairStep.StartRepair, "consul-1")]

@@ -62,6 +62,14 @@ internal static class CredentialLocator
         };
     }
 
+    public static IEnumerable<string> FindExtraSecrets(JsonElement workload) =>
+        workload
+            .PodSpec()
+            .Items("volumes")
+            .Where(static volume => volume.Text("name").StartsWith("userconfig-", StringComparison.Ordinal))
+            .Select(static volume => volume.TextOrNull("secret", "secretName"))
+            .OfType<string>();
+
     private static CredentialReference ReferToSecret(string name, string key) => new("Secret", name, key);
 
     private static bool IsFromHelmChart(JsonElement workload, string name) =>

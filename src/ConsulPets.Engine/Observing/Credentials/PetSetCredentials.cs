@@ -1,11 +1,12 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
 /// The credentials that a set stores for its clients: the ACL token and the CA certificate. They are read once.
 /// </summary>
-internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload workload) : ITokenSource
+internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkload workload) : ITokenSource
 {
     private string? token;
     private string? certificate;
@@ -95,26 +96,16 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// </summary>
     public async Task<string?> FindRecoveryTokenAsync(CancellationToken cancellationToken)
     {
-        if (workload.TokenSecret is null)
+        string[] ownSecrets = workload.TokenSecret is null ? [] : [SecretNames.ServerSecrets(workload.Name)];
+        foreach (string name in ownSecrets.Concat(workload.ExtraSecrets))
         {
-            return null;
+            if (await FindRecoveryTokenAsync(name, cancellationToken) is { } recoveryToken)
+            {
+                return recoveryToken;
+            }
         }
 
-        try
-        {
-            JsonElement? secret = await api.FindAsync(
-                KubernetesResource.Secrets,
-                workload.Namespace,
-                SecretNames.ServerSecrets(workload.Name),
-                cancellationToken
-            );
-            return (string?)
-                SecretData.ParseConfiguration(secret ?? default)["acl"]?["tokens"]?[SecretNames.RecoveryToken];
-        }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
-        {
-            return null;
-        }
+        return null;
     }
 
     /// <summary>
@@ -145,6 +136,30 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
 
         return certificate;
     }
+
+    private async Task<string?> FindRecoveryTokenAsync(string secretName, CancellationToken cancellationToken)
+    {
+        try
+        {
+            JsonElement secret = await api.FindAsync(
+                KubernetesResource.Secrets,
+                workload.Namespace,
+                secretName,
+                cancellationToken
+            ) ?? default;
+            IEnumerable<string?> files = secret.Map("data").Keys.Select(key => SecretData.FindEntry(secret, key));
+            Match setting = RecoverySetting().Match(string.Concat(files));
+            return setting.Success ? setting.Groups["token"].Value : null;
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
+        {
+            return null;
+        }
+    }
+
+    // JSON or HCL.
+    [GeneratedRegex("""agent_(master|recovery)"?\s*[:=]\s*"(?<token>[^"\s]+)""", RegexOptions.CultureInvariant)]
+    private static partial Regex RecoverySetting();
 
     private async Task<string?> ReadAsync(
         CredentialReference reference,
