@@ -12,7 +12,7 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
     private const int PodDeadlineSeconds = 55 * 60;
     private const int JobDeadlineSeconds = 120 * 60;
 
-    private readonly InjectorExemptionReader exemptionReader = new(cluster.Api, workload.Namespace);
+    private readonly BackupExemption exemption = new(cluster, workload.Namespace);
 
     /// <summary>The dry run, which knows how an update changes the servers.</summary>
     public BackupDryRun DryRun { get; init; } = new(cluster, workload);
@@ -36,8 +36,15 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
             Sidecars.AskForNative(template);
         }
 
-        await ExemptFromInjectorAsync(template, liveCronJob, cancellationToken);
+        string? liveValue = BackupExemption.FindValue(liveCronJob);
+        string? value = await exemption.ApplyAsync(template, liveValue, isRejected: false, cancellationToken);
         DryRunResult result = await AdjustResourcesAsync(template, liveCronJob, cancellationToken);
+        if (result.IsRejectedByInjector && value is null)
+        {
+            value = await exemption.ApplyAsync(template, liveValue, isRejected: true, cancellationToken);
+            result = await AdjustResourcesAsync(template, liveCronJob, cancellationToken);
+        }
+
         string[] sidecars = result.AdmittedPod is { } pod ? BackupManifest.GetSidecarNames(pod) : [];
         bool hadSidecars =
             liveCronJob is { } previousCronJob
@@ -52,28 +59,10 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
 
         string? limit = FindMemoryLimit(template);
         string? changedLimit = Quantity.Parse(limit) == Quantity.Parse(desiredLimit) ? null : limit;
-        return new BackupAdmissionResult(result.Rejection?.Reason, changedLimit, sidecars);
-    }
-
-    /// <summary>Returns how to make the runs independent of the chart's injector. Null if they are.</summary>
-    public async Task<string?> FindInjectorAdviceAsync(JsonElement cronJob, CancellationToken cancellationToken)
-    {
-        Dictionary<string, string> labels = BackupManifest.GetTemplate(cronJob).Labels();
-        if (labels.ContainsKey(InjectorExemption.Key))
+        return new BackupAdmissionResult(result.Rejection?.Reason, changedLimit, sidecars)
         {
-            return null;
-        }
-
-        InjectorExemption? exemption = await cluster.TryAsync("cannot look for an injector", () =>
-            exemptionReader.FindPrecautionAsync(cancellationToken)
-        );
-        if (exemption is null)
-        {
-            return null;
-        }
-
-        return exemption.FindConflict(labels)
-            ?? "To exempt the backups from the injector, run Enable-ConsulBackup again.";
+            NewExemption = value == liveValue ? null : value,
+        };
     }
 
     /// <summary>
@@ -170,35 +159,6 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
 
     public static JsonObject CopyTemplate(JsonElement cronJob) =>
         JsonObject.Create(BackupManifest.GetTemplate(cronJob))!;
-
-    private async Task ExemptFromInjectorAsync(
-        JsonObject template,
-        JsonElement? liveCronJob,
-        CancellationToken cancellationToken
-    )
-    {
-        string? value;
-        try
-        {
-            InjectorExemption? exemption = await exemptionReader.FindPrecautionAsync(cancellationToken);
-            string? conflict = exemption?.FindConflict(JsonSerializer.SerializeToElement(template).Labels());
-            value = conflict is null ? exemption?.Value : null;
-        }
-        catch (ConsulPetsException exception) when (!exception.EndsCommand)
-        {
-            // A failed read neither adds nor removes the label.
-            cluster.OnDetail?.Invoke($"cannot look for an injector: {exception.Message}");
-            value = BackupManifest
-                .GetTemplate(liveCronJob ?? default)
-                .Labels()
-                .GetValueOrDefault(InjectorExemption.Key);
-        }
-
-        if (value is not null)
-        {
-            template["metadata"]!["labels"]![InjectorExemption.Key] = value;
-        }
-    }
 
     private async Task<DryRunResult> AdjustResourcesAsync(
         JsonObject template,

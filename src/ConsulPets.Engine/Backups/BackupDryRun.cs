@@ -7,7 +7,10 @@ namespace ConsulPets.Engine.Backups;
 /// The Pod as Kubernetes would store it. Null if it is rejected, or if the dry run gives no answer.
 /// </param>
 /// <param name="Rejection">Why the Pod of a run would be rejected. Null if it would not, or if that is unknown.</param>
-internal sealed record DryRunResult(JsonElement? AdmittedPod, AdmissionRejection? Rejection);
+internal sealed record DryRunResult(JsonElement? AdmittedPod, AdmissionRejection? Rejection)
+{
+    public bool IsRejectedByInjector { get; init; }
+}
 
 /// <summary>
 /// Tries the Pod of a backup in a dry run, because Kubernetes accepts a CronJob whose Pods it rejects.
@@ -70,7 +73,10 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
             );
             if (AdmissionRejection.FromException(exception) is not { AppliesToAllAccounts: true } rejection)
             {
-                return new DryRunResult(AdmittedPod: null, Rejection: null);
+                return new DryRunResult(AdmittedPod: null, Rejection: null)
+                {
+                    IsRejectedByInjector = InjectorExemption.MentionsInjector(exception.FailedWebhook),
+                };
             }
 
             if (rejection.Quota.Count == 0)

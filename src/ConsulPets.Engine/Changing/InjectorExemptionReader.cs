@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Changing;
 
 /// <summary>Reads the <see cref="InjectorExemption"/> of a namespace. That needs no cluster-wide permission.</summary>
-internal sealed class InjectorExemptionReader(KubernetesApi api, string namespaceName)
+internal sealed class InjectorExemptionReader(ClusterConnection cluster, string namespaceName)
 {
     /// <summary>Returns the exemption for a Pod that an injector has rejected, also from another namespace.</summary>
     public async Task<InjectorExemption> ReadAsync(CancellationToken cancellationToken)
@@ -13,18 +13,16 @@ internal sealed class InjectorExemptionReader(KubernetesApi api, string namespac
         return new InjectorExemption(value, await ReadSelectionsAsync(services, cancellationToken));
     }
 
-    /// <summary>
-    /// Returns the exemption for Pods that work without it today, so that it must not change their NetworkPolicies
-    /// either. Null if the namespace has no injector.
-    /// </summary>
-    public async Task<InjectorExemption?> FindPrecautionAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the value of the label. Null if the namespace has no injector, or if that is unknown.</summary>
+    public Task<string?> FindValueAsync(CancellationToken cancellationToken) =>
+        cluster.TryAsync("cannot look for an injector", async () =>
+            FindValue(await ListAsync(KubernetesResource.Services, cancellationToken))
+        );
+
+    /// <summary>Returns the exemption for Pods that keep it, which also considers NetworkPolicies.</summary>
+    public async Task<InjectorExemption> ReadPermanentAsync(string value, CancellationToken cancellationToken)
     {
         IReadOnlyList<JsonElement> services = await ListAsync(KubernetesResource.Services, cancellationToken);
-        if (FindValue(services) is not { } value)
-        {
-            return null;
-        }
-
         List<PodSelection> selections = await ReadSelectionsAsync(services, cancellationToken);
         KubernetesResource policies = KubernetesResource.NetworkPolicies;
         foreach (JsonElement policy in await ListAsync(policies, cancellationToken))
@@ -58,7 +56,7 @@ internal sealed class InjectorExemptionReader(KubernetesApi api, string namespac
         [
             KubernetesResource.StatefulSets,
             KubernetesResource.DaemonSets,
-            await api.FindBudgetResourceAsync(cancellationToken),
+            await cluster.Api.FindBudgetResourceAsync(cancellationToken),
         ];
         foreach (KubernetesResource resource in resources.OfType<KubernetesResource>())
         {
@@ -75,8 +73,10 @@ internal sealed class InjectorExemptionReader(KubernetesApi api, string namespac
     private static IEnumerable<JsonElement?> GetSelectors(JsonElement item)
     {
         JsonElement spec = item.Find("spec", "template", "spec") ?? default;
+        IEnumerable<JsonElement> spreads = spec.Items("topologySpreadConstraints")
+            .Where(static spread => spread.Text("whenUnsatisfiable") == "DoNotSchedule");
         return spec.Items("affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution")
-            .Concat(spec.Items("topologySpreadConstraints"))
+            .Concat(spreads)
             .Select(static rule => rule.Find("labelSelector"))
             .Append(item.Find("spec", "selector"));
     }
@@ -87,5 +87,5 @@ internal sealed class InjectorExemptionReader(KubernetesApi api, string namespac
     private Task<IReadOnlyList<JsonElement>> ListAsync(
         KubernetesResource resource,
         CancellationToken cancellationToken
-    ) => api.ListAsync(resource, namespaceName, null, null, cancellationToken);
+    ) => cluster.Api.ListAsync(resource, namespaceName, null, null, cancellationToken);
 }

@@ -101,7 +101,7 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
         }
 
         InjectorExemption? exemption = await cluster.TryAsync("cannot exempt the Pod from the injector", () =>
-            new InjectorExemptionReader(cluster.Api, namespaceName).ReadAsync(cancellationToken)
+            new InjectorExemptionReader(cluster, namespaceName).ReadAsync(cancellationToken)
         );
         if (exemption is null)
         {

@@ -15,6 +15,9 @@ internal sealed record BackupPodRejection(string Reason, bool CanFit);
 /// <param name="Sidecars">The containers that a webhook adds, and that do not end with the backup.</param>
 internal sealed record BackupAdmissionResult(string? Rejection, string? MemoryLimit, IReadOnlyList<string> Sidecars)
 {
+    /// <summary>The value of the <see cref="InjectorExemption"/>, if the backups did not have it before.</summary>
+    public string? NewExemption { get; init; }
+
     public static string DescribeRejection(string rejection) =>
         $"Scheduled backups cannot run, because Kubernetes rejects their Pod: {rejection}. "
         + "Change the quota or the policy of the namespace.";
@@ -26,6 +29,12 @@ internal sealed record BackupAdmissionResult(string? Rejection, string? MemoryLi
         {
             yield return $"To meet the rules of the namespace, backups get a memory limit of {MemoryLimit}. "
                 + "Their test fails if the data needs more.";
+        }
+
+        if (NewExemption is not null)
+        {
+            yield return $"The Pods of backups get the label {InjectorExemption.Key}={NewExemption}, "
+                + "so that they start while Consul's injector is down.";
         }
 
         if (Sidecars is [var sidecar, ..])

@@ -7,6 +7,7 @@ public sealed class StoppedInjectorScenario
 {
     private const string EnableBackups = "Enable-ConsulBackup consul-server @kube -StorageSize 1Gi";
     private const string TestUpgrade = "Test-ConsulUpgrade consul-server @kube -Image $other";
+    private const string Check = "Test-ConsulPetSet consul-server @kube | Where-Object Name -eq Backups";
     private const string LabelsPath = "spec.jobTemplate.spec.template.metadata.labels";
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
@@ -26,7 +27,6 @@ public sealed class StoppedInjectorScenario
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Earlier_schedule_is_reported_and_gets_the_label_with_its_next_change(ClusterKind cluster)
     {
-        const string Check = "Test-ConsulPetSet consul-server @kube | Where-Object Name -eq Backups";
         const string Patch = """{"spec":{"jobTemplate":{"spec":{"template":{"metadata":{"labels":{"app":null}}}}}}}""";
         using var ns = new TestNamespace(cluster, "schedule");
         using Shell shell = ns.OperatorShell();
@@ -38,8 +38,43 @@ public sealed class StoppedInjectorScenario
         Assert.Equal("Passed", check.Text("Result"));
         Assert.Matches("injector is down.*Enable-ConsulBackup", check.Text("Detail"));
 
+        Assert.Matches("get the label app=consul", shell.Show($"{EnableBackups} -WhatIf"));
         shell.Ok(EnableBackups);
         Assert.DoesNotMatch("injector", shell.One(Check).Text("Detail"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Check_names_the_permission_that_the_label_needs(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "oldrole");
+        using Shell shell = ns.OperatorShell();
+        string rules = $"{ns.Api.Get("roles", TestNamespace.Account).At("rules")}";
+        rules = rules.Replace("networkpolicies", "none", StringComparison.Ordinal);
+        ns.Api.Patch("roles", TestNamespace.Account, $$"""{ "rules": {{rules}} }""");
+        new HelmRelease(ns, isSecured: false).Install(shell);
+        new Kubectl(ns).Run($"delete mutatingwebhookconfiguration {ns.Name}-consul");
+        shell.Ok($"{EnableBackups} -RunNow");
+
+        Assert.Matches("injector is down.*networkpolicies", shell.One(Check).Text("Detail"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Backups_get_the_label_if_the_injector_of_another_namespace_rejects_them(ClusterKind cluster)
+    {
+        const string Spread =
+            "@{ topologyKey = 'Node'; whenUnsatisfiable = 'ScheduleAnyway'; "
+            + "labelSelector = @{ matchLabels = @{ app = 'consul' } } }";
+        using var ns = new TestNamespace(cluster, "elsewhere");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap(HelmRelease.Set, $"-Replicas 1 -TopologySpread {Spread}");
+        new HelmRelease(ns, isSecured: false).AddFailingWebhook("connect-injector.consul.hashicorp.com", "consul");
+
+        Assert.Equal("True", shell.One($"{EnableBackups} -RunNow").Text("IsTested"));
+
+        new Kubectl(ns).Run($"delete mutatingwebhookconfiguration {ns.Name}-consul");
+        shell.Ok($"{EnableBackups} -Keep 2");
+        Assert.Equal("consul", $"{ns.Api.Get("cronjobs", "consul-server-backup").At($"{LabelsPath}.app")}");
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]

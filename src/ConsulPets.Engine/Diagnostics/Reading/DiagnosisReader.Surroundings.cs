@@ -203,7 +203,10 @@ internal sealed partial class DiagnosisReader
                 ? Task.FromResult(false)
                 : new StoredManifest(cluster, workload).IsOutdatedAsync(cancellationToken);
             var admission = new BackupAdmission(cluster, workload);
-            Task<string?> injectorAdvice = admission.FindInjectorAdviceAsync(cronJobs[0], cancellationToken);
+            Task<string?> injectorAdvice = new BackupExemption(cluster, workload.Namespace).FindAdviceAsync(
+                cronJobs[0],
+                cancellationToken
+            );
             Reading<BackupPodRejection> obstacle = backups.HasActivePod
                 ? new(ObservedFailure.NotApplicable)
                 : await admission.FindObstacleAsync(cronJobs[0], backups.NewestTestedBackup?.Time, cancellationToken);

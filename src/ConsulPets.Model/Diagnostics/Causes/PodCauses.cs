@@ -53,8 +53,8 @@ internal static partial class PodCauses
         if (InjectorExemption.MentionsInjector(reason))
         {
             remedy = canCreateAgain
-                ? "Repair Consul's injector, or run New-ConsulPetSet again with -Label @{ app = 'consul' }, "
-                    + "which the chart exempts by default."
+                ? "Repair Consul's injector. If no Service selects Pods by only app=consul, which the chart exempts, "
+                    + "you can instead run New-ConsulPetSet again with -Label @{ app = 'consul' }."
                 : "Repair Consul's injector, or exclude this namespace from its webhook.";
         }
 
