@@ -34,10 +34,7 @@ public sealed partial class ReadmeScenario
 
         // New servers need a name that is not in use.
         Array.ForEach([.. tasks.Where(IsCreation)], task => Preview(shell, task));
-        string[] quickStart =
-        [
-            .. QuickStart().Match(Readme).Groups["command"].Captures.Select(static command => command.Value),
-        ];
+        string[] quickStart = ReadBlock("quick start");
         Assert.Equal(4, quickStart.Length);
         shell.Ok(quickStart[0]);
         var data = new UserData(ns);
@@ -49,7 +46,23 @@ public sealed partial class ReadmeScenario
         }
 
         data.AssertOnEveryServer();
+        foreach (string command in ReadBlock("first commands"))
+        {
+            string localCommand = command.Replace(
+                "-Namespace consul",
+                $"-Namespace {ns.Name}",
+                StringComparison.Ordinal
+            );
+            Assert.Contains("consul", shell.Show(localCommand), StringComparison.Ordinal);
+        }
+
         Array.ForEach([.. tasks.Where(static task => !IsCreation(task))], task => Preview(shell, task));
+    }
+
+    private static string[] ReadBlock(string name)
+    {
+        Match block = Block().Matches(Readme).Single(match => match.Groups["name"].Value == name);
+        return [.. block.Groups["command"].Captures.Select(static command => command.Value)];
     }
 
     private static bool IsCreation(string command) => command.StartsWith("New-", StringComparison.Ordinal);
@@ -63,8 +76,8 @@ public sealed partial class ReadmeScenario
     [GeneratedRegex(@"^\| [^|]+ \| \[`(?<command>[^`]+)`\]", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex TaskRow();
 
-    [GeneratedRegex(@"<!-- quick start -->\n```powershell\n(?:(?<command>.+)\n)+?```", RegexOptions.CultureInvariant)]
-    private static partial Regex QuickStart();
+    [GeneratedRegex(@"<!-- (?<name>.+) -->\n```powershell\n(?:(?<command>.+)\n)+?```", RegexOptions.CultureInvariant)]
+    private static partial Regex Block();
 
     [GeneratedRegex(@"\S*hashicorp/consul:\S+", RegexOptions.CultureInvariant)]
     private static partial Regex Image();
