@@ -3,6 +3,12 @@ namespace ConsulPets;
 /// <summary>Parts of sentences in messages.</summary>
 internal static class Phrases
 {
+    public static string NameServices(IReadOnlyList<string> names)
+    {
+        string quotedNames = List([.. names.Select(static name => $"'{name}'")]);
+        return names.Count > 1 ? $"the Services {quotedNames}" : $"the Service {quotedNames}";
+    }
+
     /// <summary>Returns the first names in one line, even if an application has put a line break into a name.</summary>
     public static string List(IReadOnlyList<string> names, int maxNames = 3)
     {

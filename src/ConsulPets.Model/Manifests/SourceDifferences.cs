@@ -14,7 +14,7 @@ internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Valu
 
     public bool IsOfChart { get; init; }
 
-    /// <summary>The installed version of HashiCorp's chart. Null if the release is of another chart, or unread.</summary>
+    /// <summary>The installed version of HashiCorp's chart. Null for another chart, or if it is unknown.</summary>
     public string? ChartVersion { get; init; }
 
     /// <summary>Returns what a command that causes the differences says. Null if nothing differs.</summary>
@@ -35,8 +35,9 @@ internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Valu
         string command = workload.Scope.FormatCommand(
             $"helm upgrade {workload.Release} hashicorp/consul --version {ChartVersion} --reuse-values --set {values}"
         );
-        return "The next 'helm upgrade' fails or reverts this change, unless its values match. "
-            + $"After the change, run this command, and then Update-ConsulPetSet: {command}";
+        return "The next 'helm upgrade' fails or reverts this change. When the change has succeeded on all servers, "
+            + "set the value, run Update-ConsulPetSet, and end the pause with server.updatePartition=0. "
+            + $"To set the value in an unmodified chart, run: {command}";
     }
 
     /// <summary>Null if nothing differs.</summary>

@@ -22,7 +22,7 @@ internal sealed record TemporarySelector(string Service, IReadOnlyDictionary<str
     public string? OnlyServer => Labels.GetValueOrDefault(PodNameLabel);
 
     /// <summary>The command that restores the selector in any state of the set.</summary>
-    public Suggestion Fix => Suggestion.PatchService(Service, CreateRemovalPatch().ToJsonString());
+    public Suggestion Fix => Suggestion.PatchServices([Service], CreateRemovalPatch().ToJsonString());
 
     /// <summary>Prefers a Service that depends on a single server. Returns null if all selectors are null.</summary>
     public static TemporarySelector? FindMostUrgent(IEnumerable<TemporarySelector?> selectors) =>

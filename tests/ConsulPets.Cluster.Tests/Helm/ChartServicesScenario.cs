@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A server leaves the Services of HashiCorp's chart before it restarts, and their tools keep working.</summary>
+/// <summary>A server leaves the Services of HashiCorp's chart before it restarts, and Helm keeps working.</summary>
 public sealed class ChartServicesScenario
 {
     private const string Update = "Update-ConsulPetSet consul-server";
@@ -49,6 +49,23 @@ public sealed class ChartServicesScenario
         shell.Ok($"{Update} @kube -Canary");
 
         Assert.Empty(ns.ReplacedPods(uids));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Suggested_patch_restores_both_Services_if_their_server_is_lost(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "pinned");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: false).Install(shell);
+        ClientServiceScenario.KillWithServerOutside(ns, $"{Update} -Image $other");
+        Wait.Until(() => ReadEndpoints(ns, "consul-dns").Length == 1, "DNS has several servers");
+        var kubectl = new Kubectl(ns);
+        kubectl.Run("create quota full --hard=pods=0");
+        kubectl.Run($"delete pod {ReadEndpoints(ns, "consul-dns")[0]}");
+
+        shell.Fix(shell.One("Test-ConsulPetSet consul-server @kube | Where-Object Name -eq Serving"));
+
+        Assert.DoesNotMatch("pod-name", DescribeServices(ns));
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsArgoCD = true, NeedsRealCluster = true)]

@@ -20,7 +20,7 @@ public sealed class HelmUpgradeScenario
         SetStatus("v1", "deployed");
 
         SetStatus("v2", "pending-upgrade");
-        Assert.Equal("The set has the values of the Helm release 'consul'.", Source(shell));
+        Assert.Matches("^The set has the values of the Helm release 'consul'", Source(shell));
 
         SetStatus("v2", "failed");
         Assert.StartsWith("The set differs from its source.", Source(shell), StringComparison.Ordinal);
@@ -49,7 +49,7 @@ public sealed class HelmUpgradeScenario
         new HelmRelease(ns, isSecured: false, Helm.Programs[0]).Install(shell);
         ns.Api.Patch("statefulsets", HelmRelease.Set, Patch);
 
-        Assert.Equal("The set has the values of the Helm release 'consul'.", Source(shell));
+        Assert.Matches("^The set has the values of the Helm release 'consul'", Source(shell));
         string plan = shell.Show("Update-ConsulPetSet consul-server @kube -TopologySpread Node -Force -WhatIf");
         Assert.Contains("server.topologySpreadConstraints", plan, StringComparison.Ordinal);
     }
@@ -164,7 +164,7 @@ public sealed class HelmUpgradeScenario
         void Follow(string commands)
         {
             shell.Ok(commands);
-            Assert.Equal("The set has the values of the Helm release 'consul'.", Source(shell));
+            Assert.Matches("^The set has the values of the Helm release 'consul'", Source(shell));
             Assert.Equal(
                 99,
                 ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy.rollingUpdate.partition").GetInt32()

@@ -290,6 +290,26 @@ public class ServingCheckTests
         Assert.Equal(hasRollout, fixes.Contains("Update-ConsulPetSet", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Fix_restores_all_Services_that_have_the_same_abandoned_selector()
+    {
+        var labels = new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = "consul-1" };
+        ListedService ui = Client with { Name = "ui", Temporary = new("ui", labels) };
+        ListedService dns = Client with { Name = "dns", Temporary = new("dns", labels) };
+
+        ConsulPetSetCheck check = Check(
+            Fine with
+            {
+                Services = new([Headless, Client, dns, ui]),
+                Selector = dns.Temporary,
+                IsSelectorAbandoned = true,
+            }
+        );
+
+        Assert.Matches("the Services 'dns', 'ui'", check.Detail);
+        Assert.Matches("\"dns\".*\"ui\".*kubectl patch", check.Fix);
+    }
+
     private static ConsulPetSetCheck Check(ObservedServing serving) => Input(serving)["Serving"];
 
     private static CheckInput Input(ObservedServing serving) =>

@@ -29,4 +29,18 @@ public class SourceCheckTests
             )[Check];
         Assert.Equal((result, fix), (check.Result, check.Fix));
     }
+
+    [Fact]
+    public void Command_for_Helm_comes_after_success_and_before_the_end_of_the_pause()
+    {
+        var differences = new SourceDifferences("Helm", ["server.replicas=3"], IsRead: true, OwnsFields: false)
+        {
+            IsOfChart = true,
+            ChartVersion = "2.0.3",
+        };
+
+        string? warning = differences.FindWarning(Observing.Given.Healthy().Workload with { Release = "consul" });
+
+        Assert.Matches("has succeeded.*updatePartition=0.*helm upgrade consul .*2.0.3.*server.replicas=3", warning);
+    }
 }

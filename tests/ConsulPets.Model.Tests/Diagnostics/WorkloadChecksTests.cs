@@ -410,6 +410,13 @@ public class WorkloadChecksTests
             "no disruption budget",
             "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector=app=consul"
         ),
+        ["the chart's budget for one server"] = (
+            static _ => CheckInput.Healthy(1).Budgets(CheckInput.Budget("consul", maxUnavailable: "0")),
+            "Budget",
+            CheckResult.Passed,
+            "a drain waits",
+            null
+        ),
         ["no budget on Kubernetes 1.20"] = (
             static a => a.Budgets().WithSurroundings(static s => s with { BudgetsAreBeta = true }),
             "Budget",

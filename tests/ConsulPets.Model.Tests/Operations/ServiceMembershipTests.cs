@@ -114,6 +114,22 @@ public class ServiceMembershipTests
     }
 
     [Fact]
+    public void Plan_says_that_a_controller_can_revert_the_selector_of_the_chart()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(static workload =>
+                workload with
+                {
+                    TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" },
+                    GitOpsController = new(GitOpsController.HelmRelease, "flux", "consul"),
+                }
+            );
+
+        Assert.Matches("reverts", string.Concat(ServiceMembership.GetNotes(set, new(["consul-dns"], []))));
+    }
+
+    [Fact]
     public void Plan_says_if_a_server_cannot_leave_a_Service() =>
         Assert.Contains(
             "connections through the Service 'consul-dns' fail",

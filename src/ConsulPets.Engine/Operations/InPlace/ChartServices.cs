@@ -8,6 +8,11 @@ namespace ConsulPets.Engine.Operations;
 internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload workload)
 {
     private static readonly string[] ReleaseLabels = ["app", "chart", "release"];
+    private static readonly string[] LoadBalancerAnnotations =
+    [
+        "cloud.google.com/neg-status",
+        "alb.ingress.kubernetes.io/target-type",
+    ];
 
     private readonly string releaseSelector = string.Join(
         ',',
@@ -71,6 +76,7 @@ internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload 
     // other servers would stop answering.
     private static bool CanNarrow(JsonElement service) =>
         service.Text("spec", "type") != "LoadBalancer"
+        && !LoadBalancerAnnotations.Any(service.Annotations().ContainsKey)
         && service.Text("spec", "externalTrafficPolicy") != "Local"
         && service.Text("spec", "internalTrafficPolicy") != "Local"
         && !ServiceSelectors.GetNormal(service).ContainsKey(ServiceLabel.Name);
@@ -101,7 +107,7 @@ internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload 
     private async Task WriteAsync(JsonElement service, (string, string)? label, CancellationToken cancellationToken)
     {
         // A selector is one field, and Helm 4 fails while this module owns it. So a second patch gives it back at once,
-        // and Ctrl-C must not separate the two.
+        // and neither Ctrl-C nor a conflict must separate the two.
         cancellationToken.ThrowIfCancellationRequested();
         JsonObject patch = CreatePatch(service, label);
         patch["metadata"]!["resourceVersion"] = service.ResourceVersion();
@@ -116,6 +122,7 @@ internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload 
         }
 
         JsonObject ownersPatch = new FieldOwners(patchedService).CreatePatch(new FieldOwners(service).OtherOwners);
+        ownersPatch["metadata"]!.AsObject().Remove("resourceVersion");
         await MergeAsync(service, ownersPatch, dryRun: false, CancellationToken.None);
     }
 

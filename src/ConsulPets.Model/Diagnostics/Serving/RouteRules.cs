@@ -38,23 +38,33 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             return null;
         }
 
+        string[] names =
+        [
+            .. services
+                .Where(service => $"{service.Temporary}" == $"{selector}")
+                .Select(static service => service.Name),
+        ];
+        Suggestion fix = Suggestion.PatchServices(names, selector.CreateRemovalPatch().ToJsonString());
         string problem =
-            $"An interrupted command has left the Service '{selector.Service}' with the temporary selector {selector}.";
+            $"An interrupted command has left {Phrases.NameServices(names)} with the temporary selector {selector}.";
         IReadOnlyList<string> selectedServers = services.First(service => service.Name == selector.Service).Servers;
         string[] readyServers = [.. set.Pods.Where(static pod => pod.Ready).Select(static pod => pod.Name)];
         if (!selector.SelectsOnlyAgents && readyServers.Length > 0 && !readyServers.Any(selectedServers.Contains))
         {
             return CheckVerdict.Failed(
                 $"{problem} No ready server matches it, so applications cannot reach Consul.",
-                selector.Fix,
+                fix,
                 selector.Service
             );
         }
 
-        string consequence = selector.OnlyServer is { } server
-            ? $"If {server} stops, applications cannot reach Consul."
-            : "A server without this label gets no requests.";
-        return CheckVerdict.Warning($"{problem} {consequence}", selector.Fix, selector.Service);
+        string consequence = selector switch
+        {
+            { OnlyServer: { } server } => $"If {server} stops, applications cannot reach Consul.",
+            { SelectsOnlyAgents: true } => "Without a ready client agent, applications cannot reach Consul.",
+            _ => "A server without this label gets no requests.",
+        };
+        return CheckVerdict.Warning($"{problem} {consequence}", fix, selector.Service);
     }
 
     // Each StatefulSet names a Service, but the servers of a handwritten one can work without it.

@@ -26,10 +26,14 @@ internal abstract record Suggestion
     /// Returns the command that patches a Service. With a name as its argument, kubectl would need "get", which the
     /// operator role lacks.
     /// </summary>
-    public static Suggestion PatchService(string name, string patch) =>
+    public static Suggestion PatchServices(IEnumerable<string> names, string patch) =>
         new Configure(
             $"kubectl patch --filename=- --type=merge --patch {patch}",
-            $$$"""{"apiVersion":"v1","kind":"Service","metadata":{"name":"{{{name}}}"}}"""
+            string.Concat(
+                names.Select(static name =>
+                    $$$"""{"apiVersion":"v1","kind":"Service","metadata":{"name":"{{{name}}}"}}"""
+                )
+            )
         );
 
     public static Suggestion ShowWarnings(string set) => new Show($"Get-ConsulPetLog {set} -Level Warning -Tail 20");

@@ -100,7 +100,7 @@ internal sealed record LostLabels(
             $"Change the selector first{source}. "
                 + Advice.Run(
                     "To select the servers of any revision",
-                    Suggestion.PatchService(service, patch).ToCommand(workload)
+                    Suggestion.PatchServices([service], patch).ToCommand(workload)
                 )
         );
     }

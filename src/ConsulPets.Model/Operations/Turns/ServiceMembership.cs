@@ -99,8 +99,12 @@ internal static class ServiceMembership
     {
         if (services.Leavable.Count > 0)
         {
-            yield return $"Each server leaves {DescribeServices(services.Leavable)} before it restarts. "
+            yield return $"Each server leaves {Phrases.NameServices(services.Leavable)} before it restarts. "
                 + "Connections that are open to it end.";
+            if (set.Workload is { IsFromChart: true, GitOpsController: { } controller })
+            {
+                yield return $"If {controller.Title} reverts a selector meanwhile, some new connections fail.";
+            }
         }
 
         if (services.Others.Count > 0)
@@ -108,14 +112,8 @@ internal static class ServiceMembership
             string remedy = ServiceLabel.IsOnAllRevisions(set.Workload, set.Pods)
                 ? $"To avoid that, add '{ServiceLabel.Name}: \"true\"' to the selector."
                 : "New Pods take longer, but avoid these failures.";
-            string serviceNames = DescribeServices(services.Others);
+            string serviceNames = Phrases.NameServices(services.Others);
             yield return $"While a server restarts, some new connections through {serviceNames} fail. {remedy}";
-        }
-
-        static string DescribeServices(IReadOnlyList<string> names)
-        {
-            string quotedNames = Phrases.List([.. names.Select(static name => $"'{name}'")]);
-            return names.Count > 1 ? $"the Services {quotedNames}" : $"the Service {quotedNames}";
         }
     }
 
