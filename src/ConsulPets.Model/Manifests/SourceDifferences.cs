@@ -35,9 +35,9 @@ internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Valu
         string command = workload.Scope.FormatCommand(
             $"helm upgrade {workload.Release} hashicorp/consul --version {ChartVersion} --reuse-values --set {values}"
         );
-        return "The next 'helm upgrade' fails or reverts this change. When the change has succeeded on all servers, "
-            + "set the value, run Update-ConsulPetSet, and end the pause with server.updatePartition=0. "
-            + $"To set the value in an unmodified chart, run: {command}";
+        return "Until the values match, 'helm upgrade' fails or reverts this change. When the change has succeeded "
+            + "on all servers, set the value with a paused rollout, and run Update-ConsulPetSet. "
+            + $"Only if that succeeds, set server.updatePartition=0. For an unmodified chart, begin with: {command}";
     }
 
     /// <summary>Null if nothing differs.</summary>

@@ -77,8 +77,8 @@ public sealed class MonitoringScenario
         using var prometheus = new Prometheus();
         new HelmRelease(ns, isSecured: true).Install(shell);
 
-        // The chart writes server.extraConfig into this file.
-        string settings = Prometheus.Examples[0].Split('\'')[1];
+        // The chart turns the values of the runbook into these settings.
+        string settings = """{"telemetry":{"prometheus_retention_time":"1m","disable_hostname":true}}""";
         ns.Api.Patch(
             "configmaps",
             "consul-server-tmp-extra-config",

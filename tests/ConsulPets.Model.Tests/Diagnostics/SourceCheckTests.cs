@@ -41,6 +41,9 @@ public class SourceCheckTests
 
         string? warning = differences.FindWarning(Observing.Given.Healthy().Workload with { Release = "consul" });
 
-        Assert.Matches("has succeeded.*updatePartition=0.*helm upgrade consul .*2.0.3.*server.replicas=3", warning);
+        Assert.Matches(
+            "has succeeded.*Only if that succeeds.*updatePartition=0.*helm upgrade consul .*2.0.3.*server.replicas=3",
+            warning
+        );
     }
 }

@@ -96,8 +96,9 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
     /// </summary>
     public async Task<string?> FindRecoveryTokenAsync(CancellationToken cancellationToken)
     {
+        // A later file overrides an earlier one.
         string[] ownSecrets = workload.TokenSecret is null ? [] : [SecretNames.ServerSecrets(workload.Name)];
-        foreach (string name in ownSecrets.Concat(workload.ExtraSecrets))
+        foreach (string name in ownSecrets.Concat(workload.ExtraSecrets.Reverse()))
         {
             if (await FindRecoveryTokenAsync(name, cancellationToken) is { } recoveryToken)
             {
@@ -147,9 +148,11 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
                 secretName,
                 cancellationToken
             ) ?? default;
-            IEnumerable<string?> files = secret.Map("data").Keys.Select(key => SecretData.FindEntry(secret, key));
-            Match setting = RecoverySetting().Match(string.Concat(files));
-            return setting.Success ? setting.Groups["token"].Value : null;
+            IEnumerable<string?> files =
+                from key in secret.Map("data").Keys
+                where Path.GetExtension(key) is ".json" or ".hcl"
+                select SecretData.FindEntry(secret, key);
+            return RecoverySetting().Matches(string.Join('\n', files)).LastOrDefault()?.Groups["token"].Value;
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
@@ -157,8 +160,11 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
         }
     }
 
-    // JSON or HCL.
-    [GeneratedRegex("""agent_(master|recovery)"?\s*[:=]\s*"(?<token>[^"\s]+)""", RegexOptions.CultureInvariant)]
+    // JSON or HCL, without lines that are comments.
+    [GeneratedRegex(
+        """(?m)^(?!\s*(#|//)).*agent_(master|recovery)"?\s*[:=]\s*"(?<token>[^"\s]+)""",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex RecoverySetting();
 
     private async Task<string?> ReadAsync(

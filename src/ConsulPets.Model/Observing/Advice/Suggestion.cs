@@ -23,7 +23,7 @@ internal abstract record Suggestion
     public bool MakesChanges => this is not (Show or Wait or Preview);
 
     /// <summary>
-    /// Returns the command that patches a Service. With a name as its argument, kubectl would need "get", which the
+    /// Returns the command that patches Services. With a name as its argument, kubectl would need "get", which the
     /// operator role lacks.
     /// </summary>
     public static Suggestion PatchServices(IEnumerable<string> names, string patch) =>

@@ -141,8 +141,9 @@ internal static class ServiceMembership
 
         string problem =
             $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {failure.Message}";
+        string? others = view.Workload.IsFromChart ? "Test-ConsulPetSet names any other such Service. " : null;
         Advice advice = Advice.Run(
-            "With an account that can change the Service",
+            others + "With an account that can change the Service",
             selector.Fix.ToCommand(view.Workload)
         );
         ObservedPod? selectedPod = view.Pods.FirstOrDefault(pod => pod.Name == selector.OnlyServer && pod.Ready);
