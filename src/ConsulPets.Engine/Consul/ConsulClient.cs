@@ -29,9 +29,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             cancellationToken
         );
         ObservedMember[] members = [.. ConsulJson.ParseMembers(ParseJson(response))];
-
-        // Consul does not always report that ACLs hide members. But an agent is always a member of its own LAN pool.
-        return (members, response.IsFiltered || (!wan && members.Length == 0));
+        return (members, response.IsFiltered);
     }
 
     /// <summary>

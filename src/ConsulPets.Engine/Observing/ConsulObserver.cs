@@ -90,8 +90,12 @@ internal static class ConsulObserver
             : peers.Answer;
         bool canHaveStandbys =
             hasLeader && configuration is not null && configuration.Any(peer => CanBeStandby(peer, lanMembers));
+
+        // Consul does not always report that ACLs hide members, but an agent is always a member of its own LAN pool.
+        // The empty list of another agent proves nothing, because a new server may not know the tokens yet.
         bool isFilteredByAcls =
             isFiltered
+            || lanMembers.Count == 0
             || wanAnswer is { IsFiltered: true }
             || await AreServersHiddenAsync(agent, lanMembers, peers, cancellationToken);
         IReadOnlyList<IReadOnlyList<string>> zones = [];

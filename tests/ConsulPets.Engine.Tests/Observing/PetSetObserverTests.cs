@@ -162,6 +162,16 @@ public class PetSetObserverTests : FakeClusterTest
     }
 
     [Theory]
+    [InlineData("consul-2", false)]
+    [InlineData("consul-.", true)]
+    public async Task Empty_list_is_not_blamed_on_a_token_that_works_on_another_server(string servers, bool isFiltered)
+    {
+        Lab.Server.On("GET", $".*/http:{servers}:8500/proxy/v1/agent/members", 200, "[]");
+        PetSetObservation set = await Lab.ObserveAsync(new ConsulReadOptions(EveryAgent: true));
+        Assert.Equal(isFiltered, set.Consul!.FilteredByAcls);
+    }
+
+    [Theory]
     [InlineData("consul-0")]
     [InlineData("consul-2")]
     public async Task Observation_is_filtered_if_one_agent_filters(string filtered)
