@@ -37,9 +37,14 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         }
 
         string? liveValue = BackupExemption.FindValue(liveCronJob);
-        string? value = await exemption.ApplyAsync(template, liveValue, isRejected: false, cancellationToken);
+
+        // Scripts and network policies can select the label, so an update of the servers never adds it.
+        bool canHaveLabel = liveValue is not null || DryRun.Servers is null;
+        string? value = canHaveLabel
+            ? await exemption.ApplyAsync(template, liveValue, isRejected: false, cancellationToken)
+            : null;
         DryRunResult result = await AdjustResourcesAsync(template, liveCronJob, cancellationToken);
-        if (result.IsRejectedByInjector && value is null)
+        if (canHaveLabel && result.IsRejectedByInjector && value is null)
         {
             value = await exemption.ApplyAsync(template, liveValue, isRejected: true, cancellationToken);
             result = await AdjustResourcesAsync(template, liveCronJob, cancellationToken);

@@ -21,7 +21,10 @@ internal sealed class BackupExemption(ClusterConnection cluster, string namespac
         CancellationToken cancellationToken
     )
     {
-        string? value = await reader.FindValueAsync(cancellationToken) ?? liveValue;
+        string? value = await cluster.TryAsync("cannot look for an injector", () =>
+            reader.FindValueAsync(cancellationToken)
+        );
+        value ??= liveValue;
         if (value is null && !isRejected)
         {
             return null;

@@ -13,11 +13,9 @@ internal sealed class InjectorExemptionReader(ClusterConnection cluster, string 
         return new InjectorExemption(value, await ReadSelectionsAsync(services, cancellationToken));
     }
 
-    /// <summary>Returns the value of the label. Null if the namespace has no injector, or if that is unknown.</summary>
-    public Task<string?> FindValueAsync(CancellationToken cancellationToken) =>
-        cluster.TryAsync("cannot look for an injector", async () =>
-            FindValue(await ListAsync(KubernetesResource.Services, cancellationToken))
-        );
+    /// <summary>Returns the value of the label. Null if the namespace has no injector.</summary>
+    public async Task<string?> FindValueAsync(CancellationToken cancellationToken) =>
+        FindValue(await ListAsync(KubernetesResource.Services, cancellationToken));
 
     /// <summary>Returns the exemption for Pods that keep it, which also considers NetworkPolicies.</summary>
     public async Task<InjectorExemption> ReadPermanentAsync(string value, CancellationToken cancellationToken)

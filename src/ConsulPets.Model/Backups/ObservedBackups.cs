@@ -49,8 +49,8 @@ internal sealed record ObservedBackups
     /// </summary>
     public bool HasOutdatedManifest { get; init; }
 
-    /// <summary>How to make the runs independent of the injector of HashiCorp's chart. Null if they are.</summary>
-    public string? InjectorAdvice { get; init; }
+    /// <summary>How to make the runs independent of the injector of HashiCorp's chart, unless they are.</summary>
+    public Reading<string> InjectorAdvice { get; init; } = new(ObservedFailure.NotApplicable);
 
     /// <summary>Whether a scheduled run is active.</summary>
     public bool IsRunning { get; init; }
@@ -111,9 +111,9 @@ internal sealed record ObservedBackups
         string? manifestNote = HasOutdatedManifest
             ? " The manifest beside the uploads is outdated. To update it, run Enable-ConsulBackup again."
             : null;
-        string? injectorNote = InjectorAdvice is null
-            ? null
-            : $" While Consul's injector is down, its webhook can reject the Pod of a run. {InjectorAdvice}";
+        string? injectorNote = InjectorAdvice.TryGet(out string? advice, out _)
+            ? $" While Consul's injector is down, its webhook can reject the Pod of a run. {advice}"
+            : null;
         return $"The schedule is '{Schedule.Cron}'{nextRunNote}. {uploadNote}{manifestNote}{injectorNote}";
     }
 

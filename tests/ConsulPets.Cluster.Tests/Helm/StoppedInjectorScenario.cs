@@ -25,7 +25,7 @@ public sealed class StoppedInjectorScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
-    public void Earlier_schedule_is_reported_and_gets_the_label_with_its_next_change(ClusterKind cluster)
+    public void Earlier_schedule_is_reported_and_gets_the_label_only_from_its_own_command(ClusterKind cluster)
     {
         const string Patch = """{"spec":{"jobTemplate":{"spec":{"template":{"metadata":{"labels":{"app":null}}}}}}}""";
         using var ns = new TestNamespace(cluster, "schedule");
@@ -37,6 +37,10 @@ public sealed class StoppedInjectorScenario
         PSObject check = shell.One(Check);
         Assert.Equal("Passed", check.Text("Result"));
         Assert.Matches("injector is down.*Enable-ConsulBackup", check.Text("Detail"));
+
+        string update = shell.Show("Update-ConsulPetSet consul-server @kube -Image $other -WhatIf");
+        Assert.Contains("consul-server-backup", update, StringComparison.Ordinal);
+        Assert.DoesNotMatch("get the label", update);
 
         Assert.Matches("get the label app=consul", shell.Show($"{EnableBackups} -WhatIf"));
         shell.Ok(EnableBackups);
@@ -56,6 +60,12 @@ public sealed class StoppedInjectorScenario
         shell.Ok($"{EnableBackups} -RunNow");
 
         Assert.Matches("injector is down.*networkpolicies", shell.One(Check).Text("Detail"));
+
+        rules = rules.Replace("\"services\"", "\"none\"", StringComparison.Ordinal);
+        ns.Api.Patch("roles", TestNamespace.Account, $$"""{ "rules": {{rules}} }""");
+        string ReadDetail() => shell.One(Check).Text("Detail");
+        Wait.Until(() => !ReadDetail().Contains("networkpolicies", StringComparison.Ordinal), ReadDetail);
+        Assert.Matches("Not checked: .*injector", ReadDetail());
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]

@@ -203,8 +203,8 @@ internal sealed partial class DiagnosisReader
                 ? Task.FromResult(false)
                 : new StoredManifest(cluster, workload).IsOutdatedAsync(cancellationToken);
             var admission = new BackupAdmission(cluster, workload);
-            Task<string?> injectorAdvice = new BackupExemption(cluster, workload.Namespace).FindAdviceAsync(
-                cronJobs[0],
+            Task<Reading<string>> injectorAdvice = cluster.ReadEvidenceAsync(
+                deadline => new BackupExemption(cluster, workload.Namespace).FindAdviceAsync(cronJobs[0], deadline),
                 cancellationToken
             );
             Reading<BackupPodRejection> obstacle = backups.HasActivePod

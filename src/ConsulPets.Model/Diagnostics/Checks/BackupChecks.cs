@@ -47,7 +47,9 @@ internal static class BackupChecks
             verdict = WithVaultWarning(subject, backups, verdict);
         }
         verdict = verdict with { Detail = $"{verdict.Detail} {backups.DescribeSettings()}" };
-        return verdict.NameUnread("whether Kubernetes accepts the next Pod", backups.PodRejection);
+        return verdict
+            .NameUnread("whether Kubernetes accepts the next Pod", backups.PodRejection)
+            .NameUnread("whether the runs depend on Consul's injector", backups.InjectorAdvice);
     }
 
     // The obstacle can be gone before the next run, so it only warns.
