@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>Finds the ACL tokens that a restore of all data ends. A failed read never fails the restore.</summary>
 internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation set)
 {
-    // Servers create the management token of their configuration again, with another accessor ID. The chart has none.
+    // Servers create the management token of their configuration again, with another accessor ID.
     private string? recreatedAccessor;
 
     /// <summary>Returns the note for the plan. Null if no token is known to end.</summary>
@@ -71,12 +71,8 @@ internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation s
 
     private async Task<string?> FindRecreatedAccessorAsync(CancellationToken cancellationToken)
     {
-        if (set.Workload.IsFromChart)
-        {
-            return null;
-        }
-
-        string? secret = await new PetSetCredentials(cluster.Api, set.Workload).GetTokenAsync(cancellationToken);
+        var credentials = new PetSetCredentials(cluster.Api, set.Workload);
+        string? secret = await credentials.FindInitialTokenAsync(cancellationToken);
         return secret is null ? null : await cluster.Agent(set).FindAccessorAsync(secret, cancellationToken);
     }
 

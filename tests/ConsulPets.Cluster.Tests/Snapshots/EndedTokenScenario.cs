@@ -32,6 +32,22 @@ public sealed class EndedTokenScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Plan_names_the_token_of_the_Secret_if_the_servers_do_not_create_it(ClusterKind cluster)
+    {
+        const string Policies = """{"Policies":[{"Name":"global-management"}]}""";
+        using var ns = new TestNamespace(cluster, "stored");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Secure {ShortTimers}");
+        shell.Set("saved", shell.One($"Save-ConsulSnapshot consul '{ns.Folder}' @kube"));
+        var token = JsonElement.Parse(ns.Api.PutConsul("consul-0", "acl/token", Policies));
+        ns.Api.Patch("secrets", "consul-token", $$$"""{"stringData":{"token":"{{{token.At("SecretID")}}}"}}""");
+
+        string plan = shell.Show("$saved | Restore-ConsulSnapshot -SkipTest -WhatIf");
+
+        Assert.Matches($"ends 1 ACL token.*{token.At("AccessorID")}", plan);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Restore_of_another_set_mentions_older_tokens_but_not_the_one_that_returns(ClusterKind cluster)
     {
         const string Policies = """{"Policies":[{"Name":"global-management"}]}""";

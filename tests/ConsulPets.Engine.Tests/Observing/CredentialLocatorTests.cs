@@ -122,6 +122,25 @@ public class CredentialLocatorTests
         Assert.Equal([.. expected, "Secret consul-server-secrets/secrets.json"], Located(workload));
     }
 
+    [Fact]
+    public void Only_the_extra_Secrets_that_Consul_loads_are_found()
+    {
+        const string PodSpec = """
+            {"volumes":[
+              {"name":"userconfig-acl","secret":{"secretName":"acl"}},
+              {"name":"userconfig-acl-old","secret":{"secretName":"acl-old"}},
+              {"name":"userconfig-snapshot-acl","secret":{"secretName":"of-the-snapshot-agent"}}],
+            "containers":[{
+              "command":["/bin/sh","-ec","consul agent -config-dir=/consul/userconfig/acl \\\n -server"],
+              "volumeMounts":[
+                {"name":"userconfig-acl","mountPath":"/consul/userconfig/acl"},
+                {"name":"userconfig-acl-old","mountPath":"/consul/userconfig/acl-old"}]}]}
+            """;
+        JsonElement workload = JsonSerializer.SerializeToElement(Workload("consul-server", PodSpec));
+
+        Assert.Equal(["acl"], CredentialLocator.FindExtraSecrets(workload));
+    }
+
     private static JsonObject Workload(string name, string podSpec) =>
         new()
         {

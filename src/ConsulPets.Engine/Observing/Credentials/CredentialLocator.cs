@@ -62,13 +62,19 @@ internal static class CredentialLocator
         };
     }
 
-    public static IEnumerable<string> FindExtraSecrets(JsonElement workload) =>
-        workload
+    /// <summary>Returns the Secrets of the chart's <c>server.extraVolumes</c> that Consul loads.</summary>
+    public static IEnumerable<string> FindExtraSecrets(JsonElement workload)
+    {
+        const string Prefix = "userconfig-";
+        string[] loadedFolders = [.. ConsulContainer.GetConfigurationPaths(ConsulContainer.Find(workload.PodSpec()))];
+        return workload
             .PodSpec()
             .Items("volumes")
-            .Where(static volume => volume.Text("name").StartsWith("userconfig-", StringComparison.Ordinal))
+            .Where(static volume => volume.Text("name").StartsWith(Prefix, StringComparison.Ordinal))
+            .Where(volume => loadedFolders.Contains($"/consul/userconfig/{volume.Text("name")[Prefix.Length..]}"))
             .Select(static volume => volume.TextOrNull("secret", "secretName"))
             .OfType<string>();
+    }
 
     private static CredentialReference ReferToSecret(string name, string key) => new("Secret", name, key);
 

@@ -94,19 +94,20 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
     /// Returns the only token that an agent accepts if it restarted without a leader. It allows requests about the
     /// agent itself. Null if the set has none, or if the account cannot read it.
     /// </summary>
-    public async Task<string?> FindRecoveryTokenAsync(CancellationToken cancellationToken)
-    {
-        // A later file overrides an earlier one.
-        string[] ownSecrets = workload.TokenSecret is null ? [] : [SecretNames.ServerSecrets(workload.Name)];
-        foreach (string name in ownSecrets.Concat(workload.ExtraSecrets.Reverse()))
-        {
-            if (await FindRecoveryTokenAsync(name, cancellationToken) is { } recoveryToken)
-            {
-                return recoveryToken;
-            }
-        }
+    public Task<string?> FindRecoveryTokenAsync(CancellationToken cancellationToken) =>
+        FindConfiguredTokenAsync(RecoverySetting(), cancellationToken);
 
-        return null;
+    /// <summary>
+    /// Returns the management token that each new leader creates if Consul lacks it. Null if the set is not known to
+    /// have one.
+    /// </summary>
+    public async Task<string?> FindInitialTokenAsync(CancellationToken cancellationToken)
+    {
+        // The chart passes the token of the variable ACL_BOOTSTRAP_TOKEN on the command line.
+        bool isInVariable = workload is { TokenSecret: null, Credentials: { Token: not null, IsTokenGuessed: false } };
+        return isInVariable
+            ? await GetTokenAsync(cancellationToken)
+            : await FindConfiguredTokenAsync(InitialSetting(), cancellationToken);
     }
 
     /// <summary>
@@ -138,7 +139,24 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
         return certificate;
     }
 
-    private async Task<string?> FindRecoveryTokenAsync(string secretName, CancellationToken cancellationToken)
+    private async Task<string?> FindConfiguredTokenAsync(Regex setting, CancellationToken cancellationToken)
+    {
+        // A later file overrides an earlier one.
+        string[] ownSecrets = workload.TokenSecret is null ? [] : [SecretNames.ServerSecrets(workload.Name)];
+        foreach (string name in ownSecrets.Concat(workload.ExtraSecrets.Reverse()))
+        {
+            string configuration = await ReadConfigurationAsync(name, cancellationToken);
+            if (setting.Matches(configuration).LastOrDefault() is { } match)
+            {
+                return match.Groups["token"].Value;
+            }
+        }
+
+        return null;
+    }
+
+    // Empty if the account cannot read the Secret.
+    private async Task<string> ReadConfigurationAsync(string secretName, CancellationToken cancellationToken)
     {
         try
         {
@@ -152,11 +170,11 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
                 from key in secret.Map("data").Keys
                 where Path.GetExtension(key) is ".json" or ".hcl"
                 select SecretData.FindEntry(secret, key);
-            return RecoverySetting().Matches(string.Join('\n', files)).LastOrDefault()?.Groups["token"].Value;
+            return string.Join('\n', files);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            return null;
+            return string.Empty;
         }
     }
 
@@ -166,6 +184,12 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
         RegexOptions.CultureInvariant
     )]
     private static partial Regex RecoverySetting();
+
+    [GeneratedRegex(
+        """(?m)^(?!\s*(#|//)).*\b(master|initial_management)"?\s*[:=]\s*"(?<token>[^"\s]+)""",
+        RegexOptions.CultureInvariant
+    )]
+    private static partial Regex InitialSetting();
 
     private async Task<string?> ReadAsync(
         CredentialReference reference,
