@@ -60,8 +60,9 @@ internal static class CatalogRules
     {
         if (workload is { IsFromChart: true, Release: not null })
         {
-            return "The chart sets these tokens only without a pause: when no rollout is pending, run 'helm upgrade' "
-                + "with the installed version of the chart, --reuse-values, and --set server.updatePartition=0.";
+            return "The chart's ACL Job sets the tokens of the servers that run at that time. To run it again, "
+                + "wait until no rollout is pending, and run 'helm upgrade' with the installed version of the chart, "
+                + "--reuse-values, and --set server.updatePartition=0.";
         }
 
         string? helmAlternative = workload.Release is null ? null : "'helm upgrade', or run ";

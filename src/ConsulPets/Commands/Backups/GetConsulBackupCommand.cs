@@ -143,9 +143,14 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             namespaceName,
             destination
         );
-        IEnumerable<ConsulBackup> uploads = await remoteBackups.ListAsync(StopToken);
+        ConsulBackup[] uploads = [.. await remoteBackups.ListAsync(StopToken)];
         ConsulBackup[] backups = [.. uploads.Where(backup => names.IsMatch(backup.PetSet))];
-        if (backups.Length == 0)
+        if (backups.Length == 0 && uploads.Length > 0)
+        {
+            string[] sets = [.. uploads.Select(static backup => backup.PetSet).Distinct()];
+            await WarnAsync($"{destination.Path} has only backups of {Phrases.List(sets)}. Specify such a name.");
+        }
+        else if (backups.Length == 0)
         {
             await WarnAsync(
                 $"{destination.Path} has no matching backups. Check the path. "
