@@ -55,7 +55,9 @@ internal static class Spelling
     {
         int maxDistance = Math.Min(2, name.Length / 3);
         bool isPartOfName = text.Length > 2 && name.Contains(text, StringComparison.Ordinal);
-        return isPartOfName || Distance(text, name) <= maxDistance;
+        int distance = Distance(text, name);
+        bool hasSwappedLetters = distance == 2 && text.Order().SequenceEqual(name.Order());
+        return isPartOfName || hasSwappedLetters || distance <= maxDistance;
     }
 
     // A different ordinal is not a typo, because it means another server.

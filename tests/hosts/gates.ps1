@@ -90,3 +90,6 @@ Test-Script "if (-not (Test-ConsulService -Pod `$null @missing -Quiet)) { exit 1
 # PowerShell ignores an invalid default.
 $nullSession = '$PSDefaultParameterValues = @{ "*:Session" = $null }'
 Test-Script "$nullSession; Get-ConsulPetSet @missing; `$Error[0].FullyQualifiedErrorId" 'KubeConfigNotFound,.*'
+
+# PowerShell 7.4 does not show the recommended action by itself.
+Test-Script "try { Get-ConsulPetSet @missing } catch { [regex]::Matches((`$_ | Out-String), 'Recommendation:').Count }" '1'

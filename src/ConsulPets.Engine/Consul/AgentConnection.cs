@@ -200,9 +200,7 @@ internal sealed partial class AgentConnection(
             credentials?.ReportAcceptedToken();
         }
 
-        bool isFiltered =
-            response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values)
-            && values.Contains("true");
+        bool isFiltered = ConsulResponse.IsFilteredByAcls(response);
         TimeSpan offset = response.Headers.Date is { } serverTime ? serverTime - DateTimeOffset.UtcNow : TimeSpan.Zero;
         return new ConsulResponse((int)response.StatusCode, content, isFiltered)
         {

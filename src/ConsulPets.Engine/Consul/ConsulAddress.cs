@@ -14,19 +14,18 @@ internal sealed record ConsulAddress
     public ConsulTls Tls { get; init; } = ConsulTls.None;
 
     public static bool HasTokenInEnvironment =>
-        (ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN") ?? ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN_FILE"))
-            is not null;
+        (ConsulEnvironment.GetToken() ?? ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN_FILE")) is not null;
 
     public static string? FromEnvironment() => ConsulEnvironment.GetString("CONSUL_HTTP_ADDR");
 
     public static string? TokenFromEnvironment()
     {
-        if (ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN") is { } token)
+        if (ConsulEnvironment.GetToken() is { } token)
         {
             return token;
         }
 
-        if (UserFile.FromVariable("CONSUL_HTTP_TOKEN_FILE") is not { } file)
+        if (ConsulEnvironment.GetPath("CONSUL_HTTP_TOKEN_FILE") is not { } file)
         {
             return null;
         }

@@ -11,6 +11,11 @@ namespace ConsulPets.Engine.Consul;
 /// <param name="MaxValueBytes">The most bytes that the server accepts for the value of a key.</param>
 internal sealed record ServerStore(long SnapshotIndex, bool HasAcls, bool HasTokens, bool HasMesh, long MaxValueBytes);
 
+/// <param name="Index">The index of the last change of the list.</param>
+/// <param name="IsFiltered">Whether ACLs are known to hide an item.</param>
+/// <param name="IsRejected">Whether Consul rejects the name of a key in the path.</param>
+internal readonly record struct ListOutcome(long? Index, bool IsFiltered, bool IsRejected = false);
+
 /// <content>A server's own copy of the data. A snapshot would show it too, but makes a gap in that copy
 /// permanent.</content>
 internal sealed partial class ConsulClient
@@ -88,7 +93,45 @@ internal sealed partial class ConsulClient
             path += "&ns=*";
         }
 
-        using var request = new HttpRequestMessage(HttpMethod.Get, path);
+        ListOutcome outcome = await StreamListAsync(list with { Path = path }, onItem, cancellationToken);
+        if (outcome.IsFiltered)
+        {
+            throw new ConsulPetsException(
+                ErrorId.ConsulResultsFiltered,
+                $"The token cannot read all {list.Description}.",
+                $"Use -Token to specify an ACL token with the permission {list.Permission}.",
+                Name
+            );
+        }
+
+        return (outcome.Index, outcome.IsRejected);
+    }
+
+    /// <summary>Reads what the token can see of a list, item by item.</summary>
+    /// <param name="onItem">Receives each item, which is valid only during the call.</param>
+    public Task<ListOutcome> StreamListAsync(
+        DataList list,
+        bool stale,
+        Action<JsonElement> onItem,
+        CancellationToken cancellationToken
+    )
+    {
+        return StreamListAsync(list with { Path = WithStale(list.Path, stale) }, Parse, cancellationToken);
+
+        void Parse(ReadOnlyMemory<byte> json)
+        {
+            using var document = JsonDocument.Parse(json);
+            onItem(document.RootElement);
+        }
+    }
+
+    private async Task<ListOutcome> StreamListAsync(
+        DataList list,
+        Action<ReadOnlyMemory<byte>> onItem,
+        CancellationToken cancellationToken
+    )
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, list.Path);
 
         // Otherwise, the API server asks for compression, which takes Consul much longer than the list itself.
         request.Headers.AcceptEncoding.Add(new StringWithQualityHeaderValue("gzip", 0));
@@ -98,38 +141,26 @@ internal sealed partial class ConsulClient
             ListTimeout,
             cancellationToken
         );
+        var outcome = new ListOutcome(ConsulResponse.FindIndex(response), ConsulResponse.IsFilteredByAcls(response));
         using var deadline = new Deadline(ListTimeout, cancellationToken);
         try
         {
-            if (
-                response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values)
-                && values.Contains("true")
-            )
-            {
-                throw new ConsulPetsException(
-                    ErrorId.ConsulResultsFiltered,
-                    $"The token cannot read all {list.Description}.",
-                    $"Use -Token to specify an ACL token with the permission {list.Permission}.",
-                    Name
-                );
-            }
-
             if (response.IsSuccessStatusCode)
             {
                 using Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
                 long byteCount = await JsonList.ReadAsync(body, onItem, deadline.Token);
                 Interlocked.Add(ref receivedBytes, byteCount);
-                return (ConsulResponse.FindIndex(response), false);
+                return outcome;
             }
 
             ConsulResponse failure = await ReadResponseAsync(response, deadline.Token);
             if (list.HasKeyInPath && RejectsName(failure))
             {
-                return (null, true);
+                return new ListOutcome(Index: null, IsFiltered: false, IsRejected: true);
             }
 
             ThrowUnlessEmptyList(response, failure, list.Permission);
-            return (ConsulResponse.FindIndex(response), false);
+            return outcome;
         }
         catch (Exception exception)
             when (exception is not ConsulPetsException && !cancellationToken.IsCancellationRequested)

@@ -102,7 +102,7 @@ internal sealed partial class ConsulClient
             && GetText(response).Contains("invalid key", StringComparison.OrdinalIgnoreCase)
         );
 
-    private static KeyEntry ParseKey(JsonElement key) =>
+    public static KeyEntry ParseKey(JsonElement key) =>
         new(
             key.Text("Key"),
             key.Find("Value") is { ValueKind: JsonValueKind.String } value ? value.GetBytesFromBase64() : []
@@ -111,6 +111,10 @@ internal sealed partial class ConsulClient
             Flags = key.GetProperty("Flags").GetUInt64(),
             Index = key.GetProperty("ModifyIndex").GetInt64(),
             IsLocked = key.Text("Session").Length > 0,
+            Scope = new KeyScope(
+                key.TextOrNull("Partition") ?? KeyScope.Default.Partition,
+                key.TextOrNull("Namespace") ?? KeyScope.Default.Namespace
+            ),
         };
 
     private Task<ConsulResponse> TransactAsync(

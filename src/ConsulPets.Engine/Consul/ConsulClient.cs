@@ -190,6 +190,19 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         && (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.Text("ACLDefaultPolicy"))
             != "allow";
 
+    /// <summary>Returns whether the agent serves the UI. It then redirects its root to the path of the UI.</summary>
+    public async Task<bool> ServesUIAsync(CancellationToken cancellationToken)
+    {
+        ConsulResponse response = await agent.GetWithoutTokenAsync(string.Empty, cancellationToken);
+        if (response.Status is >= 300 and < 400)
+        {
+            return true;
+        }
+
+        EnsureSuccess(response, "none");
+        return false;
+    }
+
     /// <summary>Returns the logical clock that orders joins and leaves in the LAN pool. Zero if unknown.</summary>
     public async Task<ulong> ReadGossipTimeAsync(CancellationToken cancellationToken)
     {

@@ -9,9 +9,15 @@ namespace ConsulPets.Engine.Consul;
 /// </summary>
 internal static class ConsulEnvironment
 {
-    /// <summary>Returns the value of a variable; null if it is not set, or empty.</summary>
-    public static string? GetString(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    /// <summary>Returns the user's value of a variable; null if it is not set, or empty.</summary>
+    public static string? GetString(string name) => ExportedVariables.GetUserValue(name);
+
+    /// <summary>Returns the full path that a variable names; null if it is not set, or empty.</summary>
+    public static string? GetPath(string name) => GetString(name) is { } path ? UserFile.FullPath(path) : null;
+
+    /// <summary>Returns CONSUL_HTTP_TOKEN, unless a session has exported that token for its own set.</summary>
+    public static string? GetToken() =>
+        GetString("CONSUL_HTTP_TOKEN") is { } token && !ExportedVariables.IsInherited(token) ? token : null;
 
     /// <summary>
     /// Returns the value of a variable by the rules of Go's strconv.ParseBool; null if it is not set, or not a Boolean.

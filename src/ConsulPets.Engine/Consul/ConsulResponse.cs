@@ -15,6 +15,10 @@ internal sealed record ConsulResponse(int Status, byte[] Body, bool IsFiltered)
     /// </summary>
     public long? Index { get; init; }
 
+    public static bool IsFilteredByAcls(HttpResponseMessage response) =>
+        response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values)
+        && values.Contains("true");
+
     public static long? FindIndex(HttpResponseMessage response) =>
         response.Headers.TryGetValues("X-Consul-Index", out IEnumerable<string>? values)
         && long.TryParse(values.First(), CultureInfo.InvariantCulture, out long index)

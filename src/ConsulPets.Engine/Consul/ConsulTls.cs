@@ -35,10 +35,10 @@ internal sealed record ConsulTls
     public static ConsulTls FromEnvironment() =>
         new()
         {
-            CAFile = UserFile.FromVariable("CONSUL_CACERT"),
-            CAFolder = UserFile.FromVariable("CONSUL_CAPATH"),
-            CertificateFile = UserFile.FromVariable("CONSUL_CLIENT_CERT"),
-            KeyFile = UserFile.FromVariable("CONSUL_CLIENT_KEY"),
+            CAFile = ConsulEnvironment.GetPath("CONSUL_CACERT"),
+            CAFolder = ConsulEnvironment.GetPath("CONSUL_CAPATH"),
+            CertificateFile = ConsulEnvironment.GetPath("CONSUL_CLIENT_CERT"),
+            KeyFile = ConsulEnvironment.GetPath("CONSUL_CLIENT_KEY"),
             ServerName = ConsulEnvironment.GetString("CONSUL_TLS_SERVER_NAME"),
             SkipVerification = ConsulEnvironment.GetBoolean("CONSUL_HTTP_SSL_VERIFY") is false,
         };

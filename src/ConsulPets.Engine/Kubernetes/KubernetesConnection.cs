@@ -29,6 +29,9 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     /// <summary>The name of the context; null for the in-cluster account.</summary>
     public string? Context => access.Context;
 
+    /// <inheritdoc cref="ClusterAccess.CurrentContext"/>
+    public string? CurrentContext => access.CurrentContext;
+
     public string Namespace => access.Namespace;
 
     public Uri Server => access.Endpoint.Server;

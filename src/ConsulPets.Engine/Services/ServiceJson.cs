@@ -12,14 +12,43 @@ internal static class ServiceJson
     public const string SyncedNamespaceKey = "external-k8s-ns";
     public const string SyncedPodKey = "external-k8s-ref-name";
 
-    public static CatalogInstance ParseInstance(JsonElement entry, string? datacenter)
+    /// <summary>Returns the instance in an entry of the endpoint <c>health</c>.</summary>
+    public static CatalogInstance ParseInstance(JsonElement entry, string? datacenter) =>
+        ParseInstance(
+            entry.Find("Node") ?? default,
+            entry.Find("Service") ?? default,
+            entry.Items("Checks").Select(ParseCheck),
+            datacenter
+        );
+
+    /// <summary>Returns the instances in an entry of <see cref="DataKinds.ServicesAndChecks"/>.</summary>
+    public static IEnumerable<CatalogInstance> ParseNode(JsonElement node, string? datacenter)
     {
-        JsonElement service = entry.Find("Service") ?? default;
+        ILookup<string, InstanceCheck> checks = node.Items("Checks")
+            .ToLookup(static check => check.Text("ServiceID"), ParseCheck);
+        foreach (JsonElement service in node.Items("Services"))
+        {
+            yield return ParseInstance(
+                node,
+                service,
+                [.. checks[string.Empty], .. checks[service.Text("ID")]],
+                datacenter
+            );
+        }
+    }
+
+    private static CatalogInstance ParseInstance(
+        JsonElement node,
+        JsonElement service,
+        IEnumerable<InstanceCheck> checks,
+        string? datacenter
+    )
+    {
         ServiceInstance instance = CatalogEntries.ParseInstance(service);
         return new CatalogInstance(
             instance.Id,
-            entry.Text("Node", "Node"),
-            service.TextOrNull("Address") ?? entry.Text("Node", "Address"),
+            node.Text("Node"),
+            service.TextOrNull("Address") ?? node.Text("Address"),
             service.Count("Port")
         )
         {
@@ -30,10 +59,11 @@ internal static class ServiceJson
             SyncOrigin = service.TextOrNull("Meta", SyncedNamespaceKey) is { } namespaceName
                 ? new SyncOrigin(namespaceName, service.TextOrNull("Meta", SyncedPodKey))
                 : null,
-            NodeAddress = entry.Text("Node", "Address"),
+            NodeAddress = node.Text("Address"),
             UsesNodeAddress = instance.Address.Length == 0,
             Kind = service.Text("Kind"),
             SidecarOf = instance.SidecarOf,
+            ProxiedService = service.TextOrNull("Proxy", "DestinationServiceName"),
             IsTransparent = service.Text("Proxy", "Mode") == "transparent",
             Upstreams =
             [
@@ -49,7 +79,7 @@ internal static class ServiceJson
                     upstream.Count("LocalBindPort")
                 ),
             ],
-            Checks = [.. entry.Items("Checks").Select(ParseCheck)],
+            Checks = [.. checks],
         };
     }
 

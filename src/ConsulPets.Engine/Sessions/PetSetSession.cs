@@ -46,6 +46,7 @@ internal sealed class PetSetSession : IDisposable
     private readonly ConcurrentDictionary<(string Pod, ConsulPort Port, ConsulTls Tls), HttpClient> portForwards =
         new();
     private readonly DateTimeOffset openedAt;
+    private readonly ConcurrentStack<IDisposable> resources = [];
     private volatile string? lastServer;
     private int isClosed;
 
@@ -57,6 +58,11 @@ internal sealed class PetSetSession : IDisposable
     }
 
     public int Id { get; }
+
+    public SessionRequest Request => request;
+
+    /// <summary>Null if the session has no local port.</summary>
+    public LocalPort? Port { get; private set; }
 
     /// <summary>
     /// The cluster when the session was opened. <see cref="OpenAsync"/> returns a current connection.
@@ -119,6 +125,58 @@ internal sealed class PetSetSession : IDisposable
         return agent;
     }
 
+    /// <summary>Opens the local port, after a server has answered through its tunnel.</summary>
+    public async Task OpenPortAsync(
+        int number,
+        bool skipVerification,
+        TimeProvider clock,
+        CancellationToken cancellationToken
+    )
+    {
+        var tunnel = new ServerTunnel(this, skipVerification, clock);
+        await tunnel.TestAsync(cancellationToken);
+        Port = LocalPort.Open(number, tunnel);
+        resources.Push(Port);
+    }
+
+    /// <summary>Points the environment variables of the <c>consul</c> command to the local port.</summary>
+    public async Task ExportAsync(PetSetCredentials credentials, CancellationToken cancellationToken)
+    {
+        string? token = request.Token ?? await credentials.GetTokenAsync(cancellationToken);
+        ConsulTls? tls = null;
+        if (Port!.PassesTls)
+        {
+            tls = await ReadTlsAsync(credentials, skipVerification: false, cancellationToken);
+        }
+
+        if (tls?.CACertificates is { } certificates)
+        {
+            var folder = TemporaryPath.CreateFolder();
+            resources.Push(folder);
+            tls = tls with { CAFile = Path.Combine(folder.FullName, "ca.pem") };
+            await File.WriteAllTextAsync(tls.CAFile, certificates, cancellationToken);
+        }
+
+        resources.Push(new ExportedVariables(Port.Address, token, tls, Owner));
+    }
+
+    /// <summary>Returns the session's settings for TLS, with the set's CA if the user specified none.</summary>
+    public async Task<ConsulTls> ReadTlsAsync(
+        PetSetCredentials credentials,
+        bool skipVerification,
+        CancellationToken cancellationToken
+    )
+    {
+        ConsulTls tls = request.Tls ?? ConsulTls.FromEnvironment();
+        tls = tls with { SkipVerification = tls.SkipVerification || skipVerification };
+        if (!tls.HasCA && !tls.SkipVerification)
+        {
+            tls = tls with { CACertificates = await credentials.GetCACertificateAsync(cancellationToken) };
+        }
+
+        return tls;
+    }
+
     private async Task<HttpClient> GetHttpClientAsync(
         PetSetCredentials credentials,
         ObservedPod pod,
@@ -129,12 +187,7 @@ internal sealed class PetSetSession : IDisposable
         ConsulTls tls = ConsulTls.None;
         if (pod.ConsulPort.Scheme == Uri.UriSchemeHttps)
         {
-            tls = request.Tls ?? ConsulTls.FromEnvironment();
-            tls = tls with { SkipVerification = tls.SkipVerification || skipVerification };
-            if (!tls.HasCA && !tls.SkipVerification)
-            {
-                tls = tls with { CACertificates = await credentials.GetCACertificateAsync(cancellationToken) };
-            }
+            tls = await ReadTlsAsync(credentials, skipVerification, cancellationToken);
         }
 
         if (request.Via == ConsulRoute.PortForward)
@@ -171,13 +224,19 @@ internal sealed class PetSetSession : IDisposable
             HasToken = !string.IsNullOrEmpty(request.Token),
             IsOpen = IsOpen,
             Opened = openedAt.LocalDateTime,
+            LocalAddress = Port?.Address,
         };
 
-    /// <summary>Closes the session and all its port-forwards.</summary>
+    /// <summary>Closes the session with its port-forwards and its local port, and restores the environment.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref isClosed, 1) == 0)
         {
+            while (resources.TryPop(out IDisposable? resource))
+            {
+                resource.Dispose();
+            }
+
             foreach (HttpClient client in portForwards.Values)
             {
                 client.Dispose();

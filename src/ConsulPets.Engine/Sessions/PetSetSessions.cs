@@ -62,15 +62,58 @@ internal static class PetSetSessions
             session
         );
 
-    /// <summary>Creates a session that no command uses before <see cref="Add"/>. Sends nothing.</summary>
-    public static PetSetSession Prepare(SessionRequest request, TimeProvider clock) =>
-        new(Interlocked.Increment(ref lastId), request, clock.GetUtcNow());
-
-    public static void Add(PetSetSession session)
+    /// <summary>Opens a session, after an agent has answered through it.</summary>
+    /// <param name="skipVerification">Applies only to that request.</param>
+    /// <param name="prepare">Runs before other commands can use the session. If it fails, the session closes.</param>
+    public static async Task<PetSetSession> OpenAsync(
+        ClusterConnection cluster,
+        SessionRequest request,
+        bool skipVerification,
+        Func<PetSetSession, PetSetObservation, Task> prepare,
+        CancellationToken cancellationToken
+    )
     {
+        var session = new PetSetSession(Interlocked.Increment(ref lastId), request, DateTimeOffset.UtcNow);
+        try
+        {
+            var testConnection = new ClusterConnection(cluster.Api)
+            {
+                OnDetail = cluster.OnDetail,
+                Route = new SessionRoute(cluster.Api, request.Owner, session, null, null, skipVerification),
+            };
+            PetSetObservation set = await testConnection.Observer.ObserveAsync(
+                request.Workload,
+                default,
+                cancellationToken
+            );
+            if (set.Consul is null)
+            {
+                throw ConsulPreconditions.Check(set)!.ToException(request.Workload.Name);
+            }
+
+            session.Datacenter = set.ToPetSet().Datacenter;
+            await prepare(session, set);
+        }
+        catch
+        {
+            session.Dispose();
+            throw;
+        }
+
         lock (Gate)
         {
             OpenSessions.Add(session);
+        }
+
+        return session;
+    }
+
+    /// <summary>Closes the sessions of a runspace that have a local port.</summary>
+    public static void CloseWithPorts(Guid owner)
+    {
+        foreach (PetSetSession session in List(owner).Where(static session => session.Port is not null))
+        {
+            Close(session.Id);
         }
     }
 

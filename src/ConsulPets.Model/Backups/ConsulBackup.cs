@@ -1,9 +1,11 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using ConsulPets.Backups;
 
 namespace ConsulPets;
 
 /// <summary>A snapshot that a scheduled backup saved in the cluster or at its destination.</summary>
-public sealed record ConsulBackup : ClusterObject
+public sealed partial record ConsulBackup : ClusterObject
 {
     /// <summary>The name of the file.</summary>
     public required string Name { get; init; }
@@ -21,13 +23,23 @@ public sealed record ConsulBackup : ClusterObject
     public required bool IsTested { get; init; }
 
     /// <summary>The destination that has the backup. Null if it is on the volume.</summary>
-    public string? Destination => Remote?.Path;
+    public string? Destination
+    {
+        get => Remote?.Path ?? field;
+        // PowerShell converts an object from Import-Clixml only if it can set each property. It turns null into
+        // empty text.
+        init => field = string.IsNullOrEmpty(value) ? null : value;
+    }
 
     /// <summary>
     /// The folder at the destination: the original namespace, and one life of the data. Null if the backup is on the
     /// volume.
     /// </summary>
-    public string? Series { get; init; }
+    public string? Series
+    {
+        get;
+        init => field = string.IsNullOrEmpty(value) ? null : value;
+    }
 
     /// <inheritdoc cref="ClusterObject.Namespace"/>
     public new string? Namespace
@@ -53,6 +65,9 @@ public sealed record ConsulBackup : ClusterObject
     /// <summary>Whether the destination has the backup. Null if no run has reported that.</summary>
     public bool? IsUploaded { get; init; }
 
+    /// <summary>Whether the user has specified only its name, so that the command determines its location.</summary>
+    internal bool IsOnlyNamed { get; private init; }
+
     internal BackupDestination? Remote { get; init; }
 
     /// <summary>
@@ -63,6 +78,30 @@ public sealed record ConsulBackup : ClusterObject
     /// <summary>The pet set with its namespace.</summary>
     internal PetSetReference Source => new($"{Namespace}/{PetSet}");
 
+    /// <summary>Returns a backup on the volume, without a location. PowerShell converts a name with it.</summary>
+    /// <exception cref="FormatException">The text is not the name of a backup.</exception>
+    public static ConsulBackup Parse(string name)
+    {
+        Match match = NamePattern().Match(name);
+        if (!match.Success)
+        {
+            throw new FormatException("Specify a backup from Get-ConsulBackup, or its name.");
+        }
+
+        return new ConsulBackup
+        {
+            Name = name,
+            PetSet = match.Groups["set"].Value,
+            Time = DateTime.ParseExact(match.Groups["time"].Value, "yyyyMMdd'T'HHmmssK", CultureInfo.InvariantCulture),
+            Size = 0,
+            IsOnlyNamed = true,
+            IsTested = !match.Groups["untested"].Success,
+        };
+    }
+
     /// <inheritdoc/>
     public override string ToString() => Name;
+
+    [GeneratedRegex(@"\A(?<set>[a-z0-9.-]+)-(?<time>[0-9]{8}T[0-9]{6}Z)(?<untested>\.untested)?\.snap\z")]
+    private static partial Regex NamePattern();
 }

@@ -12,7 +12,11 @@ public sealed record ConsulApiResponse
     public required int StatusCode { get; init; }
 
     /// <summary>The headers. Their names are not case-sensitive.</summary>
-    public required IReadOnlyDictionary<string, string> Headers { get; init; }
+    public required IReadOnlyDictionary<string, string> Headers
+    {
+        get;
+        init => field = new ResultDictionary<string>(value);
+    }
 
     /// <summary>The index for the next blocking query. Null if the endpoint has none.</summary>
     public long? Index =>

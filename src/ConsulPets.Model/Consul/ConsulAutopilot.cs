@@ -46,7 +46,11 @@ public sealed record ConsulAutopilot : ClusterObject
     public int? HealthyVoters { get; init; }
 
     /// <summary>The servers. Empty without a leader.</summary>
-    public required IReadOnlyList<ConsulAutopilotServer> Servers { get; init; }
+    public required IReadOnlyList<ConsulAutopilotServer> Servers
+    {
+        get;
+        init => field = value as ResultList<ConsulAutopilotServer> ?? new(value);
+    }
 }
 
 /// <summary>The health of a server, as Autopilot reports it.</summary>

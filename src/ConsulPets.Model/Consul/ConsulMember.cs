@@ -43,7 +43,11 @@ public sealed record ConsulMember : ClusterObject
     public string? Pod { get; init; }
 
     /// <summary>The gossip tags.</summary>
-    public required IReadOnlyDictionary<string, string> Tags { get; init; }
+    public required IReadOnlyDictionary<string, string> Tags
+    {
+        get;
+        init => field = new ResultDictionary<string>(value);
+    }
 
     /// <inheritdoc/>
     public override string ToString() => Name;

@@ -567,4 +567,19 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     AdmissionCausedRestart,
+
+    [ErrorKind(ErrorKind.ResourceBusy)]
+    LocalPortUnavailable,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    UINotEnabled,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    KeyNotFound,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    ServiceNotFound,
+
+    [ErrorKind(ErrorKind.ResourceBusy)]
+    EnvironmentInUse,
 }

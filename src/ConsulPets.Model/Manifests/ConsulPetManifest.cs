@@ -44,6 +44,9 @@ public sealed record ConsulPetManifestChange
 
     /// <summary>The reason.</summary>
     public required string Reason { get; init; }
+
+    /// <summary>Returns the action and the field.</summary>
+    public override string ToString() => $"{Action} {Path}";
 }
 
 /// <summary>An object of a manifest, converted to the current Kubernetes API.</summary>
@@ -65,7 +68,11 @@ public sealed record ConsulPetManifest
     public required int Line { get; init; }
 
     /// <summary>The changes and notes.</summary>
-    public required IReadOnlyList<ConsulPetManifestChange> Changes { get; init; }
+    public required IReadOnlyList<ConsulPetManifestChange> Changes
+    {
+        get;
+        init => field = value as ResultList<ConsulPetManifestChange> ?? new(value);
+    }
 
     /// <summary>The converted object: <c>$_.Content.spec.replicas</c>.</summary>
     public required OrderedDictionary Content { get; init; }

@@ -51,6 +51,10 @@ internal sealed record ObservedConsul
     public string? Datacenter =>
         Members.FirstOrDefault(static member => member is { IsServer: true, Datacenter.Length: > 0 })?.Datacenter;
 
+    /// <summary>Whether the servers are known to have ACLs.</summary>
+    public bool HasAcls =>
+        IsDenied || Members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"));
+
     public bool HasLeader => Leader is not null || LeaderAddress is not null;
 
     public ObservedPeer? Leader => Peers?.FirstOrDefault(static peer => peer.IsLeader);

@@ -245,7 +245,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
                 (
                     step.Target,
                     $"{step.Reason}. A rejected or harmful change stops at the first server. "
-                        + "If this way is unavailable, the servers restart"
+                        + "A server that cannot apply the change while running is restarted"
                 )
             );
         }

@@ -29,7 +29,11 @@ internal sealed record CatalogInstance(string Id, string Node, string Address, i
     /// <summary>Empty for an application.</summary>
     public string Kind { get; init; } = string.Empty;
 
+    /// <summary>The ID of the instance in front of which this proxy runs.</summary>
     public string? SidecarOf { get; init; }
+
+    /// <summary>The service for which this proxy receives requests. Null for all other kinds.</summary>
+    public string? ProxiedService { get; init; }
 
     public bool IsTransparent { get; init; }
 

@@ -99,7 +99,8 @@ internal static class ServiceRegistrationCheck
             ? $" Consul has denied a registration from {denial.Sender}, without logging its name. "
                 + "Check that the application's token has service:write."
             : " The application, the injector, or catalog sync must register it. "
-                + "An instance also ends with its agent, or by 'DeregisterCriticalServiceAfter'.";
+                + "Consul removes an instance if its agent leaves, "
+                + "or if its check is critical for longer than 'DeregisterCriticalServiceAfter'.";
         return CheckVerdict.Failed(
             detail + (spellingHint.Length > 0 ? spellingHint : advice),
             view.SuggestApiCall("catalog/services")

@@ -10,7 +10,7 @@ public enum ConsulRoute
     ApiProxy,
 
     /// <summary>
-    /// Through a port-forward to one server. Opens no local port. Requires the verbs get and create for
+    /// Through a port-forward to one server, which needs no local port. Requires the verbs get and create for
     /// pods/portforward.
     /// </summary>
     PortForward,
@@ -48,4 +48,28 @@ public sealed record ConsulSession : ClusterObject
 
     /// <summary>When the session was opened.</summary>
     public required DateTime Opened { get; init; }
+
+    /// <inheritdoc cref="ClusterObject.Namespace"/>
+    public new string? Namespace
+    {
+        get => base.Namespace;
+        init => base.Namespace = value;
+    }
+
+    /// <inheritdoc cref="ClusterObject.Context"/>
+    public new string? Context
+    {
+        get => base.Context;
+        init => base.Context = value;
+    }
+
+    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
+    public new string? KubeConfig
+    {
+        get => base.KubeConfig;
+        init => base.KubeConfig = value;
+    }
+
+    /// <summary>The address of the local port, such as <c>http://127.0.0.1:8500</c>. Null if there is none.</summary>
+    public string? LocalAddress { get; init; }
 }

@@ -39,7 +39,11 @@ public sealed record ConsulSnapshot : ClusterObject
     public int Tokens { get; init; }
 
     /// <summary>The number of records of each type, named as <c>consul snapshot inspect</c> does.</summary>
-    public IReadOnlyDictionary<string, int> Records { get; init; } = new Dictionary<string, int>();
+    public IReadOnlyDictionary<string, int> Records
+    {
+        get;
+        init => field = new ResultDictionary<int>(value);
+    } = new ResultDictionary<int>(null);
 
     /// <summary>Whether the file is complete and its checksums are correct.</summary>
     public required bool IsValid { get; init; }

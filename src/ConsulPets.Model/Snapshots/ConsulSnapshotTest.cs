@@ -28,7 +28,11 @@ public sealed record ConsulSnapshotTest : ClusterObject
     public string? Problem { get; init; }
 
     /// <summary>The number of records of each type.</summary>
-    public IReadOnlyList<ConsulRecordCount> Records { get; init; } = [];
+    public IReadOnlyList<ConsulRecordCount> Records
+    {
+        get;
+        init => field = value as ResultList<ConsulRecordCount> ?? new(value);
+    } = new ResultList<ConsulRecordCount>(null);
 
     /// <inheritdoc/>
     public override string ToString() => Path;

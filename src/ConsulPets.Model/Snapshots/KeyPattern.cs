@@ -14,6 +14,15 @@ internal sealed partial class KeyPattern(string text)
 
     public bool HasWildcard => SymbolPattern().Matches(text).Any(static symbol => symbol.Value is "*" or "?");
 
+    /// <summary>The text before the first wildcard, without its escapes.</summary>
+    public string Prefix =>
+        string.Concat(
+            SymbolPattern()
+                .Matches(text)
+                .TakeWhile(static symbol => symbol.Value is not ("*" or "?"))
+                .Select(static symbol => symbol.Value[^1])
+        );
+
     /// <summary>Returns the pattern that matches only this name.</summary>
     public static string Escape(string name) =>
         string.Concat(

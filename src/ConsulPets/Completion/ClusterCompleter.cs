@@ -11,7 +11,11 @@ namespace ConsulPets.Completion;
 /// <summary>
 /// The parameters on the command line that locate the names to complete. A missing parameter is null.
 /// </summary>
-public sealed record CompletionScope(string? KubeConfig, string? Context, string? Namespace, string? PetSet);
+public sealed record CompletionScope(string? KubeConfig, string? Context, string? Namespace, string? PetSet)
+{
+    /// <summary>The typed text up to its last slash, for names that form a tree.</summary>
+    public string Parent { get; init; } = string.Empty;
+}
 
 /// <summary>
 /// Completes names from the cluster. The prompt waits less than half a second. Answers are cached for some seconds, and
@@ -23,6 +27,9 @@ public abstract class ClusterCompleter : IArgumentCompleter
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly ConcurrentDictionary<(Type, CompletionScope, string Folder), CacheEntry> Cache = new();
+
+    /// <summary>Whether the names are paths, of which each Tab completes one level.</summary>
+    protected virtual bool HasTreeOfNames => false;
 
     public IEnumerable<CompletionResult> CompleteArgument(
         string commandName,
@@ -44,6 +51,11 @@ public abstract class ClusterCompleter : IArgumentCompleter
             scope = WithSession(scope);
         }
         string word = (wordToComplete ?? string.Empty).Trim('\'', '"');
+        if (HasTreeOfNames)
+        {
+            scope = scope with { Parent = word[..(word.LastIndexOf('/') + 1)] };
+        }
+
         var pattern = new WildcardPattern(WildcardPattern.Escape(word) + "*", WildcardOptions.IgnoreCase);
         return GetNames(scope)
             .Where(pattern.IsMatch)

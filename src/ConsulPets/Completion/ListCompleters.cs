@@ -2,6 +2,7 @@ using System.Collections;
 using System.Management.Automation;
 using System.Management.Automation.Language;
 using ConsulPets.Diagnostics;
+using ConsulPets.Services;
 
 namespace ConsulPets.Completion;
 
@@ -32,7 +33,7 @@ public sealed class TopologySpreadCompleter() : ListCompleter(Manifests.SpreadCo
 /// <summary>Completes the names of checks.</summary>
 public sealed class CheckCompleter() : ListCompleter(Names)
 {
-    internal static IEnumerable<string> Names => PetSetChecks.Names;
+    internal static IEnumerable<string> Names => PetSetChecks.Names.Union(Enum.GetNames<ServiceCheckName>());
 }
 
 /// <summary>Completes common paths of Consul's HTTP API.</summary>

@@ -19,7 +19,7 @@ public abstract class ObjectCompleter : ClusterCompleter
             cancellationToken
         );
         var cluster = new ClusterConnection(new KubernetesApi(connection));
-        var target = new CompletionTarget(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet);
+        var target = new CompletionTarget(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet, scope.Parent);
         IEnumerable<string> names = await RequestAsync(target, cancellationToken);
         return [.. names];
     }
@@ -29,7 +29,12 @@ public abstract class ObjectCompleter : ClusterCompleter
         CancellationToken cancellationToken
     );
 
-    private protected sealed record CompletionTarget(ClusterConnection Cluster, string Namespace, string? PetSet)
+    private protected sealed record CompletionTarget(
+        ClusterConnection Cluster,
+        string Namespace,
+        string? PetSet,
+        string Parent
+    )
     {
         public async Task<IEnumerable<string>> ListNamesAsync(
             KubernetesResource resource,

@@ -1,15 +1,17 @@
 using System.Text.Json;
+using ConsulPets.Engine.Browsing;
 using ConsulPets.Engine.Services;
 using ConsulPets.Engine.Sessions;
+using ConsulPets.Snapshots;
 
 namespace ConsulPets.Completion;
 
 /// <summary>
-/// Completes the services in Consul's catalog. It uses the set's own token, and never one from the environment.
+/// Completes names from the data of one set. It uses the set's own token, and never one from the environment.
 /// </summary>
-public sealed class ServiceCompleter : ObjectCompleter
+public abstract class DataCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(
+    private protected sealed override async Task<IEnumerable<string>> RequestAsync(
         CompletionTarget target,
         CancellationToken cancellationToken
     )
@@ -37,10 +39,48 @@ public sealed class ServiceCompleter : ObjectCompleter
         }
 
         PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
-        string[] names = await new ServiceReads(cluster, set, cancellationToken).ListServiceNamesAsync();
-        return names.Where(static name =>
-            !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal) && PlainText.Sanitize(name) == name
-        );
+        IEnumerable<string> names = await RequestAsync(cluster, set, target.Parent, cancellationToken);
+        return names.Where(static name => PlainText.Sanitize(name) == name && !name.Contains('\n'));
+    }
+
+    private protected abstract Task<IEnumerable<string>> RequestAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        string parent,
+        CancellationToken cancellationToken
+    );
+}
+
+/// <summary>Completes the services in Consul's catalog.</summary>
+public sealed class ServiceCompleter : DataCompleter
+{
+    private protected override async Task<IEnumerable<string>> RequestAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        string parent,
+        CancellationToken cancellationToken
+    )
+    {
+        using var reads = new ServiceReads(cluster, set, cancellationToken);
+        string[] names = await reads.ListServiceNamesAsync();
+        return names.Where(static name => !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal));
+    }
+}
+
+/// <summary>Completes keys, one folder at a time.</summary>
+public sealed class KeyCompleter : DataCompleter
+{
+    protected override bool HasTreeOfNames => true;
+
+    private protected override async Task<IEnumerable<string>> RequestAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        string parent,
+        CancellationToken cancellationToken
+    )
+    {
+        string[] names = await new KeyReader(cluster, set).ListFolderAsync(parent, cancellationToken);
+        return names.Select(KeyPattern.Escape);
     }
 }
 

@@ -40,7 +40,7 @@ public static class TableCell
         ArgumentNullException.ThrowIfNull(host);
         string? color = state switch
         {
-            "False" or CheckResult.Failed or "NoLeader" or "Unreachable" => Red,
+            "False" or CheckResult.Failed or "NoLeader" or "Unreachable" or "Critical" => Red,
             CheckResult.Warning or CheckResult.Unknown or "Degraded" or "Leaving" or "Left" => Yellow,
             _ => null,
         };

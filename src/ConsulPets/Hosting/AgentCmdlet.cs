@@ -13,10 +13,11 @@ public abstract class AgentCmdlet : PetSetCmdlet
     protected const string ByAddress = "Address";
 
     [Parameter(Position = 1, ParameterSetName = ByPetSet, ValueFromPipeline = true)]
+    [Alias("Name")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
-    public PetSetReference? PetSet { get; set; }
+    public virtual PetSetReference? PetSet { get; set; }
 
     [Parameter(Mandatory = true, ParameterSetName = ByAddress)]
     [ValidateNotNullOrEmpty]
@@ -26,7 +27,11 @@ public abstract class AgentCmdlet : PetSetCmdlet
 
     protected sealed override async Task ProcessAsync()
     {
-        if (Address is null)
+        if (PipedServer is not null)
+        {
+            UseLocationOf(PipedServer);
+        }
+        else if (Address is null)
         {
             CheckInput(PetSet);
         }
@@ -34,6 +39,7 @@ public abstract class AgentCmdlet : PetSetCmdlet
         Validate();
         bool hasPetSet =
             PetSet is not null
+            || ServerName is not null
             || Namespace is not null
             || Context is not null
             || KubeConfig is not null
@@ -49,13 +55,20 @@ public abstract class AgentCmdlet : PetSetCmdlet
         await WarnAboutSkippedCheckAsync();
         ConsulTls tls = ConsulTls.FromEnvironment();
         tls = tls with { SkipVerification = tls.SkipVerification || SkipCertificateCheck };
-        var agent = new ConsulClient(AgentConnection.ForAddress(ConsulAddress.Parse(address, tls), FindToken()));
+        string? token = FindSpecifiedToken() ?? ExportedVariables.FindToken(address) ?? FindToken();
+        var agent = new ConsulClient(AgentConnection.ForAddress(ConsulAddress.Parse(address, tls), token));
         ObservedConsul consul = await ConsulObserver.AskAsync(agent, GetQuestions(), StopToken);
         await ProcessAsync(agent, consul, observation: null);
     }
 
     /// <summary>The cluster of the current pet set. Null for an address.</summary>
     private protected ClusterConnection? Cluster { get; private set; }
+
+    /// <summary>The Pod that the command must ask. Null if any agent will do.</summary>
+    private protected virtual string? ServerName => null;
+
+    /// <summary>That server, if it is from the pipeline.</summary>
+    private protected virtual ConsulPet? PipedServer => null;
 
     /// <summary>Checks the parameters before the first request.</summary>
     private protected virtual void Validate() { }

@@ -5,6 +5,7 @@ using System.Security;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Sessions;
+using ConsulPets.Formatting;
 using ConsulPets.Loading;
 using ConsulPets.Operations;
 using ConsulPets.Sessions;
@@ -43,6 +44,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ContextCompleter))]
+    [OneContext]
     [AllowNull]
     public string? Context { get; set; }
 
@@ -171,6 +173,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         }
 
         scope = connection.GetCommandScope(Namespace ?? session?.Namespace ?? connection.Namespace);
+        ContextText.SetCurrent(connection.Choice.KubeConfig, connection.CurrentContext);
         await WarnAboutSkippedCheckAsync();
         var api = new KubernetesApi(connection) { OnRequest = Trace };
         var cluster = new ClusterConnection(api)
@@ -306,6 +309,45 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         Namespace = item.Namespace ?? commandLineLocation.Namespace;
         Context = commandLineLocation.Context ?? item.Context;
         KubeConfig = commandLineLocation.KubeConfig ?? item.KubeConfig;
+    }
+
+    /// <summary>Returns a backup with a location. A mere name means the namespace of the command's pet set.</summary>
+    private protected async Task<ConsulBackup?> LocateAsync(ConsulBackup? backup)
+    {
+        if (backup is { Destination: { } destination, Remote: null })
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"This copy of the backup '{backup.Name}' lacks the settings for its destination.",
+                Advice.Run("To get the backup again", $"Get-ConsulBackup -Destination {destination}"),
+                backup.Name
+            );
+        }
+
+        if (backup is not { IsOnlyNamed: true })
+        {
+            return backup;
+        }
+
+        // A saved snapshot has the same name as a backup.
+        if (!WasSpecified("Backup"))
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"The text '{backup.Name}' from the pipeline can be a file or a backup.",
+                "Pipe files from Get-Item, or backups from Get-ConsulBackup.",
+                backup.Name
+            );
+        }
+
+        ClusterConnection cluster = await OpenAsync();
+        PetSetReference? petSet = MyInvocation.BoundParameters.Values.OfType<PetSetReference>().FirstOrDefault();
+        return backup with
+        {
+            Namespace = ResolveNamespace(cluster, petSet),
+            Context = cluster.Api.Connection.Context,
+            KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
+        };
     }
 
     /// <summary>Selects the cluster in the columns of a row, unless parameters override them.</summary>

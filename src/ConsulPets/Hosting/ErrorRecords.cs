@@ -7,23 +7,23 @@ namespace ConsulPets.Hosting;
 /// </summary>
 internal static class ErrorRecords
 {
+    // The default view of PowerShell 7.4 omits the recommended action.
+    private static readonly bool ShowsRecommendation = typeof(PSObject).Assembly.GetName().Version >= new Version(7, 5);
+
     /// <param name="exception">The error.</param>
     /// <param name="scope">
     /// Locates the cluster in a suggested command, so that it works when the user pastes it.
     /// </param>
-    public static ErrorRecord FromException(ConsulPetsException exception, CommandScope scope) =>
-        new(
-            exception,
-            exception.ErrorId.ToString(),
-            Enum.Parse<ErrorCategory>(exception.Kind.ToString()),
-            exception.Target
-        )
+    public static ErrorRecord FromException(ConsulPetsException exception, CommandScope scope)
+    {
+        string action = PlainText.Sanitize(exception.Advice.Format(scope));
+        string message = ShowsRecommendation ? exception.Message : $"{exception.Message} Recommendation: {action}";
+        ErrorCategory category = Enum.Parse<ErrorCategory>(exception.Kind.ToString());
+        return new ErrorRecord(exception, exception.ErrorId.ToString(), category, exception.Target)
         {
-            ErrorDetails = new ErrorDetails(exception.Message)
-            {
-                RecommendedAction = PlainText.Sanitize(exception.Advice.Format(scope)),
-            },
+            ErrorDetails = new ErrorDetails(message) { RecommendedAction = action },
         };
+    }
 
     /// <summary>Returns the record of any exception.</summary>
     public static ErrorRecord FromException(Exception exception, CommandScope scope, object? target) =>

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Sessions;
 
 namespace ConsulPets.Hosting;
 
@@ -24,5 +25,20 @@ public abstract class OnePetSetCmdlet : PetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
         return (cluster, workload);
+    }
+
+    /// <summary>Returns the request for a session with this command's token, through the Pod proxy.</summary>
+    private protected SessionRequest CreateSessionRequest(ClusterConnection cluster, ObservedWorkload set)
+    {
+        bool isDiscovered = IsDiscoveredNamespace(cluster.Api.Connection, set.Namespace);
+        return new SessionRequest(
+            cluster.Api.Connection,
+            set,
+            ConsulRoute.ApiProxy,
+            isDiscovered ? FindSpecifiedToken() : FindToken(),
+            RunspaceId,
+            ConsulTls.FromEnvironment(),
+            OmitsPassword: isDiscovered
+        );
     }
 }

@@ -1,6 +1,9 @@
 using System.Management.Automation;
+using System.Management.Automation.Runspaces;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
+using ConsulPets.Engine.Sessions;
 
 namespace ConsulPets.Loading;
 
@@ -36,6 +39,11 @@ public sealed class ModuleInitializer : IModuleAssemblyInitializer, IModuleAssem
     /// <summary>Called by PowerShell on removal.</summary>
     public void OnRemove(PSModuleInfo psModuleInfo)
     {
+        if (Context.IsValueCreated)
+        {
+            CloseLocalPorts();
+        }
+
         lock (ImportLock)
         {
             importCount--;
@@ -45,6 +53,11 @@ public sealed class ModuleInitializer : IModuleAssemblyInitializer, IModuleAssem
             }
         }
     }
+
+    // This method loads the engine.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void CloseLocalPorts() =>
+        PetSetSessions.CloseWithPorts(Runspace.DefaultRunspace?.InstanceId ?? Guid.Empty);
 
     // A context that cannot find a name asks the default context, which asks here again. Loading by path prevents an
     // endless recursion.

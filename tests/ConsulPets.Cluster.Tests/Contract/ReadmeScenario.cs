@@ -59,7 +59,7 @@ public sealed partial class ReadmeScenario
         Array.ForEach([.. tasks.Where(static task => !IsCreation(task))], task => Preview(shell, task));
     }
 
-    private static string[] ReadBlock(string name)
+    internal static string[] ReadBlock(string name)
     {
         Match block = Block().Matches(Readme).Single(match => match.Groups["name"].Value == name);
         return [.. block.Groups["command"].Captures.Select(static command => command.Value)];

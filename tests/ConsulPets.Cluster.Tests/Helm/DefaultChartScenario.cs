@@ -8,7 +8,13 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 public sealed class DefaultChartScenario(ITestOutputHelper output)
 {
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    [Scenario(
+        ClusterKind.Real,
+        NeedsRealCluster = true,
+        NeedsChart = true,
+        NeedsConsulCommand = true,
+        NeedsConsul = "1.22"
+    )]
     public void Update_fails_no_query_and_no_rescue_needs_the_injector(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "default");
@@ -37,5 +43,6 @@ public sealed class DefaultChartScenario(ITestOutputHelper output)
 
         data.AssertOnEveryServer(HelmRelease.Set);
         kubectl.Run("rollout status deployment consul-connect-injector");
+        OrdinaryDayScenario.AssertCommandsWork(ns, HelmRelease.Set);
     }
 }

@@ -141,6 +141,16 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         );
 
         Ok(owner, "Invoke-ConsulApi kv/rights consul @kube -Method Put -Body 1");
+        Assert.Equal("1", One(reader, "Get-ConsulKey r* consul @kube").Text("Value"));
+        Assert.Equal("consul", One(reader, "Get-ConsulService -PetSet consul @kube").Text("Name"));
+        Assert.All(Ok(owner, "Get-ConsulPet -PetSet consul @kube -Usage").Output, static server =>
+            Assert.InRange(
+                (long)server.Properties["Memory"].Value,
+                1 << 20,
+                (long)server.Properties["MemoryLimit"].Value
+            )
+        );
+        Ok(owner, "Show-ConsulUI consul @kube");
         Ok(owner, "Set-ConsulAutopilot consul @kube -LastContactThreshold 250ms");
         Ok(owner, $"Move-ConsulLeader consul @kube -To {owner.Leader()}");
         Ok(owner, "Restart-ConsulPet consul-2 -PetSet consul @kube");
@@ -177,6 +187,10 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Assert.Equal(
             "True",
             One(owner, $"$uploaded | Save-ConsulSnapshot -Path '{ns.Folder}/downloaded.snap'").Text("IsValid")
+        );
+        Assert.Matches(
+            "only backups of consul",
+            Ok(owner, "Get-ConsulBackup other @kube -Destination safe:consul").Warnings[0]
         );
         Ok(owner, "Disable-ConsulBackup consul @kube");
         Ok(owner, "Disable-ConsulBackup consul @kube -PurgeVolumes");

@@ -26,6 +26,7 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
         nameof(DefaultChartScenario),
         nameof(DrainScenario),
         nameof(ExistingEntryScenario),
+        nameof(UIScenario),
     ];
 
     // More busy scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster,

@@ -33,6 +33,11 @@ public sealed class ScenarioAttribute : FactAttribute
 
     public bool NeedsNginx { get; set; }
 
+    /// <summary>Whether it runs the program <c>consul</c> on this machine.</summary>
+    public bool NeedsConsulCommand { get; set; }
+
+    public bool NeedsChromium { get; set; }
+
     public bool NeedsPrometheus { get; set; }
 
     public bool NeedsVault { get; set; }
@@ -87,6 +92,8 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
             (nameof(ScenarioAttribute.NeedsArgoCD), static () => ArgoCD.SkipReason),
             (nameof(ScenarioAttribute.NeedsS3), static () => ObjectStore.SkipReason),
             (nameof(ScenarioAttribute.NeedsNginx), static () => Nginx.SkipReason),
+            (nameof(ScenarioAttribute.NeedsConsulCommand), static () => UserScript.SkipReason),
+            (nameof(ScenarioAttribute.NeedsChromium), static () => Chromium.SkipReason),
             (nameof(ScenarioAttribute.NeedsPrometheus), static () => Prometheus.SkipReason),
             (nameof(ScenarioAttribute.NeedsVault), static () => Vault.SkipReason),
             (nameof(ScenarioAttribute.NeedsPatroni), static () => Patroni.SkipReason),

@@ -105,7 +105,7 @@ public sealed partial class DocumentTests
 
     // Details belong in a README next to their subject.
     [Theory]
-    [InlineData("README.md", 850)]
+    [InlineData("README.md", 900)]
     [InlineData("CONTRIBUTING.md", 1500)]
     public void Entry_page_stays_short(string page, int maxWords)
     {

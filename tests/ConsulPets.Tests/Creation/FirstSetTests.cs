@@ -28,6 +28,29 @@ public sealed class FirstSetTests : FakeShellTest
         Assert.DoesNotContain("Protect-ConsulPetSet other", Shell.Host.Screen, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("@{ log_level = 'debug' }", true)]
+    [InlineData("@{ ui_config = @{ dir = '/ui' } }", false)]
+    public void New_set_serves_the_UI_by_default_also_if_its_creation_continues(string settings, bool hasUI)
+    {
+        for (int run = 0; run < 2; run++)
+        {
+            Shell.Ok($"New-ConsulPetSet other -ServerConfig {settings} @kube");
+            string files = string.Concat(
+                Set.Cluster.All("configmaps").Select(static map => map["data"]!["server.json"])
+            );
+            Assert.Equal(hasUI, files.Contains("\"ui\": true", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
+    public void Plan_says_that_a_single_server_cannot_join_a_cluster() =>
+        Assert.Contains(
+            "starts its own cluster",
+            Shell.Show("New-ConsulPetSet other -Replicas 1 -ServerConfig @{ retry_join = @('consul') } @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
+
     [Fact]
     public void New_secured_set_names_its_address_CA_and_token_in_the_information_stream()
     {

@@ -52,7 +52,7 @@ public sealed class RowTests : FakeShellTest
     {
         ShellResult result = Shell.Ok(
             """
-            [pscustomobject]@{ Name = 'east'; Replicas = '5 '; Datacenter = 'orient'; Image = 'consul:1.9.1'; Tls = 'TRUE'; Size = '1Gi' },
+            [pscustomobject]@{ Name = 'east'; Replicas = '5.0 '; Datacenter = 'orient'; Image = 'consul:1.9.1'; Tls = 'TRUE'; Size = '1Gi' },
             [pscustomobject]@{ Name = 'west'; Replicas = ''; Tls = 'False' }, 'north' | New-ConsulPetSet -Image consul:1.9.2 @kube -WhatIf
             """
         );

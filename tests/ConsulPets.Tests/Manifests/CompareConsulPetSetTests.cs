@@ -15,6 +15,17 @@ public sealed class CompareConsulPetSetTests : FakeShellTest
         Assert.Matches(@"spec\.replicas +3 +5", table);
     }
 
+    [Fact]
+    public void Text_that_looks_like_the_live_number_is_quoted()
+    {
+        string manifest = Shell.Ok("Export-ConsulPetSet consul @kube").Output.Single().ToString();
+        string table = Shell.Show(
+            "Compare-ConsulPetSet consul $manifest @kube",
+            ("manifest", manifest.Replace("containerPort: 8500", "containerPort: '8500'", StringComparison.Ordinal))
+        );
+        Assert.Matches("8500 +\"8500\"", table);
+    }
+
     [Theory]
     [InlineData("consul", "PetSetNotManaged")]
     [InlineData(

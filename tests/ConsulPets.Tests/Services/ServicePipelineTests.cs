@@ -34,6 +34,9 @@ public sealed class ServicePipelineTests : FolderTest
     [InlineData("Name,Owner ,Name; long,Source,Service,Result\npay,web,Payments,helm,gold,Failed", true)]
     [InlineData("Name,From,Source\npay,,web", true)]
     [InlineData("Name,Source\nweb,web", true)]
+    [InlineData("Name ,From \npay,web", false)]
+    [InlineData("Name ,From \npay,", true)]
+    [InlineData("Name,FromPod \npay,shop/gone", false)]
     [InlineData("Name,FromPod\npay,", true)]
     [InlineData("Name,FromPod\npay,\npay,shop/gone ", false)]
     public void Table_gets_one_answer_without_a_warning(string table, bool expected)
@@ -44,9 +47,7 @@ public sealed class ServicePipelineTests : FolderTest
     }
 
     [Theory]
-    [InlineData("Name,From \npay,web", "column 'From '")]
     [InlineData("Name,From\u200b\npay,web", "U+200B")]
-    [InlineData("Name,FromPod \npay,shop/gone", "column 'FromPod '")]
     [InlineData("Name,FromPod\npay,a/b/c\npay,", "column 'FromPod' of row 1")]
     [InlineData("Name,Source\npay,web", "column 'Source'")]
     [InlineData("Name,Form\npay,new", "column 'Form'")]

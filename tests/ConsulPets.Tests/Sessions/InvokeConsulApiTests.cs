@@ -6,6 +6,32 @@ public sealed class InvokeConsulApiTests : FakeShellTest
 {
     private const string Key = ".*/v1/kv/a";
 
+    [Theory]
+    [InlineData("Invoke-ConsulApi agent/self @kube -Server consul-2", "consul-2")]
+    [InlineData("Get-ConsulPet @kube | Invoke-ConsulApi agent/self", "consul-0 consul-1 consul-2")]
+    public void Request_goes_to_the_specified_server(string command, string servers) =>
+        Assert.Equal(servers, string.Join(' ', Shell.Ok($"({command}).Config.NodeName").Output));
+
+    [Fact]
+    public void Row_without_a_name_is_not_taken_for_a_server()
+    {
+        ShellResult result = Shell.Run(
+            "[pscustomobject]@{ PetSet = 'other' } | Invoke-ConsulApi kv/x @kube -Method Delete"
+        );
+
+        Assert.Equal("InvalidArgument", result.ErrorId);
+        Assert.DoesNotContain(Server.Requests, static request => request.Method == "DELETE");
+    }
+
+    [Fact]
+    public void No_other_server_is_asked_instead_of_the_specified_one()
+    {
+        Set.DeadPods.Add("consul-2");
+
+        Assert.Equal("PodUnreachable", Shell.Run("Invoke-ConsulApi agent/self @kube -Server consul-2").ErrorId);
+        Assert.Equal("PetNotFound", Shell.Run("Invoke-ConsulApi agent/self @kube -Server consul-7").ErrorId);
+    }
+
     [Fact]
     public void Invalid_requests_are_refused_before_anything_is_sent()
     {

@@ -37,7 +37,11 @@ internal sealed record ClusterAccess(
     string Namespace,
     Dictionary<string, string[]> Impersonation,
     bool OmitsCredentials = false
-);
+)
+{
+    /// <summary>The context that the kubeconfig selects by default. Null if there is none.</summary>
+    public string? CurrentContext { get; init; }
+}
 
 /// <summary>
 /// Finds and merges kubeconfig files as kubectl does (kubernetes.io, "Organizing Cluster Access Using kubeconfig
@@ -85,9 +89,11 @@ internal static class KubeConfigLoader
         }
 
         KubeConfigSection[] roots = [.. existingFiles.Select(KubeConfigSection.Read)];
-        string name = choice.Context
-            ?? roots.Select(static root => root.Text("current-context")).OfType<string>().FirstOrDefault()
-            ?? string.Empty;
+        string? currentName = roots
+            .Select(static root => root.Text("current-context"))
+            .OfType<string>()
+            .FirstOrDefault();
+        string name = choice.Context ?? currentName ?? string.Empty;
         KubeConfigSection context = Find(roots, "context", name, name)
             ?? throw CreateContextNotFoundError(name, GetNames(roots, "context"), files);
         KubeConfigSection cluster = GetReferencedSection(roots, context, "cluster");
@@ -114,7 +120,10 @@ internal static class KubeConfigLoader
             context.Text("namespace") ?? "default",
             KubeConfigUser.ReadImpersonation(user),
             OmitsCredentials: isPlainHttp && user.Keys.Intersect(CredentialKeys).Any()
-        );
+        )
+        {
+            CurrentContext = currentName,
+        };
     }
 
     public static IReadOnlyList<string> ReadContextNames(ClusterChoice choice) =>

@@ -47,6 +47,7 @@ internal static class ExpectedObjects
         PetSetSpecification specification = InferSpecification(workload, set.Workload.Json, configuration) with
         {
             ServerConfigJson = null,
+            ServesUIByDefault = $"{ServerConfiguration.TryParse(configuration)?["ui"]}" == "true",
         };
 
         // Keep only the user's settings, so that the defaults can be rebuilt for another size or datacenter.
@@ -126,6 +127,7 @@ internal static class ExpectedObjects
             HasGuard = item.Template().Annotations().ContainsKey(ServerStart.Annotation),
             HasSettingsOverlay = SettingsOverlay.IsIn(podSpec),
             HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),
+            ServesUIByDefault = false,
             License = ServerLicense.FindReference(container),
             HasAssignedUser =
                 podSpec.Is("securityContext", "runAsNonRoot") && podSpec.Find("securityContext", "runAsUser") is null,

@@ -32,13 +32,18 @@ internal static class ObjectDifferences
             .Between(normalizedLive, normalizedDesired)
             .Where(field => field.Desired is not null || ApiDefaults.AreKnown(resource.Kind))
             .Where(field => !IsToolMetadata(field, set.Name))
-            .Select(field =>
-                CreateDifference(
-                    field.Path,
-                    FormatValue(resource, field.Path, field.Live),
-                    FormatValue(resource, field.Path, field.Desired)
-                )
+            .Select(Describe);
+
+        // Only its quotation marks tell the text "8500" from the number.
+        ConsulPetSetDifference Describe(FieldDifference field)
+        {
+            bool quotesText = field.Live?.ToString() == field.Desired?.ToString();
+            return CreateDifference(
+                field.Path,
+                FormatValue(resource, field.Path, field.Live, quotesText),
+                FormatValue(resource, field.Path, field.Desired, quotesText)
             );
+        }
 
         ConsulPetSetDifference CreateDifference(string path, string? liveValue, string? desiredValue) =>
             new()
@@ -79,7 +84,7 @@ internal static class ObjectDifferences
         return parts.Length > 1 ? parts[1] : path[(path.LastIndexOf('.') + 1)..];
     }
 
-    private static string? FormatValue(KubernetesResource resource, string path, JsonNode? value)
+    private static string? FormatValue(KubernetesResource resource, string path, JsonNode? value, bool quotesText)
     {
         if (value is null)
         {
@@ -92,7 +97,7 @@ internal static class ObjectDifferences
         }
 
         string text =
-            value.GetValueKind() == JsonValueKind.String
+            value.GetValueKind() == JsonValueKind.String && !quotesText
                 ? value.GetValue<string>()
                 : value.ToJsonString(JsonObjects.Readable);
         return text.Length <= MaxValueLength ? text : text[..(MaxValueLength - 1)] + "…";

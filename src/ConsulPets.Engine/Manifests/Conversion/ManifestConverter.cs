@@ -264,7 +264,7 @@ internal static class ManifestConverter
         switch (value.ValueKind)
         {
             case JsonValueKind.Object:
-                var map = new OrderedDictionary(StringComparer.Ordinal);
+                var map = new ResultObject();
                 foreach (JsonProperty property in value.EnumerateObject())
                 {
                     map[property.Name] = ToDictionary(property.Value);

@@ -40,6 +40,12 @@ internal static class NewServerConfiguration
             configuration["acl"]!["enable_token_replication"] = true;
         }
 
+        if (specification.ServesUIByDefault && !ConfiguresUI(specification.ServerConfigJson))
+        {
+            // Every version accepts this name, and 'ui_config' of Consul 1.9 overrides it.
+            configuration["ui"] = true;
+        }
+
         return ServerConfiguration.Merge(configuration, specification.ServerConfigJson);
     }
 
@@ -107,11 +113,19 @@ internal static class NewServerConfiguration
     /// Returns a note if the servers join the user's addresses instead of their own Service. With both, they could form
     /// their own cluster while the other servers are unreachable.
     /// </summary>
-    public static string? FindJoinNote(PetSetSpecification specification) =>
-        HasJoinAddresses(specification.ServerConfigJson)
-            ? $"The servers join only the addresses in 'retry_join', and not their own Service '{specification.Name}'. "
-                + "Change 'retry_join' before you retire those addresses."
-            : null;
+    public static string? FindJoinNote(PetSetSpecification specification)
+    {
+        if (!HasJoinAddresses(specification.ServerConfigJson))
+        {
+            return null;
+        }
+
+        return specification.Replicas == 1
+            ? "A single server starts its own cluster, so it cannot join the servers in 'retry_join'. "
+                + "To add servers to an existing cluster, create at least three."
+            : $"The servers join only the addresses in 'retry_join', and not their own Service '{specification.Name}'. "
+                + "Change 'retry_join' before you retire those addresses.";
+    }
 
     /// <summary>Returns the primary datacenter. Null if it is the set's own.</summary>
     public static string? FindOtherPrimary(PetSetSpecification specification)
@@ -124,6 +138,14 @@ internal static class NewServerConfiguration
         }
 
         return primary.Equals(specification.Datacenter, StringComparison.OrdinalIgnoreCase) ? null : primary;
+    }
+
+    // Consul refuses a folder for the UI together with the built-in UI.
+    private static bool ConfiguresUI(string? settings)
+    {
+        JsonObject configuration = ServerConfigText.Parse(settings ?? "{}");
+        string[] paths = ["ui", "ui_dir", "ui_config.enabled", "ui_config.dir"];
+        return paths.Any(path => ServerConfiguration.Find(configuration, path) is not null);
     }
 
     private static string? FindValue(JsonObject configuration, string path)

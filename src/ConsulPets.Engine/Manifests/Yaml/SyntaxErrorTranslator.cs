@@ -52,6 +52,12 @@ internal static partial class SyntaxErrorTranslator
                 return errors.CreateNotRenderedError(lastLine + index, templateIndex + 1);
             }
 
+            Match space = SpaceAfterKeyPattern().Match(lines[index]);
+            if (InvisibleCharacter.Find(space.Value) is { } character)
+            {
+                return errors.CreateInvalidError(lastLine + index, space.Index + 1, $"{character} must be a space");
+            }
+
             string indentation = lines[index][..^lines[index].TrimStart().Length];
             int tabIndex = indentation.IndexOf('\t', StringComparison.Ordinal);
             if (tabIndex >= 0 && message.Contains(" tab ", StringComparison.Ordinal))
@@ -116,4 +122,7 @@ internal static partial class SyntaxErrorTranslator
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
     private static partial Regex QuotedValuePattern();
+
+    [GeneratedRegex(@"(?<=^[ -]*[\w./-]+:)[^ \t]", RegexOptions.CultureInvariant)]
+    private static partial Regex SpaceAfterKeyPattern();
 }

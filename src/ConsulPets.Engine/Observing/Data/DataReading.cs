@@ -11,8 +11,6 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     private const int MaxReadings = 4;
     private const int MaxAttempts = 10;
 
-    // The guess for servers without metrics.
-    private const long BytesPerNode = 100_000;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MinWatchTime = TimeSpan.FromSeconds(2);
 
@@ -114,8 +112,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     {
         bool isKnownToBeSmall = Sizes is { Catalog: <= NodeBatches.FirstBatchBytes };
         string[] nodes = isKnownToBeSmall ? [] : await ReadNamesAsync(DataKinds.Nodes, cancellationToken);
-        Random.Shared.Shuffle(nodes);
-        var batches = new NodeBatches(nodes, Sizes?.Catalog ?? nodes.Length * BytesPerNode);
+        var batches = NodeBatches.Create(nodes, Sizes);
         bool isSmall = batches.ExpectedBytes <= NodeBatches.FirstBatchBytes;
         bool supportsPeering = OldestVersion is { } version && version >= new Version(1, 13);
         bool hasPeers = Sizes?.Counts.Peerings is { } peerings ? peerings > 0 : !isSmall && supportsPeering;

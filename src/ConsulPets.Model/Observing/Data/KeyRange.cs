@@ -15,6 +15,20 @@ internal sealed record KeyRange(string Start, bool IsPrefix, int Count)
 
     public bool Contains(string name) => IsPrefix ? name.StartsWith(Start, StringComparison.Ordinal) : name == Start;
 
+    /// <summary>Returns the range of one key. Null if a URL cannot name the key.</summary>
+    public static KeyRange? ForKey(string name) => FitsUrl(name) ? new KeyRange(name, IsPrefix: false, 1) : null;
+
+    /// <summary>Returns the smallest range with all keys that have a prefix. Its number of keys is unknown.</summary>
+    public static KeyRange Around(string prefix)
+    {
+        while (!FitsUrl(prefix))
+        {
+            prefix = prefix[..^1];
+        }
+
+        return new KeyRange(prefix, IsPrefix: true, Count: 0);
+    }
+
     /// <summary>
     /// Returns the largest range that starts at a key. Null if only a range with other keys, or with too many, can
     /// contain that key.
@@ -37,7 +51,7 @@ internal sealed record KeyRange(string Start, bool IsPrefix, int Count)
             }
         }
 
-        return FitsUrl(name) ? new KeyRange(name, IsPrefix: false, 1) : null;
+        return ForKey(name);
 
         // Returns the length of the shortest prefix that another key lacks.
         int GetExcludingLength(int otherIndex) =>

@@ -16,6 +16,8 @@ internal sealed record NodeBatches(string[] Names, long ExpectedBytes)
 {
     public const long FirstBatchBytes = 512 << 10;
 
+    private const long GuessedNodeBytes = 100_000;
+
     // An ingress accepts a URL of about 8 kB.
     private const int MaxFilterLength = 6000;
 
@@ -25,6 +27,14 @@ internal sealed record NodeBatches(string[] Names, long ExpectedBytes)
     private long ReceivedBytes { get; init; }
 
     private long BytesPerNode => Math.Max(ExpectedBytes / Names.Length, ReceivedBytes / Math.Max(ReadCount, 1)) + 1;
+
+    /// <param name="nodes">All nodes. This method shuffles them.</param>
+    /// <param name="sizes">Null if the servers report no metrics.</param>
+    public static NodeBatches Create(string[] nodes, DataSizes? sizes)
+    {
+        Random.Shared.Shuffle(nodes);
+        return new NodeBatches(nodes, sizes?.Catalog ?? nodes.Length * GuessedNodeBytes);
+    }
 
     /// <summary>Returns the filter that selects nodes, in Consul's language.</summary>
     public static string CreateFilter(IEnumerable<string> nodes) =>

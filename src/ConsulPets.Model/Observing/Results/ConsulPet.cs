@@ -1,7 +1,7 @@
 namespace ConsulPets;
 
 /// <summary>A Consul server in a pet set: its Pod, gossip member, Raft peer, and volume.</summary>
-public sealed record ConsulPet : ClusterObject
+public record ConsulPet : ClusterObject
 {
     /// <summary>The name of the Pod.</summary>
     public required string Name { get; init; }
@@ -82,5 +82,5 @@ public sealed record ConsulPet : ClusterObject
     internal bool IsCanary { get; init; }
 
     /// <inheritdoc/>
-    public override string ToString() => Name;
+    public sealed override string ToString() => Name;
 }

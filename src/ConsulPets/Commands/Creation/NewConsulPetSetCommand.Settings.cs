@@ -90,8 +90,8 @@ public sealed partial class NewConsulPetSetCommand
             return Replicas;
         }
 
-        string? cell = ReadCell(nameof(Replicas), "^[1-9][0-9]?$", "a number from 1 to 99");
-        return cell is null ? null : int.Parse(cell, CultureInfo.InvariantCulture);
+        string? cell = ReadCell(nameof(Replicas), "^[1-9][0-9]?([.,]0{1,2})?$", "a number from 1 to 99");
+        return cell is null ? null : int.Parse(cell.Split('.', ',')[0], CultureInfo.InvariantCulture);
     }
 
     private bool? ReadSwitch(SwitchParameter value, string name, bool isImplied = false)

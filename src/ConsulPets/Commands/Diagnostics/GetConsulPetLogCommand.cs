@@ -36,7 +36,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
     public int? Tail { get; set; }
 
     [Parameter]
-    [ConsulDuration]
+    [ConsulDuration(AcceptsTime = true)]
     public TimeSpan? Since { get; set; }
 
     [Parameter]

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Completion;
 using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;
@@ -15,6 +16,12 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
     [SupportsWildcards]
     [Alias("Node")]
     public string[]? Name { get; set; }
+
+    [Parameter(Position = 1, ParameterSetName = ByPetSet, ValueFromPipeline = true)]
+    [SupportsWildcards]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
+    public override PetSetReference? PetSet { get; set; }
 
     [Parameter]
     public ConsulMemberStatus[]? Status { get; set; }

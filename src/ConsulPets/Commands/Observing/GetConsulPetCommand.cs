@@ -1,16 +1,17 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Browsing;
 using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;
 
 /// <summary>Lists Consul servers with their Pod, gossip status, Raft role, and volume.</summary>
 [Cmdlet(VerbsCommon.Get, "ConsulPet")]
-[OutputType(typeof(ConsulPet))]
+[OutputType(typeof(ConsulPet), typeof(ConsulPetUsage))]
 public sealed class GetConsulPetCommand : PetSetCmdlet
 {
     private readonly List<string> serverNames = [];
-    private readonly List<(ObservedWorkload Set, ConsulPet[] OmittedServers)> sets = [];
+    private readonly List<(ObservedWorkload Set, Func<Task> WriteOmittedServersAsync)> sets = [];
     private string? namespaceName;
 
     [Parameter(Position = 0)]
@@ -27,6 +28,9 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     [Parameter]
     [Alias("A")]
     public SwitchParameter AllNamespaces { get; set; }
+
+    [Parameter]
+    public SwitchParameter Usage { get; set; }
 
     private protected override bool SearchesAllNamespaces => AllNamespaces;
 
@@ -58,11 +62,12 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         {
             // If no server has the name, the user might mean a pet set.
             var matchingSets = sets.FindAll(item => HasName(item.Set, name));
-            if (matchingSets.Count > 0)
+            foreach ((_, Func<Task> writeOmittedServersAsync) in matchingSets)
             {
-                await WriteAllAsync(matchingSets.SelectMany(static item => item.OmittedServers));
+                await writeOmittedServersAsync();
             }
-            else
+
+            if (matchingSets.Count == 0)
             {
                 await WriteErrorAsync(
                     ServerNotFoundError.Create(name, AllNamespaces ? null : namespaceName, [], serverNames)
@@ -115,8 +120,16 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         [
             .. observation.ToPets().Select(server => server with { IsFromAllNamespaces = isDiscovered }),
         ];
-        sets.Add((set, [.. setServers.Where(server => !names.IsMatch(server.Name))]));
+        sets.Add((set, () => WriteSelectedAsync(server => !names.IsMatch(server.Name))));
         serverNames.AddRange(setServers.Select(static server => server.Name));
-        await WriteAllAsync(setServers.Where(server => names.IsMatch(server.Name)));
+        await WriteSelectedAsync(server => names.IsMatch(server.Name));
+
+        async Task WriteSelectedAsync(Func<ConsulPet, bool> isSelected)
+        {
+            ConsulPet[] servers = [.. setServers.Where(isSelected)];
+            await WriteAllAsync(
+                Usage ? await UsageReader.ReadAsync(cluster, observation, servers, StopToken) : servers
+            );
+        }
     }
 }

@@ -13,6 +13,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
     private const int ParallelSets = 8;
 
     [Parameter(Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true)]
+    [Alias("PetSet")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     public string[]? Name { get; set; }

@@ -3,7 +3,6 @@ using ConsulPets.Completion;
 using ConsulPets.Engine.Reports;
 using ConsulPets.Hosting;
 using ConsulPets.Reports;
-using ConsulPets.Services;
 
 namespace ConsulPets.Commands;
 
@@ -56,7 +55,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
 
     private static string ResolveCheckName(string? name)
     {
-        string[] checkNames = [.. CheckCompleter.Names, .. Enum.GetNames<ServiceCheckName>()];
+        string[] checkNames = [.. CheckCompleter.Names];
         foreach (string checkName in checkNames)
         {
             if (checkName.Equals(name, StringComparison.OrdinalIgnoreCase))

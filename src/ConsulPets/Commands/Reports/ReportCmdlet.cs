@@ -73,8 +73,8 @@ public abstract class ReportCmdlet : PetSetCmdlet
         sets.AddRange(ReportedSet.FromServiceResults(serviceResults));
         if (sets.Count == 0)
         {
-            await RecordErrorsAsync("*", () =>
-                throw CreateNotFoundError("The command received no pet set from the pipeline.")
+            await RecordErrorsAsync("empty input", () =>
+                throw CreateNotFoundError("The command received no pet set and no result from the pipeline.")
             );
         }
 

@@ -23,10 +23,11 @@ public sealed partial class TestConsulServiceCommand
         return [hasInput ? row?.ReadCell(nameof(Name))?.Text : "*"];
     }
 
-    // All results of a service ask the same question, and several patterns can match the same service.
+    // All results and instances of a service ask the same question, and several patterns can match the same service.
     private bool IsNewQuestion(ServiceArgument subject, ServiceArgument? caller, ServiceRow? row)
     {
-        HashSet<string> questions = row is { IsResult: true } ? questionsOfResults : questionsOfInput;
+        bool isResult = row is { IsResult: true } || InputObject?.BaseObject is ConsulServiceInstance;
+        HashSet<string> questions = isResult ? questionsOfResults : questionsOfInput;
         return questions.Add(
             string.Join('\n', subject.Text, caller?.Text, callerPod?.Text, PetSet, Namespace, Context, KubeConfig)
         );

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Management.Automation.Runspaces;
 using ConsulPets.Engine.Sessions;
 using ConsulPets.Hosting;
 
@@ -20,52 +21,68 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
     [ValidateNotNullOrEmpty]
     public string? ClientCertificate { get; set; }
 
+    [Parameter]
+    [ValidateRange(0, ushort.MaxValue)]
+    public int LocalPort { get; set; }
+
+    [Parameter]
+    public SwitchParameter SetEnvironment { get; set; }
+
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
-        ConsulTls tls = await ReadTlsSettingsAsync();
-        bool isDiscovered = IsDiscoveredNamespace(cluster.Api.Connection, set.Namespace);
-        var request = new SessionRequest(
-            cluster.Api.Connection,
-            set,
-            Via,
-            isDiscovered ? FindSpecifiedToken() : FindToken(),
-            RunspaceId,
-            tls,
-            isDiscovered
-        )
+        SessionRequest request = CreateSessionRequest(cluster, set) with
         {
+            Via = Via,
             IsViaSpecified = IsBound(nameof(Via)),
+            Tls = await ReadTlsSettingsAsync(),
         };
-        PetSetSession session = PetSetSessions.Prepare(request, TimeProvider.System);
-        bool isOpen = false;
-        try
+        PetSetSession session = await PetSetSessions.OpenAsync(
+            cluster,
+            request,
+            SkipCertificateCheck,
+            (newSession, observation) => OfferAsync(cluster, newSession, observation),
+            StopToken
+        );
+        if (SetEnvironment)
         {
-            // A session is open only after an agent answered through it. -SkipCertificateCheck applies to this request
-            // alone.
-            var testConnection = new ClusterConnection(cluster.Api)
-            {
-                OnDetail = LogVerbose,
-                Route = new SessionRoute(cluster.Api, RunspaceId, session, null, null, SkipCertificateCheck),
-            };
-            PetSetObservation observation = await testConnection.Observer.ObserveAsync(set, default, StopToken);
-            if (observation.Consul is null)
-            {
-                throw ConsulPreconditions.Check(observation)!.ToException(set.Name);
-            }
-
-            session.Datacenter = observation.ToPetSet().Datacenter;
-            PetSetSessions.Add(session);
-            isOpen = true;
-            await WriteAsync(session.ToSession());
+            await OnPipelineThreadAsync(() => CloseWithRunspace(session.Id));
         }
-        finally
+
+        await WriteAsync(session.ToSession());
+    }
+
+    // The variables belong to the process, which outlives the runspace of a parallel loop.
+    private static void CloseWithRunspace(int sessionId) =>
+        Runspace.DefaultRunspace.StateChanged += (_, change) =>
         {
-            if (!isOpen)
+            if (change.RunspaceStateInfo.State is RunspaceState.Closed or RunspaceState.Broken)
             {
-                session.Dispose();
+                PetSetSessions.Close(sessionId);
             }
+        };
+
+    private async Task OfferAsync(ClusterConnection cluster, PetSetSession session, PetSetObservation set)
+    {
+        if (SetEnvironment || IsBound(nameof(LocalPort)))
+        {
+            await session.OpenPortAsync(LocalPort, SkipCertificateCheck, cluster.Clock, StopToken);
+        }
+
+        if (!SetEnvironment)
+        {
+            return;
+        }
+
+        var credentials = new PetSetCredentials(cluster.Api, set.Workload);
+        await session.ExportAsync(credentials, StopToken);
+        if (set.Consul!.HasAcls && session.Request.Token is null && !credentials.HasToken)
+        {
+            await WarnAsync(
+                $"{set.Workload.FullName} has ACLs, but no token was found for CONSUL_HTTP_TOKEN, "
+                    + "so Consul can deny requests. To set a token, connect with -Token."
+            );
         }
     }
 

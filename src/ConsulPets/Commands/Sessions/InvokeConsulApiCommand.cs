@@ -47,6 +47,20 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     [ValidateRange(1, 86400)]
     public int TimeoutSeconds { get; set; }
 
+    [Parameter(ParameterSetName = ByPetSet)]
+    [ValidateNotNullOrEmpty]
+    [ArgumentCompleter(typeof(PetCompleter))]
+    public string? Server { get; set; }
+
+    [Parameter(Mandatory = true, ValueFromPipeline = true, ParameterSetName = nameof(InputObject))]
+    public ConsulPet? InputObject { get; set; }
+
+    private protected override string? ServerName => PipedServer?.Name ?? Server;
+
+    // PowerShell also converts a row with only some properties of a server.
+    private protected override ConsulPet? PipedServer =>
+        InputObject is { Name: not null, PetSet: not null } ? InputObject : null;
+
     private bool HasWildcards => PetSet is not null && WildcardPattern.ContainsWildcardCharacters(PetSet.Name);
 
     private protected override void Validate()
@@ -79,12 +93,18 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
 
     private protected override async Task ProcessSetsAsync(ClusterConnection cluster)
     {
+        if (ServerName is { } server)
+        {
+            await ProcessServerAsync(cluster, server);
+            return;
+        }
+
         CommandMemory cache = GetCommandCache(cluster, PetSet);
         bool isSimpleRequest = IsSimpleRequest();
         bool canSendEarly = await CanSendEarlyAsync();
         using ApiShortcut? currentShortcut =
             isSimpleRequest && canSendEarly
-                ? new ApiShortcut(cache, request, SendAsync, StopToken) { OnEarlyRequest = LogVerbose }
+                ? new ApiShortcut(cache, request, SendSimpleAsync, StopToken) { OnEarlyRequest = LogVerbose }
                 : null;
         shortcut = currentShortcut;
         ConsulApiResponse? response = shortcut is null ? null : await shortcut.TrySendEarlyAsync();
@@ -104,15 +124,17 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
 
         await ForEachPetSetAsync(cluster, reference, set => ProcessAsync(cluster, set));
 
-        Task<ConsulApiResponse> SendAsync(ConsulClient agent, CancellationToken cancellationToken) =>
+        Task<ConsulApiResponse> SendSimpleAsync(ConsulClient agent, CancellationToken cancellationToken) =>
             ReadAsync(agent, CreateCall(CreateContent(), null), cancellationToken);
     }
 
-    private protected override async Task ProcessAsync(
+    private protected override Task ProcessAsync(
         ConsulClient agent,
         ObservedConsul consul,
         PetSetObservation? observation
-    )
+    ) => SendAsync(agent, observation?.Workload, observation?.Workload.FullName ?? agent.Name);
+
+    private async Task SendAsync(ConsulClient agent, ObservedWorkload? set, string target)
     {
         using HttpContent? content = InFile is null ? CreateContent() : OpenFile(await ResolvePathAsync(InFile));
 
@@ -135,7 +157,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             ? FormattableString.Invariant($" with a {length}-byte body")
             : string.Empty;
         string saveNote = file is null ? string.Empty : $", and save the response to '{file}'";
-        string action = $"Send {request}{sizeNote} to {observation?.Workload.FullName ?? agent.Name}{saveNote}";
+        string action = $"Send {request}{sizeNote} to {target}{saveNote}";
         string? deletedKeys = await DescribeDeletedKeysAsync(agent, transaction);
         bool needsConfirmation = request.IsWrite || file is not null;
         if (needsConfirmation && !await ConfirmAsync(action + deletedKeys, $"{action}?{deletedKeys}"))
@@ -145,23 +167,47 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
 
         ApiCall call = CreateCall(content, file);
         ConsulApiResponse response = null!;
-        if (request.ChangesSet && observation is not null)
+        if (request.ChangesSet && set is not null)
         {
-            await this.RunWithEventsAsync(Cluster!, observation.Workload, SendAsync, $"{request}");
+            await this.RunWithEventsAsync(Cluster!, set, CallAsync, $"{request}");
         }
         else
         {
-            await SendAsync();
+            await CallAsync();
         }
 
         await WriteResponseAsync(response);
 
-        async Task SendAsync()
+        async Task CallAsync()
         {
             Task<ConsulApiResponse>? responseTask = shortcut?.SendAsync(agent);
             responseTask ??= file is null ? ReadAsync(agent, call, StopToken) : SaveAsync(agent, call, file);
             response = await responseTask;
         }
+    }
+
+    // The server need not know a leader, and no other server is asked instead.
+    private async Task ProcessServerAsync(ClusterConnection cluster, string name)
+    {
+        PetSetReference? reference = PipedServer is null ? DefaultToSession(PetSet) : new(PipedServer.PetSet);
+        string namespaceName = ResolveNamespace(cluster, PipedServer is null ? reference : null);
+        IReadOnlyList<ObservedWorkload> sets = reference is null
+            ? await cluster.Observer.FindWorkloadsAsync(namespaceName, null, StopToken)
+            : [await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, StopToken)];
+        List<string> otherNames = [];
+        foreach (ObservedWorkload set in sets)
+        {
+            IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(set, StopToken);
+            if (pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } server)
+            {
+                await SendAsync(cluster.Agent(set, server), set, $"{set.Namespace}/{server.Name}");
+                return;
+            }
+
+            otherNames.AddRange(pods.Select(static pod => pod.Name));
+        }
+
+        throw ServerNotFoundError.Create(name, namespaceName, [], otherNames);
     }
 
     private bool IsSimpleRequest()

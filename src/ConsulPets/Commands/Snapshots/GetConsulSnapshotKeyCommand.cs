@@ -24,6 +24,7 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
     public ConsulBackup? Backup { get; set; }
 
     [Parameter(Position = 1)]
+    [Alias("Name")]
     [ValidateNotNullOrEmpty]
     [SupportsWildcards]
     [KeyNames]
@@ -33,6 +34,7 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
 
     protected override async Task ProcessAsync()
     {
+        Backup = await LocateAsync(Backup);
         if (Backup is null)
         {
             await ListAsync(await ResolvePathAsync(Path));

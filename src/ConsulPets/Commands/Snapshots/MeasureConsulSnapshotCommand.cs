@@ -20,6 +20,7 @@ public sealed class MeasureConsulSnapshotCommand : SnapshotSourceCmdlet
     public ConsulBackup? Backup { get; set; }
 
     [Parameter(ValueFromPipeline = true, ParameterSetName = nameof(PetSet))]
+    [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     public PetSetReference? PetSet { get; set; }
 
@@ -31,6 +32,7 @@ public sealed class MeasureConsulSnapshotCommand : SnapshotSourceCmdlet
 
     protected override async Task ProcessAsync()
     {
+        Backup = await LocateAsync(Backup);
         using SortedItems olderItems = new(),
             newerItems = new();
         (string Name, SnapshotContent Content)? baseline = Since is null

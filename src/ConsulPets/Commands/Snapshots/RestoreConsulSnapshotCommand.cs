@@ -35,7 +35,9 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     [ValidateNotNull]
     public ConsulBackup? Backup { get; set; }
 
+    // The alias keeps -Name from meaning -Namespace. The alias Name would bind the name of a piped file.
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
+    [Alias("NameOfPetSet")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }
@@ -75,6 +77,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         }
 
         await FixSwappedArgumentsAsync();
+        Backup = await LocateAsync(Backup);
         PetSetReference petSet = RequirePetSet(PetSet ?? Backup?.Source);
         string path = Backup?.Name ?? await ResolvePathAsync(Path);
         if (Key is not null || IsBound(nameof(ConsulNamespace)) || IsBound(nameof(ConsulPartition)))

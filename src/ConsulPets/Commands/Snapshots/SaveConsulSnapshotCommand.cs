@@ -46,6 +46,7 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
             Path = file.Name;
         }
 
+        Backup = await LocateAsync(Backup);
         ClusterConnection cluster = await OpenAsync();
         string path = await ResolvePathAsync(Path);
 

@@ -27,7 +27,9 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
     [ValidateGateArgument]
     public ConsulBackup? Backup { get; set; }
 
+    // The alias keeps -Name from meaning -Namespace. The alias Name would bind the name of a piped file.
     [Parameter(ValueFromPipelineByPropertyName = true)]
+    [Alias("NameOfPetSet")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow(IsGateArgument = true)]
     public PetSetReference? PetSet
@@ -67,6 +69,7 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
             return;
         }
 
+        Backup = await LocateAsync(Backup);
         ClusterConnection cluster = await OpenAsync();
         if (Backup is null)
         {

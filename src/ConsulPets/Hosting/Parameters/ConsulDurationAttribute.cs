@@ -10,9 +10,16 @@ namespace ConsulPets.Hosting;
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class ConsulDurationAttribute : ArgumentTransformationAttribute
 {
+    /// <summary>Whether a point in time stands for the duration since then.</summary>
+    public bool AcceptsTime { get; set; }
+
     public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData)
     {
         object? value = inputData is PSObject wrapper ? wrapper.BaseObject : inputData;
+        if (AcceptsTime && value is DateTime or DateTimeOffset)
+        {
+            return DateTimeOffset.Now - (value as DateTimeOffset? ?? (DateTime)value);
+        }
 
         // PowerShell parses 10s without quotes as a 16-bit number. The text of the value is still what the user typed.
         if (value is short && inputData is PSObject)

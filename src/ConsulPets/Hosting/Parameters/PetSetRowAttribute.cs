@@ -82,9 +82,11 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
         };
     }
 
-    // If a column such as "Namespace " were ignored, the command would use a pet set in another namespace.
+    // If a column such as "Name;Namespace" or a second "Context" were ignored, the command would use another pet set.
     private static bool IsNeededHeader(string header) =>
-        header != header.Trim() || header.Contains("Name", StringComparison.OrdinalIgnoreCase);
+        header != header.Trim()
+        || header.Contains("Name", StringComparison.OrdinalIgnoreCase)
+        || header.All(char.IsAsciiLetter);
 
     private PetSetReference? ReadRow(PSObject row)
     {
@@ -94,11 +96,13 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             throw new ArgumentTransformationMetadataException(problem);
         }
 
-        Dictionary<string, string> columns = tableRow.Headers.ToDictionary(
-            static header => header,
-            header => tableRow.ReadCell(header) ?? string.Empty,
-            StringComparer.OrdinalIgnoreCase
-        );
+        Dictionary<string, string> columns = tableRow
+            .Headers.Distinct(StringComparer.OrdinalIgnoreCase)
+            .ToDictionary(
+                static header => header,
+                header => tableRow.ReadCell(header) ?? string.Empty,
+                StringComparer.OrdinalIgnoreCase
+            );
 
         // With the column PetSet, the name is that of a server or a backup.
         if (!columns.Remove("Name", out string? name) || columns.ContainsKey("PetSet"))

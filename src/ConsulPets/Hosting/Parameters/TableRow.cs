@@ -7,7 +7,8 @@ internal sealed class TableRow(PSObject row)
 {
     public static readonly char[] Delimiters = [';', ',', '\t'];
 
-    public IEnumerable<string> Headers => row.Properties.Select(static column => column.Name);
+    /// <summary>The names of the columns, without the spaces around them.</summary>
+    public IEnumerable<string> Headers => row.Properties.Select(static column => column.Name.Trim(' '));
 
     /// <summary>Whether the row has no value, like the rows with which spreadsheets end a file.</summary>
     public bool IsBlank => Headers.All(header => ReadCell(header) is null);
@@ -32,12 +33,12 @@ internal sealed class TableRow(PSObject row)
         }
     }
 
-    public bool HasColumn(string column) => row.Properties[column] is not null;
+    public bool HasColumn(string column) => FindColumn(column) is not null;
 
     /// <summary>Returns a value without the spaces around it. Null if it is missing or empty.</summary>
     public string? ReadCell(string column)
     {
-        string? text = LanguagePrimitives.ConvertTo<string>(row.Properties[column]?.Value);
+        string? text = LanguagePrimitives.ConvertTo<string>(FindColumn(column)?.Value);
         return string.IsNullOrWhiteSpace(text) ? null : text.Trim();
     }
 
@@ -52,11 +53,17 @@ internal sealed class TableRow(PSObject row)
 
         string? reason = InvisibleCharacter.Find(header) is { } character ? $", which contains {character}" : null;
         return $"Cannot read the column '{header}'{reason}. "
-            + "Check -Delimiter of Import-Csv, and remove spaces around the name.";
+            + "Check -Delimiter of Import-Csv, and give each column its own name.";
     }
 
-    private static bool IsMalformed(string header) =>
-        header != header.Trim()
+    private PSPropertyInfo? FindColumn(string header) =>
+        row.Properties[header]
+        ?? row.Properties.FirstOrDefault(column =>
+            column.Name.Trim(' ').Equals(header, StringComparison.OrdinalIgnoreCase)
+        );
+
+    private bool IsMalformed(string header) =>
+        Headers.Count(other => other.Equals(header, StringComparison.OrdinalIgnoreCase)) > 1
         || header.AsSpan().ContainsAny(Delimiters)
         || InvisibleCharacter.Find(header) is not null;
 }

@@ -1,0 +1,155 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+
+namespace ConsulPets.Engine.Sessions;
+
+/// <summary>A port on loopback that forwards the bytes of each connection to a server, and adds nothing.</summary>
+internal sealed class LocalPort : IDisposable
+{
+    // By default, Consul accepts 200 connections from one address. Its readiness probe comes from the same address as a
+    // port-forward, and needs some of them.
+    private const int MaxConnections = 150;
+    private const int BufferBytes = 64 * 1024;
+
+    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly TcpListener listener;
+    private readonly ServerTunnel tunnel;
+    private readonly CancellationTokenSource closing = new();
+    private readonly SemaphoreSlim freeConnections = new(MaxConnections);
+
+    private LocalPort(TcpListener listener, ServerTunnel tunnel)
+    {
+        this.listener = listener;
+        this.tunnel = tunnel;
+        Number = ((IPEndPoint)listener.LocalEndpoint).Port;
+        _ = AcceptAsync(closing.Token);
+    }
+
+    public int Number { get; }
+
+    /// <inheritdoc cref="ServerTunnel.PassesTls"/>
+    public bool PassesTls => tunnel.PassesTls;
+
+    public string Address => FormattableString.Invariant($"{(PassesTls ? "https" : "http")}://127.0.0.1:{Number}");
+
+    /// <param name="number">The port, or 0 for a free one.</param>
+    /// <exception cref="ConsulPetsException">LocalPortUnavailable.</exception>
+    public static LocalPort Open(int number, ServerTunnel tunnel)
+    {
+        var listener = new TcpListener(IPAddress.Loopback, number);
+        try
+        {
+            if (OperatingSystem.IsWindows())
+            {
+                // Otherwise, another program could take over the port, and receive the tokens of its clients.
+                listener.ExclusiveAddressUse = true;
+            }
+
+            listener.Start();
+            return new LocalPort(listener, tunnel);
+        }
+        catch (SocketException exception)
+        {
+            listener.Dispose();
+            throw new ConsulPetsException(
+                ErrorId.LocalPortUnavailable,
+                FormattableString.Invariant($"Cannot listen on 127.0.0.1:{number}: {exception.Message.TrimEnd('.')}."),
+                Advice.Run(
+                    "Specify another port, or -LocalPort 0 for a free one. To see whether a session uses the port",
+                    $"Get-ConsulSession"
+                ),
+                number,
+                exception
+            );
+        }
+    }
+
+    /// <summary>Closes the port and its connections.</summary>
+    public void Dispose()
+    {
+        closing.Cancel();
+        listener.Dispose();
+        closing.Dispose();
+        freeConnections.Dispose();
+    }
+
+    // Nothing awaits this task or those of the connections, so an exception ends only its own task.
+    private async Task AcceptAsync(CancellationToken cancellationToken)
+    {
+        // A plugin that asks for a password would compete with the prompt for the user's keystrokes.
+        PluginCredentials.RunUnattended();
+        while (true)
+        {
+            await freeConnections.WaitAsync(cancellationToken);
+            try
+            {
+                _ = ServeAsync(await listener.AcceptSocketAsync(cancellationToken), cancellationToken);
+            }
+            catch (SocketException)
+            {
+                // The client has left, or the process has no free file handle.
+                freeConnections.Release();
+                await Task.Delay(AcceptPause, cancellationToken);
+            }
+        }
+    }
+
+    private async Task ServeAsync(Socket socket, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using (socket)
+            {
+                socket.NoDelay = true;
+                using var client = new NetworkStream(socket);
+                await ForwardAsync(client, cancellationToken);
+            }
+        }
+        finally
+        {
+            freeConnections.Release();
+        }
+    }
+
+    private async Task ForwardAsync(NetworkStream client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using Stream server = await tunnel.ConnectAsync(cancellationToken);
+            Task requests = client.CopyToAsync(server, BufferBytes, cancellationToken);
+            Task responses = server.CopyToAsync(client, BufferBytes, cancellationToken);
+
+            // A port-forward cannot close only one direction.
+            await Task.WhenAny(requests, responses);
+            if (responses.IsFaulted)
+            {
+                tunnel.ForgetServer();
+            }
+        }
+        catch (ConsulPetsException exception) when (!PassesTls)
+        {
+            await RefuseAsync(client, exception, cancellationToken);
+        }
+    }
+
+    // No command runs that could report the error, so the client shows it.
+    private static async Task RefuseAsync(
+        NetworkStream client,
+        ConsulPetsException error,
+        CancellationToken cancellationToken
+    )
+    {
+        string response =
+            "HTTP/1.1 502 Bad Gateway\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n"
+            + $"ConsulPets: {error.Message}\n";
+        using var deadline = new Deadline(RefusalTimeout, cancellationToken);
+        await client.WriteAsync(Encoding.UTF8.GetBytes(response), deadline.Token);
+        client.Socket.Shutdown(SocketShutdown.Send);
+
+        // An unread request would reset the connection before the client has the response.
+        await client.CopyToAsync(Stream.Null, deadline.Token);
+    }
+}

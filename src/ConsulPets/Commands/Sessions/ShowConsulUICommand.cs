@@ -1,0 +1,70 @@
+using System.Management.Automation;
+using ConsulPets.Engine.Sessions;
+using ConsulPets.Hosting;
+using ConsulPets.Sessions;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Opens Consul's web UI through the local port of a session.</summary>
+[Cmdlet(VerbsCommon.Show, "ConsulUI")]
+[OutputType(typeof(ConsulSession))]
+public sealed class ShowConsulUICommand : OnePetSetCmdlet
+{
+    [Parameter]
+    [ValidateRange(0, ushort.MaxValue)]
+    public int LocalPort { get; set; }
+
+    protected override async Task ProcessAsync()
+    {
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
+        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, StopToken);
+        if (!await cluster.Agent(set).ServesUIAsync(StopToken))
+        {
+            throw UIRules.CreateDisabledError(set);
+        }
+
+        PetSetSession session = await GetSessionAsync(cluster, workload);
+        string address = $"{session.Port!.Address}/";
+        string lead = Browser.TryOpen(address) ? "Opened" : "In a browser on this computer, open";
+        await NotifyAsync($"{lead} {address} for {workload.FullName}.");
+        Advice closing =
+            new Advice("Later commands use the cluster and the namespace of the latest session by default. ")
+            + Advice.Run("To close this session and its port", $"Get-ConsulSession {session.Id}")
+            + new Advice(" | Disconnect-ConsulPetSet");
+        await NotifyAsync(closing.Format(Location));
+        if (UIRules.FindLoginAdvice(set) is { } advice)
+        {
+            await NotifyAsync(advice.Format(Location));
+        }
+
+        await WriteAsync(session.ToSession());
+    }
+
+    // An open session has the user's route and certificates.
+    private async Task<PetSetSession> GetSessionAsync(ClusterConnection cluster, ObservedWorkload workload)
+    {
+        PetSetSession? session = Session is null
+            ? PetSetSessions.FindForSet(RunspaceId, cluster.Api.Connection, workload.Namespace, workload.Name)
+            : PetSetSessions.Get(Session);
+        if (session is { Port: null })
+        {
+            await OpenPortAsync(session);
+        }
+
+        if (session is not null && (LocalPort == 0 || LocalPort == session.Port!.Number))
+        {
+            return session;
+        }
+
+        return await PetSetSessions.OpenAsync(
+            cluster,
+            session?.Request ?? CreateSessionRequest(cluster, workload),
+            SkipCertificateCheck,
+            (newSession, _) => OpenPortAsync(newSession),
+            StopToken
+        );
+
+        Task OpenPortAsync(PetSetSession owner) =>
+            owner.OpenPortAsync(LocalPort, SkipCertificateCheck, cluster.Clock, StopToken);
+    }
+}
