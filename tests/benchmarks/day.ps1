@@ -1,0 +1,102 @@
+<#
+.SYNOPSIS
+Compares the local port, Get-ConsulKey, and Get-ConsulService with kubectl and consul, on a new set of three servers.
+.DESCRIPTION
+Needs kubectl, consul, a built solution, and Pods that this machine reaches, as on the test cluster. Each time is a median after a warm-up.
+#>
+param(
+    [Parameter(Mandatory)] [string] $Image,
+    [ValidateSet('Keys', 'Port', 'Restart', 'Snapshot', 'Services')] [string[]] $Only = ('Keys', 'Port', 'Restart', 'Snapshot', 'Services'),
+    [hashtable] $Resources = @{ limits = @{ memory = '4Gi' }; requests = @{ memory = '100Mi' } },
+    [ValidateNotNullOrEmpty()] [string] $KubeConfig = ($env:CONSULPETS_TEST_KUBECONFIG ?? $(throw 'Specify -KubeConfig.'))
+)
+
+$ErrorActionPreference = 'Stop'
+$PSNativeCommandUseErrorActionPreference = $true
+$ConfirmPreference = 'None'
+$module = "$PSScriptRoot/../../ConsulPets.psd1"
+Import-Module $module
+Add-Type -Path "$PSScriptRoot/../ConsulPets.TestKit/bin/Release/net10.0/ConsulPets.TestKit.dll"
+$set = @{ PetSet = 'consul'; KubeConfig = $KubeConfig; Namespace = "bench-$(Get-Random)" }
+$kubectl = '--kubeconfig', $KubeConfig, '--namespace', $set.Namespace
+$folder = [IO.Directory]::CreateTempSubdirectory('consulpets-').FullName
+
+function Get-Median([double[]] $Value) { ($Value | Sort-Object)[[Math]::Floor($Value.Count / 2)] }
+
+function Compare-Time([string] $Name, [scriptblock] $Ours, [scriptblock] $Other, [int] $Runs) {
+    $rounds = 0..$Runs | ForEach-Object { @{ Ours = Measure-Command $Ours; Other = Measure-Command $Other } } | Select-Object -Skip 1
+    $medians = 'Ours', 'Other' | ForEach-Object { Get-Median $rounds.$_.TotalMilliseconds }
+    '{0}: {1:0} ms against {2:0} ms, ratio {3:0.00}' -f $Name, $medians[0], $medians[1], ($medians[0] / $medians[1])
+}
+
+# Both ports lead to the server that the session has chosen.
+function Use-Port([scriptblock] $Action) {
+    $session = Connect-ConsulPetSet @set -LocalPort 0
+    $log = "$folder/forward.log"
+    $forward = Start-Process kubectl ($kubectl + 'port-forward', $session.Pet, ':8500') -RedirectStandardOutput $log -RedirectStandardError "$log.2" -PassThru
+    try {
+        for ($attempt = 0; "$(Get-Content $log)" -notmatch '127\.0\.0\.1:\d+' -and $attempt -lt 300; $attempt++) { Start-Sleep -Milliseconds 100 }
+        & $Action "-http-addr=$($session.LocalAddress)" "-http-addr=$($Matches[0])"
+    }
+    finally {
+        $forward.Kill()
+        Disconnect-ConsulPetSet $session
+    }
+}
+
+$null = kubectl @kubectl create namespace $set.Namespace
+try {
+    $null = New-ConsulPetSet @set -Image $Image -Resources $Resources -Wait 6>$null
+    $data = [ConsulPets.TestKit.ProductionData]::new((kubectl @kubectl get service consul-client --output 'jsonpath={.spec.clusterIP}'))
+    $null = Invoke-ConsulApi kv/color @set -Method Put -Body blue
+    switch ($Only) {
+        'Keys' {
+            $null = $data.AddKeysAsync([string[]] (1..10000).ForEach{ "app/$_" }, 100).GetAwaiter().GetResult()
+            Compare-Time 'one key' { Get-ConsulKey color @set } { kubectl @kubectl exec consul-0 -c consul -- consul kv get color } 21
+            Compare-Time '10,000 keys' { Get-ConsulKey app/* @set } { kubectl @kubectl exec consul-0 -c consul -- consul kv get -recurse app/ } 7
+        }
+        'Port' {
+            Use-Port { param($port, $forwarded) Compare-Time 'consul kv get' { consul kv get $port color } { consul kv get $forwarded color } 51 }
+        }
+        'Restart' {
+            Use-Port {
+                param($port, $forwarded)
+                $PSNativeCommandUseErrorActionPreference = $false
+                $restart = Start-ThreadJob { Import-Module $using:module; Restart-ConsulPetSet @using:set -Confirm:$false }
+                $rounds = while ($restart.State -in 'NotStarted', 'Running') {
+                    @{ Ours = "$(consul kv get $port color 2>&1)"; Other = "$(consul kv get $forwarded color 2>&1)" }
+                    Start-Sleep -Milliseconds 100
+                }
+                Receive-Job $restart 6>$null
+                'failed requests of {0} during a restart: {1} against {2}' -f $rounds.Count, @($rounds.Ours -ne 'blue').Count, @($rounds.Other -ne 'blue').Count
+                $rounds.Ours -ne 'blue' | Select-Object -Unique
+                'afterward: {0} against {1}' -f "$(consul kv get $port color 2>&1)", "$(consul kv get $forwarded color 2>&1)"
+            }
+        }
+        'Snapshot' {
+            $null = $data.AddKeysAsync([string[]] (1..1000).ForEach{ "large/$_" }, 100000).GetAwaiter().GetResult()
+            Use-Port {
+                param($port, $forwarded)
+                [GC]::Collect()
+                $before = (Get-Process -Id $PID).WorkingSet64
+                Compare-Time 'snapshot of 100 MB' { consul snapshot save $port "$folder/a" } { consul snapshot save $forwarded "$folder/a" } 3
+                'growth of PowerShell: {0:0} MB' -f (((Get-Process -Id $PID).WorkingSet64 - $before) / 1e6)
+            }
+            $null = Invoke-ConsulApi 'kv/large/?recurse' @set -Method Delete
+        }
+        'Services' {
+            $null = $data.AddMeshAsync(10000).GetAwaiter().GetResult()
+            $script = @"
+Import-Module '$module'
+`$time = Measure-Command { `$services = Get-ConsulService -KubeConfig '$KubeConfig' -Namespace $($set.Namespace) }
+@{ Services = `$services.Count; Seconds = `$time.TotalSeconds; Peak = (Get-Process -Id `$PID).PeakWorkingSet64 } | ConvertTo-Json
+"@
+            $runs = 1..3 | ForEach-Object { dotnet "$PSHOME/pwsh.dll" -NoProfile -Command $script | ConvertFrom-Json }
+            '{0} services in a new PowerShell: {1:0.0} s, {2:0} MB' -f $runs[0].Services, (Get-Median $runs.Seconds), ((Get-Median $runs.Peak) / 1e6)
+        }
+    }
+}
+finally {
+    Remove-Item $folder -Recurse
+    $null = kubectl --kubeconfig $KubeConfig delete namespace $set.Namespace --wait=false
+}
