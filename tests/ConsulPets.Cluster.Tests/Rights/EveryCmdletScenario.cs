@@ -190,7 +190,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         );
         Assert.Matches(
             "only backups of consul",
-            Ok(owner, "Get-ConsulBackup other @kube -Destination safe:consul").Warnings[0]
+            Ok(owner, "Get-ConsulBackup other @kube -Destination safe:consul -DestinationSecret backups").Warnings[0]
         );
         Ok(owner, "Disable-ConsulBackup consul @kube");
         Ok(owner, "Disable-ConsulBackup consul @kube -PurgeVolumes");
