@@ -46,25 +46,17 @@ internal sealed class KeyReader(ClusterConnection cluster, PetSetObservation set
         while (batches.ReadCount < names.Length)
         {
             await reader.RequireFreeMemoryAsync([server], batches.EstimateSize(1), cancellationToken);
-            IReadOnlyList<KeyRange> ranges = batches.GetNextBatch(reader.GetFreeMemory(server));
-            int keyCount = Math.Max(1, ranges.Sum(static range => range.Count));
-            string[] matches = [.. names.Skip(batches.ReadCount).Take(keyCount).Where(pattern.Matches)];
-
-            // A range that is wider than the scope would have keys that were not counted.
-            KeyRange[] neededRanges =
-            [
-                .. from range in ranges
-                where matches.Any(range.Contains)
-                select range.Start.Length < scope.Start.Length ? scope : range,
-            ];
-            ReadSize size = batches.EstimateSize(keyCount);
-            List<KeyEntry> keys = await ReadBatchAsync(neededRanges, matches, size, cancellationToken);
+            KeySelection batch = batches.SelectNext(reader.GetFreeMemory(server), scope, pattern.Matches);
+            List<KeyEntry> keys = await ReadBatchAsync(batch, batches.EstimateSize(batch.KeyCount), cancellationToken);
             await onKeys(
                 keys.Where(key => pattern.Matches(key.Name)).OrderBy(static key => key.Name, StringComparer.Ordinal)
             );
 
             // A batch that was skipped says nothing about the size of the values.
-            batches = batches.Advance(keyCount, neededRanges.Length == 0 ? ReadSize.BatchBytes : reader.ReceivedBytes);
+            batches = batches.Advance(
+                batch.KeyCount,
+                batch.Ranges.Count == 0 ? ReadSize.BatchBytes : reader.ReceivedBytes
+            );
         }
     }
 
@@ -98,14 +90,13 @@ internal sealed class KeyReader(ClusterConnection cluster, PetSetObservation set
     }
 
     private async Task<List<KeyEntry>> ReadBatchAsync(
-        KeyRange[] ranges,
-        string[] names,
+        KeySelection batch,
         ReadSize size,
         CancellationToken cancellationToken
     )
     {
         var keys = new List<KeyEntry>();
-        var unreadNames = new List<string>(names);
+        var unreadNames = new List<string>(batch.Names);
         await reader.ReadEachAsync([server], size, ReadRangesAsync, cancellationToken);
         foreach (string name in unreadNames)
         {
@@ -123,7 +114,7 @@ internal sealed class KeyReader(ClusterConnection cluster, PetSetObservation set
 
         async Task<bool> ReadRangesAsync(ConsulClient agent)
         {
-            foreach (KeyRange[] group in ranges.Chunk(LargeReader.ParallelRequests))
+            foreach (KeyRange[] group in batch.Ranges.Chunk(LargeReader.ParallelRequests))
             {
                 List<KeyEntry>?[] lists = await Task.WhenAll(
                     group.Select(range => ReadRangeAsync(agent, range, cancellationToken))

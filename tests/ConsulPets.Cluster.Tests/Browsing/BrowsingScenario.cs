@@ -38,7 +38,11 @@ public sealed class BrowsingScenario
 
         string token = ns.CreateAclToken(
             "apple",
-            """key "apple" { policy = "read" } node_prefix "" { policy = "read" } service "consul" { policy = "read" }"""
+            """
+            key "apple" { policy = "read" }
+            node_prefix "" { policy = "read" }
+            service "consul" { policy = "read" }
+            """
         );
         shell.Set("token", new NetworkCredential(string.Empty, token).SecurePassword);
         ShellResult visible = shell.Ok("Get-ConsulKey @kube -Token $token");

@@ -29,8 +29,14 @@ internal sealed class Chromium : IDisposable
             : "needs Chromium and chromedriver";
 
     /// <summary>The visible text of the page.</summary>
-    public string Text =>
-        $"{Send($"{session}/execute/sync", new { script = "return document.body.innerText", args = Array.Empty<int>() })}";
+    public string Text
+    {
+        get
+        {
+            var command = new { script = "return document.body.innerText", args = Array.Empty<int>() };
+            return $"{Send($"{session}/execute/sync", command)}";
+        }
+    }
 
     public void Open(string url)
     {

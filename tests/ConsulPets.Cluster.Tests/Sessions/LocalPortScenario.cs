@@ -55,8 +55,13 @@ public sealed class LocalPortScenario
             """
             $env:CONSUL_HTTP_ADDR = 'before:8500'
             $module = Join-Path (Get-Module ConsulPets).ModuleBase ConsulPets.psd1
-            1 | ForEach-Object -Parallel { Import-Module $using:module; $null = Connect-ConsulPetSet other -SetEnvironment }
-            for ($attempt = 0; $env:CONSUL_HTTP_TOKEN -and $attempt -lt 600; $attempt++) { Start-Sleep -Milliseconds 100 }
+            1 | ForEach-Object -Parallel {
+                Import-Module $using:module
+                $null = Connect-ConsulPetSet other -SetEnvironment
+            }
+            for ($attempt = 0; $env:CONSUL_HTTP_TOKEN -and $attempt -lt 600; $attempt++) {
+                Start-Sleep -Milliseconds 100
+            }
             $null = Connect-ConsulPetSet consul -SetEnvironment
             "here: $((Get-ConsulRaftPeer other).Name)"
             $job = Start-Job { Import-Module $using:module; Get-ConsulRaftPeer other; Get-ConsulRaftPeer }
@@ -154,7 +159,8 @@ public sealed class LocalPortScenario
             $pem = 'tls.crt', 'tls.key' | ForEach-Object { [Convert]::FromBase64String($data.$_); 10 }
             Set-Content client.pem ([byte[]] $pem) -AsByteStream
             try {
-                (Connect-ConsulPetSet consul -Via PortForward -ClientCertificate client.pem -SetEnvironment).LocalAddress
+                $session = Connect-ConsulPetSet consul -Via PortForward -ClientCertificate client.pem -SetEnvironment
+                $session.LocalAddress
                 consul members
                 $env:CONSUL_CLIENT_CERT = $env:CONSUL_CLIENT_KEY = $null
                 try { consul members 2>$null } catch { 'refused'; $global:LASTEXITCODE = 0 }

@@ -8,7 +8,9 @@ internal static class UserScript
     public static string? SkipReason =>
         string.IsNullOrEmpty(Consul) ? "needs the program consul: see CONSULPETS_TEST_CONSUL in tests/README.md" : null;
 
-    /// <summary>Returns the output of a script, which must not cause an error. Its browser only prints the address.</summary>
+    /// <summary>
+    /// Returns the output of a script, which must not cause an error. Its browser only prints the address.
+    /// </summary>
     public static string Run(TestNamespace ns, string script)
     {
         string prologue = $"$PSNativeCommandUseErrorActionPreference = $true; Set-Alias consul '{Consul}'";

@@ -12,6 +12,16 @@ public class DataPiecesTests
             new KeyBatches(["a", "b/c"], LargestValue).GetNextBatch(100 * Mi)
         );
 
+    [Fact]
+    public void Selection_stays_within_the_listed_range_and_skips_a_batch_without_a_match()
+    {
+        var batches = new KeyBatches(["app/a", "app/b"], LargestValue);
+        KeyRange scope = KeyRange.Around("app/");
+
+        Assert.Equal([scope], batches.SelectNext(100 * Mi, scope, static name => name == "app/b").Ranges);
+        Assert.True(batches.SelectNext(100 * Mi, scope, static _ => false) is { Ranges: [], KeyCount: 2 });
+    }
+
     [Theory]
     [InlineData("app/.lock")]
     [InlineData(".keep")]

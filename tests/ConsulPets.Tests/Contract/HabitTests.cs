@@ -19,7 +19,7 @@ public sealed class HabitTests : FakeShellTest
         ];
 
     [Fact]
-    public void PetSet_works_wherever_a_set_is_meant_and_Name_selects_no_namespace() =>
+    public void PetSet_works_wherever_a_set_is_meant() =>
         Assert.All(
             ExportedCommands.Cmdlets.Where(static cmdlet => cmdlet.Parameters.ContainsKey("Namespace")),
             static cmdlet =>
@@ -32,9 +32,20 @@ public sealed class HabitTests : FakeShellTest
                     names.Contains("PetSet") || cmdlet.Name is "Get-ConsulSnapshotKey" or "Remove-StalePet",
                     cmdlet.Name
                 );
-                Assert.True(names.Contains("Name") || names.Contains("NameOfPetSet"), cmdlet.Name);
             }
         );
+
+    // Scripts rely on this abbreviation, and another meaning would send them to another pet set.
+    [Theory]
+    [InlineData("Get-ConsulAutopilot")]
+    [InlineData("Get-ConsulRaftPeer")]
+    [InlineData("Set-ConsulAutopilot -MinQuorum 3 -WhatIf")]
+    public void Name_is_short_for_Namespace_in_a_command_without_that_parameter(string command)
+    {
+        Shell.Run($"{command} @kube -Name prod");
+
+        Assert.Contains(Server.Requests, static request => request.Path.Contains("/prod/", StringComparison.Ordinal));
+    }
 
     [Fact]
     public void No_CSV_cell_is_the_name_of_a_type()
@@ -109,8 +120,11 @@ public sealed class HabitTests : FakeShellTest
     {
         const string Copy = """
             $backup = [ConsulPets.ConsulBackup]@{
-                Name = 'consul-20270102T162245Z.snap'; PetSet = 'consul'; Namespace = 'default'; KubeConfig = $kube.KubeConfig }
-            $backup = [Management.Automation.PSSerializer]::Deserialize([Management.Automation.PSSerializer]::Serialize($backup))
+                Name = 'consul-20270102T162245Z.snap'; PetSet = 'consul'; Namespace = 'default'
+                KubeConfig = $kube.KubeConfig
+            }
+            $xml = [Management.Automation.PSSerializer]::Serialize($backup)
+            $backup = [Management.Automation.PSSerializer]::Deserialize($xml)
             """;
 
         Assert.Matches("What if: default/consul(?s:.*)consul-20270102T162245Z.snap", Shell.Show($"{Copy}\n{command}"));

@@ -46,6 +46,21 @@ internal sealed record KeyBatches(string[] Names, long MaxValueBytes)
         return ranges;
     }
 
+    /// <summary>Returns the part of the next batch that has matching keys.</summary>
+    /// <param name="scope">The range from which the names were listed.</param>
+    public KeySelection SelectNext(long freeMemory, KeyRange scope, Func<string, bool> isMatch)
+    {
+        IReadOnlyList<KeyRange> ranges = GetNextBatch(freeMemory);
+        int keyCount = Math.Max(1, ranges.Sum(static range => range.Count));
+        string[] matches = [.. Names.Skip(ReadCount).Take(keyCount).Where(isMatch)];
+
+        // A range that is wider than the scope would have keys that were not counted.
+        IEnumerable<KeyRange> neededRanges = ranges
+            .Where(range => matches.Any(range.Contains))
+            .Select(range => range.Start.Length < scope.Start.Length ? scope : range);
+        return new KeySelection([.. neededRanges], matches, keyCount);
+    }
+
     /// <param name="bytes">The size of the responses for these keys.</param>
     public KeyBatches Advance(int keyCount, long bytes)
     {
@@ -58,3 +73,8 @@ internal sealed record KeyBatches(string[] Names, long MaxValueBytes)
         };
     }
 }
+
+/// <summary>The requests for the matching keys of a batch.</summary>
+/// <param name="Names">The matching keys. One that is in no range needs a transaction.</param>
+/// <param name="KeyCount">The number of all keys in the batch.</param>
+internal sealed record KeySelection(IReadOnlyList<KeyRange> Ranges, IReadOnlyList<string> Names, int KeyCount);

@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using ConsulPets.Completion;
 using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;
@@ -16,12 +15,6 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
     [SupportsWildcards]
     [Alias("Node")]
     public string[]? Name { get; set; }
-
-    [Parameter(Position = 1, ParameterSetName = ByPetSet, ValueFromPipeline = true)]
-    [SupportsWildcards]
-    [ArgumentCompleter(typeof(PetSetCompleter))]
-    [PetSetRow]
-    public override PetSetReference? PetSet { get; set; }
 
     [Parameter]
     public ConsulMemberStatus[]? Status { get; set; }

@@ -27,7 +27,6 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
     public string[] NodeId { get; set; } = [];
 
     [Parameter(ParameterSetName = ById)]
-    [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }

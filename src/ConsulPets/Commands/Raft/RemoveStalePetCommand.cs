@@ -17,7 +17,6 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
     private int alreadyRemovedCount;
 
     [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true)]
-    [Alias("Name")]
     [ValidateNotNullOrEmpty]
     [NotText]
     public StalePet[] InputObject { get; set; } = [];

@@ -35,9 +35,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     [ValidateNotNull]
     public ConsulBackup? Backup { get; set; }
 
-    // The alias keeps -Name from meaning -Namespace. The alias Name would bind the name of a piped file.
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
-    [Alias("NameOfPetSet")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }

@@ -27,9 +27,7 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
     [ValidateGateArgument]
     public ConsulBackup? Backup { get; set; }
 
-    // The alias keeps -Name from meaning -Namespace. The alias Name would bind the name of a piped file.
     [Parameter(ValueFromPipelineByPropertyName = true)]
-    [Alias("NameOfPetSet")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow(IsGateArgument = true)]
     public PetSetReference? PetSet
