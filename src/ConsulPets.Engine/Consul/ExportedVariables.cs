@@ -40,7 +40,7 @@ internal sealed class ExportedVariables : IDisposable
         values = CompetingVariables.ToDictionary(static name => name, static string? (_) => null);
         values["CONSUL_HTTP_ADDR"] = address;
         values["CONSUL_HTTP_TOKEN"] = string.IsNullOrEmpty(token) ? null : token;
-        bool isOnlyForAddress = !string.IsNullOrEmpty(token) && token != ConsulEnvironment.GetToken();
+        bool isOnlyForAddress = !string.IsNullOrEmpty(token) && !IsTokenOfUser(token);
         values[MarkerVariable] = isOnlyForAddress ? $"{Hash(token!)} {address}" : null;
         if (tls is not null)
         {
@@ -122,6 +122,18 @@ internal sealed class ExportedVariables : IDisposable
                     next.previousValues[name] = previousValues[name];
                 }
             }
+        }
+    }
+
+    private static bool IsTokenOfUser(string token)
+    {
+        try
+        {
+            return token == ConsulAddress.TokenFromEnvironment();
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.TokenFileUnreadable)
+        {
+            return false;
         }
     }
 

@@ -48,6 +48,24 @@ public sealed class ExportedVariablesTests : IDisposable
     }
 
     [Fact]
+    public void Token_from_the_file_of_the_user_stays_valid_for_child_processes()
+    {
+        string file = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllText(file, "filed\n");
+            using var tokenFile = new EnvironmentVariables((Token, null), ("CONSUL_HTTP_TOKEN_FILE", file));
+            using var export = new ExportedVariables("http://first", "filed", null);
+
+            Assert.Null(Environment.GetEnvironmentVariable("CONSULPETS_TOKEN_SCOPE"));
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    [Fact]
     public void Variable_that_the_user_has_changed_stays()
     {
         using (new ExportedVariables("http://first", "one", null))

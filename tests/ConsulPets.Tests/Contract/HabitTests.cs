@@ -29,10 +29,18 @@ public sealed class HabitTests : FakeShellTest
                     .. cmdlet.Parameters.Values.SelectMany(static item => item.Aliases.Append(item.Name)),
                 ];
                 Assert.True(
-                    names.Contains("PetSet") || cmdlet.Name is "Get-ConsulSnapshotKey" or "Remove-StalePet",
+                    names.Contains("PetSet")
+                        || cmdlet.Name is "Get-ConsulSnapshotKey" or "Remove-StalePet" or "New-ConsulPetSet",
                     cmdlet.Name
                 );
             }
+        );
+
+    // An alias for -Name would bind this column, and leave out all others.
+    [Fact]
+    public void Row_with_the_column_PetSet_creates_no_set_without_its_settings() =>
+        Assert.NotEmpty(
+            Shell.Run("[pscustomobject]@{ PetSet = 'shop'; Secure = 'true' } | New-ConsulPetSet @kube -WhatIf").Errors
         );
 
     // Scripts rely on this abbreviation, and another meaning would send them to another pet set.

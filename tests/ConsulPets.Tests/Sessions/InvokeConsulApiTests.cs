@@ -12,6 +12,12 @@ public sealed class InvokeConsulApiTests : FakeShellTest
     public void Request_goes_to_the_specified_server(string command, string servers) =>
         Assert.Equal(servers, string.Join(' ', Shell.Ok($"({command}).Config.NodeName").Output));
 
+    [Theory]
+    [InlineData("[pscustomobject]@{ Name = 'consul' }")]
+    [InlineData("[pscustomobject]@{ Name = 'consul'; Namespace = 'default' }")]
+    public void Row_of_a_set_is_not_taken_for_a_server(string row) =>
+        Assert.Single(Shell.Ok($"{row} | Invoke-ConsulApi agent/self @kube").Output);
+
     [Fact]
     public void Row_without_a_name_is_not_taken_for_a_server()
     {
@@ -19,7 +25,7 @@ public sealed class InvokeConsulApiTests : FakeShellTest
             "[pscustomobject]@{ PetSet = 'other' } | Invoke-ConsulApi kv/x @kube -Method Delete"
         );
 
-        Assert.Equal("InvalidArgument", result.ErrorId);
+        Assert.Equal("InputObjectNotBound", result.ErrorId);
         Assert.DoesNotContain(Server.Requests, static request => request.Method == "DELETE");
     }
 

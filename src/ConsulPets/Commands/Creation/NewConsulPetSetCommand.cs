@@ -42,7 +42,6 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     [Parameter(Position = 0, ParameterSetName = ManifestSet)]
     [Parameter(Position = 0, ParameterSetName = ObjectSet)]
     [Parameter(Position = 0, ParameterSetName = RowSet)]
-    [Alias("PetSet")]
     [ValidateNotNullOrEmpty]
     public string Name { get; set; } = string.Empty;
 

@@ -53,13 +53,12 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     public string? Server { get; set; }
 
     [Parameter(Mandatory = true, ValueFromPipeline = true, ParameterSetName = nameof(InputObject))]
+    [ServerRow]
     public ConsulPet? InputObject { get; set; }
 
     private protected override string? ServerName => PipedServer?.Name ?? Server;
 
-    // PowerShell also converts a row with only some properties of a server.
-    private protected override ConsulPet? PipedServer =>
-        InputObject is { Name: not null, PetSet: not null } ? InputObject : null;
+    private protected override ConsulPet? PipedServer => InputObject;
 
     private bool HasWildcards => PetSet is not null && WildcardPattern.ContainsWildcardCharacters(PetSet.Name);
 
