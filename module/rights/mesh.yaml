@@ -22,3 +22,10 @@ rules:
   - apiGroups: [consul.hashicorp.com]
     resources: [servicedefaults, serviceintentions, serviceresolvers, servicerouters, servicesplitters]
     verbs: [list]
+  # These only explain why a Pod has no sidecar.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingwebhookconfigurations]
+    verbs: [list]

@@ -19,6 +19,8 @@ internal static class Phrases
     public static string Count(int number, string noun) =>
         FormattableString.Invariant($"{number} {noun}{(number == 1 ? string.Empty : "s")}");
 
+    public static int CountWords(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length;
+
     public static string Required(int number) =>
         FormattableString.Invariant($"{number} {(number == 1 ? "is" : "are")} required");
 

@@ -47,6 +47,8 @@ internal sealed class ExistingSet
     /// </summary>
     public bool IsNew => BootstrapRules.HasNothingToLose(observation);
 
+    public bool HasNoVolume => BootstrapRules.HasNoVolume(observation);
+
     public bool HasAssignedUser => objects.Workload.Json.PodSpec().Find("securityContext", "runAsUser") is null;
 
     public static async Task<ExistingSet> ReadAsync(

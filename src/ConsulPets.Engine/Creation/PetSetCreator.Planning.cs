@@ -87,7 +87,7 @@ internal sealed partial class PetSetCreator
                 .. differences,
                 .. differingSecrets.Select(static parameter => new SettingDifference(parameter)),
             ];
-            refusal = ExistingSetRules.CheckDifferences(existingSet.Workload, differences);
+            refusal = ExistingSetRules.CheckDifferences(existingSet.Workload, differences, existingSet.HasNoVolume);
             if (!existingSet.IsNew || kind != existingSet.Workload.Kind)
             {
                 PodCorrection? correction = existingSet.FindCorrection(differences, manifest);

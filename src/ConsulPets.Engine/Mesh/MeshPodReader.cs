@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
 
@@ -10,7 +11,7 @@ namespace ConsulPets.Engine.Mesh;
 /// Reads a Pod that consul-k8s 1.0 or later has written (hashicorp/consul-k8s: the chart, connect-inject/webhook,
 /// api-gateway/gatekeeper).
 /// </summary>
-internal sealed class MeshPodReader
+internal sealed partial class MeshPodReader
 {
     public const string InjectedLabel = "consul.hashicorp.com/connect-inject-status";
     public const string GatewayLabel = "gateway.consul.hashicorp.com/managed";
@@ -24,6 +25,19 @@ internal sealed class MeshPodReader
     /// <summary>Returns the Pod that a Deployment would create.</summary>
     public MeshPod? ReadTemplate(JsonElement deployment) =>
         Read(deployment, deployment.Template(), new(deployment.Namespace(), "Deployment", deployment.Name()));
+
+    /// <summary>Returns null if the arguments of an injector name no namespace that it serves.</summary>
+    public static InjectorSettings? ReadInjectorSettings(JsonElement pod)
+    {
+        string command = string.Join(' ', pod.Items("spec", "containers").Select(static item => item.CommandLine()));
+        ILookup<string, string> namespaces = NamespaceOption()
+            .Matches(command)
+            .ToLookup(static match => match.Groups["list"].Value, static match => match.Groups["name"].Value);
+        bool createsNamespaces = command.Contains("-enable-namespaces=true", StringComparison.Ordinal);
+        return namespaces.Contains("allow")
+            ? new InjectorSettings([.. namespaces["allow"]], [.. namespaces["deny"]], createsNamespaces)
+            : null;
+    }
 
     /// <summary>
     /// Returns the CAs in a text, as the clients of a set need them. Null if the text has no certificate.
@@ -100,6 +114,7 @@ internal sealed class MeshPodReader
             Restarts = status.Count("restartCount"),
             IsReady = status.Is("ready"),
             IsTerminating = item.IsDeleting() || hasPodEnded || hasJobEnded,
+            InjectorSettings = role == MeshRole.Injector ? ReadInjectorSettings(pod) : null,
             CAKeys = GetPublicKeys(caPem),
             CASecret = caVolume.TextOrNull("secret", "secretName"),
         };
@@ -216,4 +231,7 @@ internal sealed class MeshPodReader
 
         return null;
     }
+
+    [GeneratedRegex("""-(?<list>allow|deny)-k8s-namespace[= ]"?(?<name>[\w*-]+)""", RegexOptions.CultureInvariant)]
+    private static partial Regex NamespaceOption();
 }

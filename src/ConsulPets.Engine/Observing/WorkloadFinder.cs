@@ -55,21 +55,29 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     /// Returns the error for a Deployment that runs Consul. Null if there is none, or if it cannot be read, as with the
     /// module's own roles.
     /// </summary>
+    /// <param name="name">Null for any Deployment that runs servers.</param>
     public static async Task<ConsulPetsException?> FindDeploymentErrorAsync(
         ClusterConnection cluster,
         string namespaceName,
-        string name,
+        string? name,
         CancellationToken cancellationToken
     )
     {
-        JsonElement? json = await cluster.TryAsync($"cannot look for a Deployment '{name}'", () =>
-            cluster.Api.FindAsync(KubernetesResource.Deployments, namespaceName, name, cancellationToken)
+        string? selector = name is null ? null : $"metadata.name={name}";
+        IReadOnlyList<JsonElement>? deployments = await cluster.TryAsync("cannot look for a Deployment", () =>
+            cluster.Api.ListAsync(KubernetesResource.Deployments, namespaceName, null, selector, cancellationToken)
         );
-        if (json is not { } deployment || ConsulRoles.Detect(deployment, PetSetKind.StatefulSet, []) < ConsulRole.Agent)
+        ConsulRole minRole = name is null ? ConsulRole.Server : ConsulRole.Agent;
+        JsonElement[] matches =
+        [
+            .. (deployments ?? []).Where(item => ConsulRoles.Detect(item, PetSetKind.StatefulSet, []) >= minRole),
+        ];
+        if (matches is not [var deployment, ..])
         {
             return null;
         }
 
+        name = deployment.Name();
         string? risk = ConsulDetector.IsDevelopment(ConsulContainer.Find(deployment.PodSpec()))
             ? " It runs Consul with -dev, so each restart loses all data."
             : null;
@@ -79,7 +87,11 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             ErrorId.PetSetNotFound,
             $"'{name}' is a Deployment, which ConsulPets does not manage.{risk}",
             Advice
-                .Run("To create servers with volumes", $"New-ConsulPetSet {name}-pets")
+                .Run(
+                    "Move its data into a pet set, as in 'Servers in a Deployment' in docs/runbooks/replace-set.md "
+                        + "in the module folder. To start",
+                    $"New-ConsulPetSet {name}-pets"
+                )
                 .Format(cluster.Api.Connection.GetCommandScope(namespaceName)),
             $"{namespaceName}/{name}"
         );

@@ -21,6 +21,28 @@ internal sealed class InjectorReader(ServiceReads reads)
             : new(failure);
     }
 
+    public async Task<InjectionFacts> ReadInjectionAsync(ServiceState service)
+    {
+        WebhookMatch? webhook = null;
+        if (service.PodWithoutSidecar is { } pod)
+        {
+            var reader = new WebhookReader(reads.Cluster, reads.Set.Workload);
+            webhook = await reader.ReadAsync(pod.Id.Namespace, pod.Labels, reads.StopToken);
+        }
+
+        // Older versions ignore the filter.
+        if (service.WaitingPod is not { Id: var id } || !reads.HasMinVersion(1, 14))
+        {
+            return new InjectionFacts(webhook, []);
+        }
+
+        string filter =
+            $"ServiceKind == `` and ServiceMeta[`pod-name`] == `{id.Name}` "
+            + $"and ServiceMeta[`k8s-namespace`] == `{id.Namespace}`";
+        string[] names = await reads.ListServiceNamesAsync($"?filter={Uri.EscapeDataString(filter)}");
+        return new InjectionFacts(webhook, names);
+    }
+
     public async Task<Dictionary<ResourceKind, Reading<MeshResource[]>>> ReadResourcesAsync(
         string service,
         Reading<MeshPod[]> injectors,
@@ -34,21 +56,21 @@ internal sealed class InjectorReader(ServiceReads reads)
 
         ResourceKind[] kinds =
         [
-            .. ResourceKind.All.Where(kind =>
-                kind == ResourceKind.Intentions
-                    ? withIntentions
-                    : kind.Entry.StartsWith("service-", StringComparison.Ordinal)
-            ),
+            .. ResourceKind.All.Where(static kind => kind.Entry.StartsWith("service-", StringComparison.Ordinal)),
         ];
-        Reading<MeshResource[]>[] lists = await Task.WhenAll(kinds.Select(kind => ListKindAsync(kind, service)));
+        Reading<MeshResource[]>[] lists = await Task.WhenAll(
+            kinds.Select(kind =>
+                ListKindAsync(kind, service, searchesAll: withIntentions && kind == ResourceKind.Intentions)
+            )
+        );
         return kinds.Zip(lists).ToDictionary();
     }
 
     // Only the resource for intentions can have another name than its service.
-    private async Task<Reading<MeshResource[]>> ListKindAsync(ResourceKind kind, string service)
+    private async Task<Reading<MeshResource[]>> ListKindAsync(ResourceKind kind, string service, bool searchesAll)
     {
         var resource = new KubernetesResource(ResourceKind.Group, ResourceKind.Version, kind.Plural, kind.Name);
-        string? fieldSelector = kind == ResourceKind.Intentions ? null : $"metadata.name={service}";
+        string? fieldSelector = searchesAll ? null : $"metadata.name={service}";
         Reading<IReadOnlyList<JsonElement>> list = await reads.ListAsync(resource, null, null, fieldSelector);
         if (!list.TryGet(out IReadOnlyList<JsonElement>? items, out ObservedFailure? failure))
         {

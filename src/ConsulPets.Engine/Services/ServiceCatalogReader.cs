@@ -111,10 +111,7 @@ internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
             return;
         }
 
-        ObservedPod? server = reads.Set.Pods.FirstOrDefault(candidate =>
-            candidate.Ready && ServerMatcher.MatchMember(candidate, reads.Set.Consul!.Members)?.Name == instance.Node
-        );
-        if (server is null)
+        if (instance.FindServer(reads.Set) is not { } server)
         {
             return;
         }

@@ -91,16 +91,11 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             null,
             null
         );
-        ServicePod pod = new ServicePodReader(set.ObservedAt).Read(json, services.IfRead());
+        ServicePod pod = new ServicePodReader(set).Read(json, services.IfRead());
         pod = pod with
         {
             IsInfrastructure = !pod.IsInjected && new ComponentDetector(set.Workload).IsInfrastructure(json),
         };
-        if (new ComponentPodReader(set).Read(json).State is { IsLostAgent: true } lostAgent)
-        {
-            pod = pod with { State = lostAgent };
-        }
-
         if (!services.TryGet(out _, out failure) && pod is { IsInjected: true, ConsulNames: [] })
         {
             // Only its Kubernetes Service has its name in Consul. A wrong guess would look like a missing service.
@@ -223,6 +218,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         Task<Reading<ObservedComponents>> components = service.LacksRegistration
             ? reads.Components
             : Task.FromResult(new Reading<ObservedComponents>(ObservedFailure.NotApplicable));
+        Task<InjectionFacts> injection = new InjectorReader(reads).ReadInjectionAsync(service);
         Reading<AccessSettings> settings = await reads.Settings;
         bool areAclsOff = settings.IfRead() is { HasAcls: false };
         ServiceLogs logs = await new ServiceLogReader(reads).ReadAsync(service, areAclsOff);
@@ -236,6 +232,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             CreationFailures = await creationFailures,
             Components = await components,
             MeshNames = meshNames,
+            Injection = await injection,
         };
     }
 

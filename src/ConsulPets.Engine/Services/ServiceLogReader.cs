@@ -21,7 +21,7 @@ internal sealed class ServiceLogReader(ServiceReads reads)
                 .Union(service.UnregisteredPods)
                 .Take(MaxPods),
         ];
-        Task<PodExplanation[]> explanations = ExplainUnreadyPodsAsync(service);
+        Task<PodExplanation?> explanation = ExplainUnreadyPodAsync(service);
         Reading<List<Line>>[] logs = await Task.WhenAll(
             pods.Select(pod =>
                 reads.ReadAsync(token => ReadLinesAsync(pod.Id.Namespace, pod.Id.Name, pod.Container, token))
@@ -43,24 +43,23 @@ internal sealed class ServiceLogReader(ServiceReads reads)
             podDenials.AddRange(denials.Select(denial => denial with { Sender = pod.Address }));
         }
 
-        return new ServiceLogs(await serverDenials, podDenials, await explanations);
+        return new ServiceLogs(await serverDenials, podDenials, await explanation);
     }
 
-    private async Task<PodExplanation[]> ExplainUnreadyPodsAsync(ServiceState service)
+    private async Task<PodExplanation?> ExplainUnreadyPodAsync(ServiceState service)
     {
         ServicePod[] livePods = [.. service.Pods.Found.Where(static pod => !pod.IsTerminating)];
-        IEnumerable<ServicePod> pods = livePods.Where(static pod => pod.Problem is not null || pod.State.IsLostAgent);
+        IEnumerable<ServicePod> pods = livePods.Where(static pod => pod.Problem is not null);
         if (!livePods.Any(static pod => pod.IsReady))
         {
             pods = pods.Union(livePods);
         }
 
         // The link Pod reports only its first finding.
-        var explainer = new PodExplainer(reads.Cluster);
-        Reading<PodExplanation[]> explanations = await reads.ReadAsync(token =>
-            Task.WhenAll(pods.Take(1).Select(pod => explainer.ExplainAsync(pod.State, token)))
-        );
-        return explanations.IfRead() ?? [];
+        PodState? state = service.PodWithBrokenAgent?.AgentFault ?? pods.FirstOrDefault()?.State;
+        return state is null
+            ? null
+            : await new PodExplainer(reads.Cluster).ExplainAsync(state, reads.Set, reads.StopToken);
     }
 
     private static Denial[] ParseDenials(List<Line> lines) =>

@@ -18,7 +18,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
     // The API server searches all Pods for each address.
     private const int MaxAddressLookups = 5;
 
-    private readonly ServicePodReader reader = new(reads.Set.ObservedAt);
+    private readonly ServicePodReader reader = new(reads.Set);
     private readonly ConcurrentQueue<ObservedFailure> failures = new();
 
     public async Task<ServicePods> FindAsync()

@@ -7,11 +7,13 @@ using ConsulPets.Services;
 namespace ConsulPets.Engine.Services;
 
 /// <summary>Reads the Pod of an application.</summary>
-internal sealed class ServicePodReader(DateTimeOffset now)
+internal sealed class ServicePodReader(PetSetObservation set)
 {
     private const string Prefix = "consul.hashicorp.com/";
 
     private readonly MeshPodReader meshReader = new();
+    private readonly PodStateReader stateReader = new(set.ObservedAt);
+    private readonly ComponentPodReader componentReader = new(set);
 
     /// <param name="services">The Services of its namespace. Null if they were not read.</param>
     public ServicePod Read(JsonElement pod, IEnumerable<JsonElement>? services)
@@ -21,7 +23,7 @@ internal sealed class ServicePodReader(DateTimeOffset now)
         JsonElement[] containers = [.. pod.Items("spec", "containers"), .. pod.Items("spec", "initContainers")];
         string? names = annotations.GetValueOrDefault($"{Prefix}connect-service")
             ?? annotations.GetValueOrDefault($"{Prefix}gateway-consul-service-name");
-        PodState state = new PodStateReader(now).Read(pod);
+        PodState state = stateReader.Read(pod);
         return new ServicePod(
             new(pod.Namespace(), pod.Name(), pod.Uid()),
             pod.TextOrNull("spec", "serviceAccountName") ?? "default",
@@ -52,10 +54,19 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             HasEnded = state.HasEnded,
             HasLoginCommand = containers.Any(HasLoginCommand),
             State = state,
+            AgentFault = state.HasAgent ? FindAgentFault(pod) : null,
+            Labels = labels,
         };
 
         bool RegistersPod(JsonElement service) =>
             MeshReader.RegistersPod(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
+    }
+
+    private PodState? FindAgentFault(JsonElement pod)
+    {
+        PodState agent = componentReader.Read(pod).State;
+        bool hasFailed = agent is { HasApplication: true, HasApplicationFault: false, Problem: not null };
+        return agent.IsLostAgent || hasFailed ? agent : null;
     }
 
     private static string GetSyncName(JsonElement service) =>

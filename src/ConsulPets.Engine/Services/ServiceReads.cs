@@ -12,7 +12,6 @@ internal sealed class ServiceReads : IDisposable
 
     private readonly SemaphoreSlim largeReadLock = new(1);
     private readonly ObservedPod server;
-    private readonly CancellationToken stopToken;
     private readonly Lazy<Task<bool>> canReadDirectly;
     private readonly Lazy<Task<bool>> reportsAclFiltering;
     private readonly Lazy<Task<Reading<ObservedComponents>>> components;
@@ -21,14 +20,14 @@ internal sealed class ServiceReads : IDisposable
     {
         Cluster = cluster;
         Set = set;
-        stopToken = cancellationToken;
+        StopToken = cancellationToken;
         server = ReadOrder.PreferFollower(set);
         Agent = cluster.Agent(set.Workload, server);
         Settings = ReadConsulAsync("agent/self", "agent:read", ServiceJson.ParseSettings);
-        components = new(() => new ComponentReader(cluster, set).ReadAsync(stopToken));
+        components = new(() => new ComponentReader(cluster, set).ReadAsync(StopToken));
         reportsAclFiltering = new(CanDetectFilteringAsync);
         canReadDirectly = new(() =>
-            new LargeReader(cluster, set).CanReadDirectlyAsync(server, static sizes => sizes.Catalog, stopToken)
+            new LargeReader(cluster, set).CanReadDirectlyAsync(server, static sizes => sizes.Catalog, StopToken)
         );
     }
 
@@ -37,6 +36,8 @@ internal sealed class ServiceReads : IDisposable
     public PetSetObservation Set { get; }
 
     public ConsulClient Agent { get; }
+
+    public CancellationToken StopToken { get; }
 
     /// <summary>The rest of Consul. The first use starts the read.</summary>
     public Task<Reading<ObservedComponents>> Components => components.Value;
@@ -56,7 +57,7 @@ internal sealed class ServiceReads : IDisposable
         Reading<T> reading = await ClusterConnection.ReadAsync<T>(
             async timeoutToken => await read(timeoutToken),
             ReadTimeout,
-            stopToken
+            StopToken
         );
         if (!reading.TryGet(out _, out ObservedFailure? failure))
         {
@@ -100,7 +101,7 @@ internal sealed class ServiceReads : IDisposable
             async token =>
                 await RequestInstancesAsync(service, meshOnly: false, string.Empty, waitsForMemory: true, token),
             null,
-            stopToken
+            StopToken
         );
 
     /// <summary>Returns a failure also if ACLs can be why there are no instances.</summary>
@@ -169,7 +170,7 @@ internal sealed class ServiceReads : IDisposable
                 return new CatalogList(list, canDetectFiltering && !isFiltered);
             },
             null,
-            stopToken
+            StopToken
         );
 
     public void Dispose() => largeReadLock.Dispose();
@@ -246,7 +247,7 @@ internal sealed class ServiceReads : IDisposable
         }
 
         // A token that sees no member sees no node, and does not show the version of the servers.
-        return Set.Consul!.Members.Count > 0 && await Agent.CanDetectFilteringAsync(Set.Consul.Members, stopToken);
+        return Set.Consul!.Members.Count > 0 && await Agent.CanDetectFilteringAsync(Set.Consul.Members, StopToken);
     }
 }
 

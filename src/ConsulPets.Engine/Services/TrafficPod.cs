@@ -12,8 +12,8 @@ internal static class TrafficPod
 {
     public static List<string> CreateCommand(IEnumerable<TrafficTarget> targets, bool isForTemporaryPod = false)
     {
-        string redirection = isForTemporaryPod ? "exec >> /dev/termination-log\n" : string.Empty;
-        List<string> command = ["sh", "-c", redirection + ShellScript.ReadWithoutComments("traffic.sh"), "sh"];
+        string prologue = isForTemporaryPod ? "exec >> /dev/termination-log\nis_substitute=1\n" : string.Empty;
+        List<string> command = ["sh", "-c", prologue + ShellScript.ReadWithoutComments("traffic.sh"), "sh"];
         foreach (TrafficTarget target in targets)
         {
             command.Add(target.Host);

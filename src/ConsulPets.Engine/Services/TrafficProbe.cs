@@ -33,7 +33,7 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
             service.Catalog.DnsName
         );
         Reading<ObservedTraffic> traffic = await ClusterConnection.ReadAsync<ObservedTraffic>(
-            async token => await ProbeServiceAsync(request.Caller, plan, token),
+            async token => await ProbeServiceAsync(request.Caller, plan, service.Pods, token),
             null,
             cancellationToken
         );
@@ -74,6 +74,7 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
     private async Task<ObservedTraffic> ProbeServiceAsync(
         NamedPod? callerId,
         TrafficPlan plan,
+        ServicePods pods,
         CancellationToken cancellationToken
     )
     {
@@ -88,7 +89,19 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
             return await RunInTemporaryPodAsync(new TrafficOrigin(Caller: null), null, plan.Targets, cancellationToken);
         }
 
-        return await RunAsCallerAsync(caller.Value, plan.Targets, cancellationToken);
+        ObservedTraffic traffic = await RunAsCallerAsync(caller.Value, plan.Targets, cancellationToken);
+        if (traffic.Origin.Labels is not { } labels)
+        {
+            return traffic;
+        }
+
+        string? doubt = await new NetworkPolicyReader(cluster).FindDoubtAsync(
+            caller.Value,
+            labels,
+            pods.Found.Select(static pod => pod.Id.Namespace),
+            cancellationToken
+        );
+        return traffic with { Origin = traffic.Origin with { PolicyDoubt = doubt } };
     }
 
     private async Task<ConsulAddressTraffic> ProbeConsulAsync(NamedPod podId, CancellationToken cancellationToken)
@@ -262,6 +275,11 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
         }
 
         // An admission policy can insist on a sidecar.
-        return new ObservedTraffic(origin with { HasSidecar = !Sidecars.IsInjectionDisabled(pod) }, results);
+        origin = origin with
+        {
+            HasSidecar = !Sidecars.IsInjectionDisabled(pod),
+            Labels = JsonSerializer.SerializeToElement(pod).Labels(),
+        };
+        return new ObservedTraffic(origin, results);
     }
 }

@@ -21,10 +21,22 @@ else
 fi
 
 # An old getent exits with 1, because it does not know ahosts.
+lookup() { getent ahosts "$1" || { [ $? = 1 ] && getent hosts "$1"; }; }
+
+# Unlike glibc, musl skips the search path if a name has as many dots as ndots. That must not count against the DNS of
+# the cluster, or against an application with another resolver than this short-lived Pod.
+search() {
+  case $1 in *.) return ;; esac
+  [ "$1" = kubernetes.default.svc ] || [ "${is_substitute:-}" ] || return
+  while read -r keyword domains; do
+    [ "$keyword" = search ] && for domain in $domains; do lookup "$1.${domain%.}." && return; done
+  done < /etc/resolv.conf
+}
+
 resolve() {
   case $1 in
     *:*) echo "$1" ;;
-    *[!0-9.]*) getent ahosts "$1" || { [ $? = 1 ] && getent hosts "$1"; } ;;
+    *[!0-9.]*) lookup "$1" || search "$1" ;;
     *) echo "$1" ;;
   esac 2> /dev/null | {
     set --

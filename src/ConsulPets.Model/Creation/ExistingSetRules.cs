@@ -36,11 +36,29 @@ internal static class ExistingSetRules
     };
 
     /// <returns>The refusal, with the commands that change the set; null if nothing differs.</returns>
-    public static PlanRefusal? CheckDifferences(ObservedWorkload set, IReadOnlyList<SettingDifference> differences)
+    /// <param name="hasNoVolume">Whether no claim has ever had a volume, so that no update can run.</param>
+    public static PlanRefusal? CheckDifferences(
+        ObservedWorkload set,
+        IReadOnlyList<SettingDifference> differences,
+        bool hasNoVolume = false
+    )
     {
         if (differences.Count == 0)
         {
             return null;
+        }
+
+        if (hasNoVolume && differences.Any(static difference => VolumeParameters.Contains(difference.Parameter)))
+        {
+            return PlanRefusal.Suggest(
+                set,
+                ErrorId.PetSetExists,
+                $"'{set.FullName}' exists, and asks for other volumes. It has never got one, so it has no data.",
+                (
+                    "remove it before you repeat this command",
+                    new Suggestion.Configure($"Remove-ConsulPetSet {set.Name} -PurgeVolumes -Wait")
+                )
+            );
         }
 
         var commands = new List<(string Purpose, Suggestion Command)>();

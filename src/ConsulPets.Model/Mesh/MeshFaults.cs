@@ -168,7 +168,8 @@ internal sealed record MeshFaults(MeshView View)
     }
 
     /// <summary>Returns what concerns only single applications, and what was not checked.</summary>
-    public IEnumerable<string> GetNotes()
+    /// <param name="withResources">Whether to name the resources that are not synced.</param>
+    public IEnumerable<string> GetNotes(bool withResources = true)
     {
         MeshPod[] unselectedPods = [.. View.Pods.Where(pod => View.PodsWithoutService.Contains(pod.Id))];
         if (unselectedPods.Length > 0)
@@ -178,7 +179,7 @@ internal sealed record MeshFaults(MeshView View)
 
         MeshResource[] unsyncedResources =
         [
-            .. (View.Resources ?? []).Where(static resource => resource.IsSynced is false),
+            .. (View.Resources ?? []).Where(resource => withResources && resource.IsSynced is false),
         ];
         if (unsyncedResources.Length > 0)
         {
@@ -189,7 +190,7 @@ internal sealed record MeshFaults(MeshView View)
         string[] conflicts =
         [
             .. unsyncedResources
-                .Where(static resource => resource.Reason is "ExternallyManagedConfigError" or "MigrationFailedError")
+                .Where(static resource => resource.HasConflict)
                 .Take(MaxNames)
                 .Select(resource => EntryConflict.Describe(resource, View)),
         ];

@@ -77,6 +77,9 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// <summary>The Secret from which the process has read the CAs instead.</summary>
     public string? CASecret { get; init; }
 
+    /// <summary>Null unless it is an injector with known arguments.</summary>
+    public InjectorSettings? InjectorSettings { get; init; }
+
     /// <summary>The names that a token of this Pod can have.</summary>
     public IEnumerable<string> LoginNames => new[] { Gateway ?? Id.FullName, Component?.FullName }.OfType<string>();
 

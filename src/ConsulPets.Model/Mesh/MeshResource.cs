@@ -51,10 +51,19 @@ internal sealed record MeshResource(ResourceKind Kind, string Namespace, string 
     /// <summary>Why the resource is not synced, for example <c>ConsulAgentError</c>.</summary>
     public string? Reason { get; init; }
 
+    /// <summary>Whether Consul has an entry with its name that this injector has not written.</summary>
+    public bool HasConflict => Reason is "ExternallyManagedConfigError" or "MigrationFailedError";
+
     public string EntryId => $"{Kind.Entry}/{Entry}";
 
     public bool Matches(MeshEntry? entry) =>
         entry is not null && (!Kind.HasSameFields || ResourceSpec.FindDifferences(this, entry).Count == 0);
+
+    /// <summary>The command needs only the permission to list the resources.</summary>
+    public Suggestion SuggestShow() =>
+        new Suggestion.Show(
+            $"kubectl get {Kind.Plural} --field-selector metadata.name={Name} --output yaml --namespace {Namespace}"
+        );
 
     public override string ToString() => $"{Kind.Name} {Namespace}/{Name}";
 }

@@ -47,6 +47,10 @@ internal sealed record CatalogInstance(string Id, string Node, string Address, i
 
     public bool IsPassing => Checks.All(static check => check.IsPassing);
 
+    /// <summary>Returns the ready server of a set at which it is registered. Null for any other node.</summary>
+    public ObservedPod? FindServer(PetSetObservation set) =>
+        set.Pods.FirstOrDefault(pod => pod.Ready && ServerMatcher.MatchMember(pod, set.Consul!.Members)?.Name == Node);
+
     /// <summary>Returns whether this proxy only learns of a service from the intentions that allow it.</summary>
     public bool DialsTransparently(string service) =>
         IsTransparent && !Upstreams.Any(upstream => upstream.Target.Service == service);

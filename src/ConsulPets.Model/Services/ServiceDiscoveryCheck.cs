@@ -21,9 +21,16 @@ internal static class ServiceDiscoveryCheck
             return DescribeBrokenRoute(view, brokenRoute.Target);
         }
 
-        if (CheckResourceSync(view.RoutingResources) is { } syncFault)
+        if (CheckResourceSync(view, view.RoutingResources) is { } syncFault)
         {
             return syncFault;
+        }
+
+        // With -From, the link Intention shows what that means for the caller.
+        MeshResource[] conflicts = [.. view.IntentionResources.Where(static resource => resource.HasConflict)];
+        if (view.Source is null && CheckResourceSync(view, conflicts) is { } conflict)
+        {
+            return conflict with { Result = CheckResult.Warning };
         }
 
         foreach (RouteTarget target in view.Routes.Select(static route => route.Target))
@@ -61,7 +68,7 @@ internal static class ServiceDiscoveryCheck
         && name.Trim('-') == name
         && name.All(static character => char.IsAsciiLetterOrDigit(character) || character == '-');
 
-    public static CheckVerdict? CheckResourceSync(IEnumerable<MeshResource> resources)
+    public static CheckVerdict? CheckResourceSync(ServiceView view, IEnumerable<MeshResource> resources)
     {
         MeshResource? resource = resources.FirstOrDefault(static resource => resource.IsSynced is false);
         if (resource is null)
@@ -69,14 +76,13 @@ internal static class ServiceDiscoveryCheck
             return null;
         }
 
-        return CheckVerdict.Failed(
-            $"The {resource} is not synced ({resource.Reason}), so Consul does not apply it. "
-                + "Its status has the error.",
-            new Suggestion.Show(
-                $"kubectl get {resource.Kind.Plural} --field-selector metadata.name={resource.Name} "
-                    + $"--output yaml --namespace {resource.Namespace}"
+        string problem = $"The {resource} is not synced ({resource.Reason}), so Consul does not apply it.";
+        return resource.HasConflict
+            ? CheckVerdict.Failed(
+                $"{problem} Consul already has such an entry, and the check 'Mesh' compares the two.",
+                view.SuggestMeshTest()
             )
-        );
+            : CheckVerdict.Failed($"{problem} Its status has the error.", resource.SuggestShow());
     }
 
     public static CheckVerdict? CheckPeering(ServiceView view, string peer, string? state) =>

@@ -5,11 +5,11 @@ namespace ConsulPets.Services;
 
 /// <summary>What the logs of the servers and of the Pods with a problem say about a service.</summary>
 /// <param name="ServerDenials">One reading for each server.</param>
-/// <param name="Explanations">Why a few of the Pods are not ready.</param>
+/// <param name="Explanation">Why the first Pod with a fault does not work.</param>
 internal sealed record ServiceLogs(
     IReadOnlyList<Reading<Denial[]>> ServerDenials,
     IReadOnlyList<Denial> PodDenials,
-    IReadOnlyList<PodExplanation> Explanations
+    PodExplanation? Explanation
 )
 {
     private static readonly TimeSpan MaxDenialAge = TimeSpan.FromMinutes(2);

@@ -48,6 +48,11 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
 
     public string? Problem => State.Problem;
 
+    /// <summary>Its state as a client agent, if that agent fails or is not a member. Otherwise, null.</summary>
+    public PodState? AgentFault { get; init; }
+
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
+
     /// <summary>Whether it runs only a part of Consul, such as an agent. Only known for a requested Pod.</summary>
     public bool IsInfrastructure { get; init; }
 

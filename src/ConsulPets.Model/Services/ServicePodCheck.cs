@@ -39,11 +39,11 @@ internal static class ServicePodCheck
             return CreateFailure(endingPod, "is terminating or has ended. Ask about the Pod that replaces it.");
         }
 
-        if (view.RequestedPod is { State.IsLostAgent: true } agentPod)
+        if (view.PodWithBrokenAgent is { AgentFault: { } agent } agentPod)
         {
             return view.Explain(
-                agentPod,
-                CheckVerdict.Failed(agentPod.State.Describe(), agentPod.SuggestDescribe(), $"{agentPod}")
+                agent,
+                CheckVerdict.Failed(agent.Describe(), agentPod.SuggestDescribe(), $"{agentPod}")
             );
         }
 
@@ -67,13 +67,13 @@ internal static class ServicePodCheck
         {
             if (CheckRunning(pod, isAnyPodReady: readyCount > 0) is { } fault)
             {
-                return view.Explain(pod, fault);
+                return view.Explain(pod.State, fault);
             }
         }
 
         if (readyCount == 0)
         {
-            return view.Explain(pods[0], DescribeUnreadyPods(view, pods));
+            return view.Explain(pods[0].State, DescribeUnreadyPods(view, pods));
         }
 
         string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
@@ -107,10 +107,7 @@ internal static class ServicePodCheck
         bool isServedElsewhere = view.FilterByRequestedPod(view.Instances)
             .Any(instance => !instance.IsCritical && !pods.Any(pod => pod.Owns(instance)));
         string? otherPods = pods.Length > 1 ? ", and neither are the other Pods" : null;
-        return CreateFailure(
-            pods[0],
-            $"is not ready{otherPods}. It is still starting, or its readiness probe fails."
-        ) with
+        return CreateFailure(pods[0], $"is not ready{otherPods}.") with
         {
             Result = isServedElsewhere ? CheckResult.Warning : CheckResult.Failed,
             IsMinor = true,
@@ -121,9 +118,9 @@ internal static class ServicePodCheck
     {
         if (pod.WantsInjection == true)
         {
-            return view.ExplainRegistrar(
-                CreateFailure(pod, $"asks for a sidecar, but is not injected. {ExplainMissingSidecar(view, pod)}")
-            );
+            const string Symptom = "asks for a sidecar, but is not injected.";
+            return view.Registrar.Explain(CreateFailure(pod, $"{Symptom} When the injector works, replace the Pod."))
+                ?? CreateFailure(pod, $"{Symptom} {ExplainMissingSidecar(view, pod)}");
         }
 
         if (pod.Mesh is not null || view.IsSynced || view.CanBeInOtherNamespace)
@@ -132,7 +129,7 @@ internal static class ServicePodCheck
         }
 
         bool isOtherRegistrarBroken =
-            !view.IsInMesh && view.FindStoppedRegistrars().Any(static registrar => registrar.Replicas != 0);
+            !view.IsInMesh && view.Registrar.Stopped.Any(static registrar => registrar.Replicas != 0);
         if (view.NeedsNoRegistration || isOtherRegistrarBroken)
         {
             return null;
@@ -154,11 +151,10 @@ internal static class ServicePodCheck
 
     private static string ExplainMissingSidecar(ServiceView view, ServicePod pod)
     {
-        const string Settings =
-            "'namespaceSelector', 'k8sAllowNamespaces', and 'k8sDenyNamespaces' in the chart's 'connectInject'";
-        if (view.Injectors is null)
+        InjectionScope scope = view.GetInjectionScope(pod);
+        if (view.Injectors is null || scope.Exclusion is not null)
         {
-            return $"Check the injector, and {Settings}.";
+            return $"{scope.ExplainMissingSidecar()} Then replace the Pod.";
         }
 
         if (!view.Injectors.Any(static injector => injector.IsReady))
@@ -171,10 +167,8 @@ internal static class ServicePodCheck
             injector.Started is { } startTime && pod.Created is { } creationTime && startTime < creationTime
         );
         return wasInjectorRunning
-            ? "The injector was running, so it has excluded the namespace or was not reachable. "
-                + $"Check {Settings}, then replace the Pod."
-            : "The injector started later, so it was probably down. Replace the Pod. "
-                + $"If the new one is not injected either, check {Settings}.";
+            ? $"The injector was running. {scope.ExplainMissingSidecar()} Then replace the Pod."
+            : "The injector started later, so it was probably down. Replace the Pod, and check again.";
     }
 
     private static CheckVerdict? CheckInjectedPod(ServiceView view, ServicePod pod)
@@ -207,7 +201,17 @@ internal static class ServicePodCheck
             return CreateFailure(
                 pod,
                 $"needs exactly one Kubernetes Service, but these select it: {Phrases.List(pod.Services)}. "
-                    + "Add the label 'consul.hashicorp.com/service-ignore=true' to all except one."
+                    + "Add the label 'consul.hashicorp.com/service-ignore=true' to all except one, then replace "
+                    + "the Pod."
+            );
+        }
+
+        if (pod.ConsulNames.Count <= 1 && view.FindRegisteredNames(pod) is [_, _, ..] names)
+        {
+            return CreateFailure(
+                pod,
+                $"needs exactly one service, but the catalog has it under these names: {Phrases.List(names)}. "
+                    + "The injector keeps them while the Pod exists. Replace the Pod."
             );
         }
 
@@ -227,13 +231,12 @@ internal static class ServicePodCheck
         bool needsInjector = isUnregistered && pod.Mesh is { Role: MeshRole.Sidecar };
         if (needsInjector && view.Injectors is [_, ..] && !view.Injectors.Any(static injector => injector.IsReady))
         {
-            return view.ExplainRegistrar(
-                CheckVerdict.Failed(
+            return view.Registrar.Explain(CheckVerdict.Failed($"So nothing registers {pod}.", null, $"{pod}"))
+                ?? CheckVerdict.Failed(
                     $"The injector {view.Injectors[0].Workload} is not ready, so nothing registers {pod}.",
                     view.SuggestMeshTest(),
                     $"{pod}"
-                )
-            );
+                );
         }
 
         return null;

@@ -29,9 +29,16 @@ internal sealed record ServiceReadings(
 
     public MeshNames MeshNames { get; init; } = new(null, null);
 
+    public InjectionFacts Injection { get; init; } = new(null, []);
+
     /// <summary>Null without -Deep and -FromPod.</summary>
     public TrafficReadings? Traffic { get; init; }
 }
+
+/// <summary>What explains why the injection of a Pod has failed. A part that was not read is empty.</summary>
+/// <param name="Webhook">For <see cref="ServiceState.PodWithoutSidecar"/>.</param>
+/// <param name="RegisteredNames">The services that the catalog has for <see cref="ServiceState.WaitingPod"/>.</param>
+internal sealed record InjectionFacts(WebhookMatch? Webhook, IReadOnlyList<string> RegisteredNames);
 
 internal static class OptionalReadings
 {

@@ -41,7 +41,7 @@ internal static class ServiceRegistrationCheck
 
         if (view.Instances.Count == 0)
         {
-            return view.ExplainRegistrar(DescribeMissingService(view));
+            return DescribeMissingService(view);
         }
 
         // An instance with a wrong address belongs to no Pod, so it can be that of the Pod in question.
@@ -49,9 +49,9 @@ internal static class ServiceRegistrationCheck
             instances.Length > 0 ? instances : view.Instances.Where(static instance => instance.Pod is null);
         CheckVerdict?[] faults =
         [
-            CheckOrphans(view),
+            OrphanRules.Check(view),
             .. suspects.Select(instance => CheckEndpoint(view, instance)),
-            CheckUnregisteredPods(view) is { } missingInstance ? view.ExplainRegistrar(missingInstance) : null,
+            CheckUnregisteredPods(view),
             CheckDuplicates(view, instances),
         ];
         if (ServiceChecks.FindMostSevere(faults) is { } fault)
@@ -83,6 +83,11 @@ internal static class ServiceRegistrationCheck
             );
         }
 
+        if (ExplainByPath(view, CheckVerdict.Failed(detail, null)) is { } explained)
+        {
+            return explained;
+        }
+
         if (view.Pods.Any(static pod => pod.IsInjected))
         {
             return CheckVerdict.Failed($"{detail} The injector has not registered its Pods.", view.SuggestMeshTest());
@@ -107,75 +112,26 @@ internal static class ServiceRegistrationCheck
         );
     }
 
-    // A Pod name is better evidence than an address, and an instance that is not critical still gets traffic.
-    private static int GetReportOrder(CatalogInstance orphan) =>
-        orphan switch
-        {
-            { Pod: not null, IsCritical: false } => 0,
-            { Pod: not null } => 1,
-            { IsCritical: false } => 2,
-            _ => 3,
-        };
-
-    private static CheckVerdict? CheckOrphans(ServiceView view)
+    // Returns the finding if a part between the Pod and the servers is down, or has been replaced.
+    private static CheckVerdict? ExplainByPath(ServiceView view, CheckVerdict symptom)
     {
-        bool isFromThisCluster = view.Orphans.Any(static orphan => orphan.IsFromThisCluster);
-        CatalogInstance[] orphans =
-        [
-            .. view
-                .Orphans.Where(orphan => orphan.IsFromThisCluster == isFromThisCluster)
-                .Select(static orphan => orphan.Instance)
-                .OrderBy(GetReportOrder),
-        ];
-        if (orphans.Length == 0)
+        // The link Pod has the cause.
+        if (view.PodWithBrokenAgent is not null)
         {
-            return null;
+            return symptom;
         }
 
-        CatalogInstance orphan = orphans[0];
-        string[] ids = [.. orphans.Select(static instance => instance.Id)];
-        string effect = orphan.IsCritical ? "is still in the catalog" : "still receives traffic";
-        string? othersNote = ids.Length > 1 ? $" The same applies to {Phrases.List(ids[1..])}." : null;
-        if (orphan.SyncOrigin is { } origin)
+        if (view.Registrar.Explain(symptom) is { } verdict)
         {
-            return CheckVerdict.Warning(
-                $"The instance '{orphan.Id}' {effect}, "
-                    + $"but this cluster has no Pod {origin.Namespace}/{origin.PodName}.{othersNote} Unless it runs "
-                    + "in another Kubernetes cluster, check the log of catalog sync.",
-                view.SuggestListInstances(),
-                ids
-            );
+            return verdict;
         }
 
-        if (orphan.Pod is null)
-        {
-            return CheckVerdict.Warning(
-                $"The instance '{orphan.Id}' {effect}, but no Pod has its address {orphan.Address}.{othersNote} "
-                    + $"Unless it runs outside this cluster, deregister it from the node '{orphan.Node}'.",
-                view.SuggestListInstances(),
-                ids
-            );
-        }
-
-        if (!isFromThisCluster)
-        {
-            return CheckVerdict.Warning(
-                $"The instance '{orphan.Id}' {effect}, but neither its Pod {orphan.Pod.FullName} nor its node "
-                    + $"was found.{othersNote} Unless it runs in another Kubernetes cluster, "
-                    + "pipe the results of Find-StalePet to Remove-StalePet.",
-                new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service -SingleCluster"),
-                ids
-            );
-        }
-
-        bool isHarmless = orphan.IsCritical && view.Instances.Count > orphans.Length;
-        return new CheckVerdict(
-            isHarmless ? CheckResult.Warning : CheckResult.Failed,
-            $"The instance '{orphan.Id}' {effect}, but its Pod {orphan.Pod.FullName} is gone.{othersNote} Pipe "
-                + "the results of Find-StalePet to Remove-StalePet.",
-            new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service"),
-            ids
-        );
+        return view.Registrar.DescribeReplacedAgent() is { } cause
+            ? symptom with
+            {
+                Detail = $"{symptom.Detail} {cause}",
+            }
+            : null;
     }
 
     private static CheckVerdict? CheckEndpoint(ServiceView view, CatalogInstance instance)
@@ -285,6 +241,11 @@ internal static class ServiceRegistrationCheck
 
         string[] names = [.. pods.Select(static pod => $"{pod}")];
         string detail = $"'{view.Name}' has no instance for {Phrases.List(names)}.";
+        if (ExplainByPath(view, CheckVerdict.Failed(detail, null, names)) is { } explained)
+        {
+            return explained;
+        }
+
         if (pods[0].IsInjected)
         {
             return CheckVerdict.Failed($"{detail} The injector must register each Pod.", view.SuggestMeshTest(), names);

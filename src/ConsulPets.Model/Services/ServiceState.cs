@@ -34,9 +34,33 @@ internal sealed record ServiceState(
     public IEnumerable<ServicePod> UnregisteredPods =>
         Catalog.IsComplete && !IsVirtual ? Pods.Found.Where(LacksInstance) : [];
 
+    /// <summary>The first Pod that asks for a sidecar, and has none.</summary>
+    public ServicePod? PodWithoutSidecar =>
+        Pods.Found.FirstOrDefault(static pod =>
+            pod is { IsTerminating: false, IsInjected: false, WantsInjection: true }
+        );
+
+    /// <summary>The first injected Pod whose init container has not finished.</summary>
+    public ServicePod? WaitingPod =>
+        Pods.Found.FirstOrDefault(static pod =>
+            pod is { IsTerminating: false, IsInjected: true, IsReady: false, State.HasStarted: true }
+            && pod.Container.StartsWith("consul-connect-inject-init", StringComparison.Ordinal)
+        );
+
+    /// <summary>The first Pod whose own agent is why it is not ready, or has no instance.</summary>
+    public ServicePod? PodWithBrokenAgent =>
+        Pods.Found.FirstOrDefault(pod =>
+            pod is { IsTerminating: false, AgentFault: not null }
+            && (pod == Pods.Requested || (pod.IsReady ? UnregisteredPods.Contains(pod) : !IsServed))
+        );
+
     /// <summary>The instances that the user has asked about, without those of Pods that are being deleted.</summary>
     public IEnumerable<CatalogInstance> LiveInstances =>
         Catalog.GetInstances(Pods.Requested).Where(instance => !IsDeleting(instance));
+
+    private bool IsServed =>
+        Pods.Found.Any(static pod => pod is { IsReady: true, IsTerminating: false })
+        || LiveInstances.Any(static instance => !instance.IsCritical);
 
     /// <summary>
     /// Returns whether another reading has the same live instances, with the same addresses and health.

@@ -110,6 +110,11 @@ internal sealed class ServiceView
 
     public bool IsInMesh => service.Catalog.IsInMesh(service.Pods);
 
+    public ServicePod? PodWithBrokenAgent => service.PodWithBrokenAgent;
+
+    /// <summary>It only explains a fault.</summary>
+    public ServiceRegistrar Registrar => new(service, readings.Components.IfRead() ?? new([]), IsSynced);
+
     public bool HasInjectedPod => service.Pods.Found.Any(static pod => pod.IsInjected);
 
     public bool NeedsNoRegistration => service.NeedsNoRegistration;
@@ -172,71 +177,39 @@ internal sealed class ServiceView
     public string? FindPeeringState(RouteTarget target) =>
         target.PeeringState is null ? null : evidence.Require(target.PeeringState);
 
-    /// <summary>Returns a finding about a Pod with its deciding Event and log lines, if they were read.</summary>
-    public CheckVerdict Explain(ServicePod pod, CheckVerdict verdict)
+    /// <summary>Returns a finding about a Pod with its cure, Event, and log lines, if they were read.</summary>
+    public CheckVerdict Explain(PodState pod, CheckVerdict verdict)
     {
-        PodExplanation? explanation = readings.Logs.Explanations.FirstOrDefault(item => item.Pod == pod.State);
-        return explanation is null
-            ? verdict
-            : verdict with
-            {
-                Detail = explanation.AppendTo(verdict.Detail),
-                Logs = explanation.QuoteLog("The log"),
-                Fix = explanation.Fix,
-            };
+        if (pod.Kill is { IsCurrent: true } kill)
+        {
+            return verdict with { Detail = $"{verdict.Detail} {ComponentFaults.SuggestMoreMemory(kill)}" };
+        }
+
+        return readings.Logs.Explanation is { } explanation && explanation.Pod == pod
+            ? explanation.AddTo(verdict)
+            : verdict;
     }
+
+    /// <summary>Returns what decides whether a Pod gets a sidecar.</summary>
+    public InjectionScope GetInjectionScope(ServicePod pod)
+    {
+        MeshPod? injector = readings
+            .Injectors.IfRead()
+            ?.Where(static item => !item.IsTerminating)
+            .MaxBy(static item => item.Started);
+        WebhookMatch? webhook = pod == service.PodWithoutSidecar ? readings.Injection.Webhook : null;
+        return new InjectionScope(pod.Id.Namespace, injector?.InjectorSettings, webhook);
+    }
+
+    /// <summary>Returns the services that the catalog has for a Pod whose init container waits.</summary>
+    public IReadOnlyList<string> FindRegisteredNames(ServicePod pod) =>
+        pod == service.WaitingPod ? readings.Injection.RegisteredNames : [];
 
     public CreationFailure? FindCreationFailure() =>
         readings
             .CreationFailures.Where(static reading => reading.Failure is not { IsDenied: true })
             .SelectMany(reading => evidence.RequireOrSkip(reading) ?? [])
             .FirstOrDefault();
-
-    /// <summary>
-    /// Returns the components that can register the service and have no working Pod. They only explain a fault.
-    /// </summary>
-    public ObservedComponent[] FindStoppedRegistrars()
-    {
-        bool needsInjector = IsInMesh || service.Pods.Found.Any(static pod => pod.WantsInjection == true);
-        IReadOnlyList<ObservedComponent> components = readings.Components.IfRead()?.Items ?? [];
-        return
-        [
-            .. components
-                .Where(component => component.WorkingCount == 0 && CanRegister(component))
-                .Take(ComponentsCheck.MaxExplained),
-        ];
-
-        bool CanRegister(ObservedComponent component) =>
-            component.Role switch
-            {
-                ObservedComponent.Injector => needsInjector,
-                ObservedComponent.Sync => !needsInjector && (IsSynced || Instances.Count == 0),
-                ObservedComponent.Client => !needsInjector
-                    && !IsSynced
-                    && (
-                        component.Id.Kind == "DaemonSet"
-                        || service.Pods.Found.Any(pod => pod.State.Owner == component.Id)
-                    ),
-                _ => false,
-            };
-    }
-
-    /// <summary>
-    /// Returns a finding about a missing instance with the state of the component that should register it.
-    /// </summary>
-    public CheckVerdict ExplainRegistrar(CheckVerdict verdict)
-    {
-        ObservedComponent[] registrars = FindStoppedRegistrars();
-        IEnumerable<string> sentences = registrars
-            .Select(static registrar => registrar.Describe())
-            .Prepend(verdict.Detail);
-        return verdict with
-        {
-            Detail = string.Join(' ', sentences),
-            Logs = [.. registrars.SelectMany(static registrar => registrar.QuoteLog())],
-            Fix = registrars.FirstOrDefault()?.Fix ?? verdict.Fix,
-        };
-    }
 
     public ServicePod? FindUnreadyPod(CatalogInstance instance) =>
         service.Pods.Found.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance));

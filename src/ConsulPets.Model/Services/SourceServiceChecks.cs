@@ -51,7 +51,7 @@ internal static class SourceServiceChecks
             verdict = CheckDialedName(view, source, intentions) ?? verdict;
         }
 
-        CheckVerdict? syncFault = ServiceDiscoveryCheck.CheckResourceSync(view.IntentionResources);
+        CheckVerdict? syncFault = ServiceDiscoveryCheck.CheckResourceSync(view, view.IntentionResources);
         if (syncFault is null)
         {
             return verdict;

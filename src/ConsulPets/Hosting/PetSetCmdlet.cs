@@ -93,12 +93,13 @@ public abstract class PetSetCmdlet : ClusterCmdlet
 
         if (workloads.Count == 0)
         {
-            throw new ConsulPetsException(
-                ErrorId.PetSetNotFound,
-                $"Namespace '{namespaceName}' has no StatefulSet or DaemonSet that runs Consul servers.",
-                Advice.Run("To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
-                namespaceName
-            );
+            throw await WorkloadFinder.FindDeploymentErrorAsync(cluster, namespaceName, null, StopToken)
+                ?? new ConsulPetsException(
+                    ErrorId.PetSetNotFound,
+                    $"Namespace '{namespaceName}' has no StatefulSet or DaemonSet that runs Consul servers.",
+                    Advice.Run("To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
+                    namespaceName
+                );
         }
 
         string names = string.Join(", ", workloads.Select(static set => set.Name));
@@ -238,6 +239,11 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
 
         string message = $"Namespace '{namespaceName}' has no pet sets.";
+        if (await WorkloadFinder.FindDeploymentErrorAsync(cluster, namespaceName, null, StopToken) is { } deployment)
+        {
+            return $"{message} {deployment.Message} {deployment.Advice.Format(Location)}";
+        }
+
         try
         {
             int otherSetCount = (await cluster.Observer.FindWorkloadsAsync(null, null, StopToken)).Count;

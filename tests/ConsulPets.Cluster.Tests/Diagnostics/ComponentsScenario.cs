@@ -11,24 +11,15 @@ public sealed class ComponentsScenario
         AddAgent(set, "crashing", "-no-such-flag");
         AddAgent(set, "lost", "-datacenter=other");
 
-        string detail = set.Shell.WaitForCheck("Components", "Passed").Text("Detail");
-        Wait.Until(
-            () =>
-            {
-                detail = set
-                    .Shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Components")
-                    .Text("Detail");
-                return detail.Contains("-no-such-flag", StringComparison.Ordinal)
-                    && detail.Contains("Failed to join", StringComparison.OrdinalIgnoreCase);
-            },
-            () => detail
+        Assert.Matches(
+            "Pod crashing .*Also broken: lost.*-no-such-flag",
+            set.Shell.WaitForCheck("Components", "Warning", targets: ["crashing", "lost"]).Text("Detail")
         );
-        Assert.Contains("The agent in the Pod lost runs, but is not a member", detail, StringComparison.Ordinal);
 
         string links = string.Join('\n', set.Shell.Ok("Test-ConsulService -Pod lost @kube").Output);
+        Assert.Contains("The agent in the Pod lost runs, but is not a member", links, StringComparison.Ordinal);
         Assert.Contains("Registration: Skipped: The Pod is a part of Consul", links, StringComparison.Ordinal);
 
-        set.Shell.WaitForCheck("Components", "Warning");
         set.Shell.Ok("Restart-ConsulPetSet consul @kube -Force -WhatIf");
     }
 

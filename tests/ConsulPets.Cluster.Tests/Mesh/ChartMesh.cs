@@ -49,16 +49,27 @@ internal sealed partial class ChartMesh : IDisposable
     /// <summary>Installs the chart with its default values, except that it stays in the test's namespaces.</summary>
     public void InstallRelease(params string[] options)
     {
-        string requirement = $"{{ key: kubernetes.io/metadata.name, operator: In, values: [{ns.Name}, {Apps}] }}";
-        helm.Run([
-            .. $"install consul {Chart} --set=global.name=consul".Split(' '),
-            $"--set=global.image={ns.Cluster.ConsulImage},global.imageK8S={Image},global.imageConsulDataplane={Image}",
-            $"--set=connectInject.k8sAllowNamespaces={{{ns.Name},{Apps}}}",
-            $"--set-literal=connectInject.namespaceSelector=matchExpressions: [{requirement}]",
-            """--set-literal=server.extraConfig={"disable_update_check":true}""",
-            .. options,
-        ]);
+        StartRelease(Chart!, options);
         kubectl.Run("rollout status deployment");
+    }
+
+    /// <summary>Installs a copy of the chart that lacks a template, and does not wait.</summary>
+    public void StartReleaseWithout(string template, params string[] options)
+    {
+        string copy = Path.Combine(ns.Folder, "chart");
+        AdminProgram.Start("cp", ["--recursive", "--dereference", Chart!, copy]);
+        File.Delete(Path.Combine(copy, "templates", template));
+        StartRelease(copy, options);
+    }
+
+    public void Upgrade(params string[] options) =>
+        helm.Run(["upgrade", "consul", Chart!, "--reuse-values", .. options]);
+
+    /// <summary>Starts the injected services web and api, after other objects in their namespace.</summary>
+    public void StartApplications(string? manifests = null)
+    {
+        kubectl.Run($"create namespace {Apps}");
+        kubectl.Run($"--namespace {Apps} apply -f -", manifests + "\n" + File.ReadAllText(GetFixturePath("apps.yaml")));
     }
 
     /// <summary>Installs three secured servers, gateways, and applications.</summary>
@@ -189,6 +200,19 @@ internal sealed partial class ChartMesh : IDisposable
     {
         Shell.Dispose();
         Remove();
+    }
+
+    private void StartRelease(string chart, string[] options)
+    {
+        string requirement = $"{{ key: kubernetes.io/metadata.name, operator: In, values: [{ns.Name}, {Apps}] }}";
+        helm.Run([
+            .. $"install consul {chart} --set=global.name=consul".Split(' '),
+            $"--set=global.image={ns.Cluster.ConsulImage},global.imageK8S={Image},global.imageConsulDataplane={Image}",
+            $"--set=connectInject.k8sAllowNamespaces={{{ns.Name},{Apps}}}",
+            $"--set-literal=connectInject.namespaceSelector=matchExpressions: [{requirement}]",
+            """--set-literal=server.extraConfig={"disable_update_check":true}""",
+            .. options,
+        ]);
     }
 
     private static string GetFixturePath(string name) =>

@@ -9,6 +9,12 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class TrafficScenario(ITestOutputHelper output)
 {
     private const string Sleep = "command: [sleep, '900']";
+    private const string BlockBare = """
+        apiVersion: networking.k8s.io/v1
+        kind: NetworkPolicy
+        metadata: { name: block-bare }
+        spec: { podSelector: { matchLabels: { app: bare } }, policyTypes: [Egress] }
+        """;
 
     [Scenario(ClusterKind.Real, NeedsCoreDns = true)]
     public void Names_and_connections_are_tried(ClusterKind cluster)
@@ -34,7 +40,7 @@ public sealed class TrafficScenario(ITestOutputHelper output)
             Expect(
                 shell,
                 "db -Deep",
-                "^Traffic: Failed: In a short-lived Pod.*does not forward '.consul'.*TCP connects"
+                "^Traffic: Warning: In a short-lived Pod.*does not forward '.consul'.*TCP connects"
             );
             Expect(admin, $"* -FromPod {viewer}", "Traffic: Failed: .*:9090 is refused");
             Expect(
@@ -49,13 +55,16 @@ public sealed class TrafficScenario(ITestOutputHelper output)
                 $"db -FromPod {shop.Name}/bare",
                 "Traffic: Passed: In a short-lived Pod.*lacks sh.*cannot show"
             );
-            Expect(admin, $"db -FromPod {shop.Name}/db", "^Traffic: Failed: .*does not forward.*lacks getent");
+            Expect(admin, $"db -FromPod {shop.Name}/db", "^Traffic: Warning: .*does not forward.*lacks getent");
             Expect(admin, $"-Pod {viewer} -Deep", "Traffic: Passed: .*the address for Consul");
             Expect(
                 admin,
                 $"-Pod {shop.Name}/writer -Deep",
                 $"^Traffic: Failed: .*CONSUL_HTTP_ADDR.*'consul' does not resolve.*consul-client.{servers.Name}.svc"
             );
+
+            new Kubectl(shop).Run("create -f -", BlockBare);
+            Expect(admin, $"db -FromPod {shop.Name}/bare", "^Traffic: Unknown: .*NetworkPolicy .*/block-bare");
 
             // Catalog sync creates this Service.
             shop.Api.Create(

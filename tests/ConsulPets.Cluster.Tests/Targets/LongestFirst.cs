@@ -24,6 +24,7 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
     [
         nameof(UnnoticedUpdateScenario),
         nameof(DefaultChartScenario),
+        nameof(ChartFaultScenario),
         nameof(DrainScenario),
         nameof(ExistingEntryScenario),
         nameof(UIScenario),

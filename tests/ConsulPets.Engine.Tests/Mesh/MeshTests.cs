@@ -326,8 +326,37 @@ public class MeshTests : RecordedMeshTest
         Resources[0]["status"] = JsonNode.Parse(
             """{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}"""
         );
-        return AssertAsync("Passed", "does not overwrite an entry.*delete the entry");
+        Entry(Resources[0]).Remove("Meta");
+        return AssertAsync("Warning", "its rules do not apply.*elete the entry");
     }
+
+    [Fact]
+    public Task Resource_that_another_datacenter_applies_is_no_fault()
+    {
+        Resources[0]["status"] = JsonNode.Parse(
+            """{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}"""
+        );
+        Entry(Resources[0])["Meta"]!["consul.hashicorp.com/source-datacenter"] = "dc2";
+        return AssertAsync("Passed", Healthy);
+    }
+
+    [Theory]
+    [InlineData(1, "Skipped")]
+    [InlineData(1_000_000, "Warning")]
+    public async Task Rejected_resource_counts_after_the_start_of_the_injector(int minutes, string expected)
+    {
+        Resources[0]["status"] = JsonNode.Parse(
+            """{"conditions":[{"type":"Synced","status":"False","reason":"ConsulAgentError"}]}"""
+        );
+        Assert.Equal(expected, (await CheckAsync(minutes)).Result);
+    }
+
+    private JsonObject Entry(JsonNode resource) =>
+        Entry(
+                ResourceKind.All.Single(kind => kind.Name == $"{resource["kind"]}").Entry,
+                $"{resource["metadata"]!["name"]}"
+            )
+            .AsObject();
 
     private void ForgetWeb()
     {

@@ -1,54 +1,101 @@
 using ConsulPets.Diagnostics;
+using ConsulPets.Mesh;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
 public sealed class ComponentsTests
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
+    private static readonly PodState Working = Pod(isReady: true);
+    private static readonly PodState Broken = Pod(isReady: false);
+    private static readonly MemoryKill Kill = new("main", 14 << 20, IsCurrent: true);
 
     [Theory]
-    [InlineData(119, true, "Passed")]
+    [InlineData(119, true, "Skipped")]
     [InlineData(120, false, "Warning")]
     [InlineData(120, true, "Failed")]
     public void Component_is_down_after_two_minutes(int seconds, bool isDeep, string expected) =>
-        Assert.Equal(expected, Evaluate(Injector(Pod(isReady: false, seconds)), isDeep).Result);
+        Assert.Equal(expected, Evaluate(isDeep, null, Injector(Pod(isReady: false, seconds))).Result);
 
     [Fact]
-    public void Partial_outage_rollout_scale_to_zero_and_old_Job_are_notes()
-    {
-        ObservedComponent[] components =
-        [
-            Injector(Pod(isReady: true), Pod(isReady: false)),
-            Injector(Pod(isReady: false) with { IsDeleting = true }, Pod(isReady: false, seconds: 5)),
-            Injector() with
-            {
-                Replicas = 1,
-            },
-            Injector() with
-            {
-                Replicas = 0,
-            },
-            new(new("Job", "demo", "init"), "init", [Pod(isReady: false) with { HasEnded = true }]),
-        ];
+    public void New_Pod_does_not_hide_an_old_outage() =>
+        AssertDeep("^Failed .*0 of 2 Pods", Injector(Broken, Pod(isReady: false, seconds: 5)));
 
-        Assert.All(components, static component =>
-            Assert.True(Evaluate(component, isDeep: true) is { Result: "Passed", IsNotable: true })
-        );
+    [Fact]
+    public void Lasting_fault_of_one_Pod_is_a_warning()
+    {
+        AssertDeep("^Warning .*1 of 2 Pods", Injector(Working, Broken));
+        AssertDeep("^Warning .*1 of 2 Pods", Agents(Working, Broken with { IsUnschedulable = true }));
+        AssertDeep("^Warning .*not a member", Agents(Working, Working with { IsLostAgent = true }));
     }
+
+    [Fact]
+    public void Rollout_drain_and_lost_node_warn_nobody()
+    {
+        AssertDeep("^Passed These work: injector.$", Injector(Working, Pod(isReady: false, seconds: 5)));
+        AssertDeep("^Passed These work: injector.$", Injector(Working, Broken with { IsUnschedulable = true }));
+        AssertDeep("^Passed These work: agents.$", Agents(Working, Broken with { IsOnUnreadyNode = true }));
+        AssertDeep("^Skipped .*check again", Injector(Broken with { IsDeleting = true }, Pod(isReady: false, 5)));
+        AssertDeep("^Skipped .*check again", Injector() with { Replicas = 1 });
+    }
+
+    [Fact]
+    public void Scale_to_zero_old_Job_and_one_application_are_notes()
+    {
+        AssertDeep("^Passed .*scaled to zero", Injector() with { Replicas = 0 });
+        AssertDeep("^Passed .*no part waits", Job(Broken with { HasEnded = true }), Injector(Working));
+        AssertDeep("^Passed .*Test-ConsulService", Agents(Working, Broken with { HasApplication = true }));
+        AssertDeep("^Passed", Agents(Broken with { HasApplication = true, HasApplicationFault = true }));
+    }
+
+    [Fact]
+    public void Killed_container_gets_no_grace_period_and_names_its_value()
+    {
+        const string Advice = "14Mi.*'connectInject.resources.limits.memory'";
+        PodState killed = Pod(isReady: false, seconds: 5) with { Kill = Kill, Problem = $"it {Kill}" };
+
+        AssertDeep($"^Failed .*{Advice}", Injector(killed));
+        AssertDeep($"^Warning .*{Advice}", Injector(Working with { Kill = Kill with { IsCurrent = false } }));
+    }
+
+    [Fact]
+    public void First_broken_link_is_explained_and_the_others_are_named()
+    {
+        ObservedComponent gateway = Component("gateway", "mesh-gateway", Broken);
+
+        AssertDeep("^Failed The Deployment demo/injector .*Also broken: gateway.$", gateway, Injector(Broken));
+        AssertDeep("^Failed The Job .* gateway, injector cannot log in", gateway, Injector(Broken), Job(Working));
+    }
+
+    [Fact]
+    public void ACL_Job_is_not_blamed_for_another_cause()
+    {
+        const string Expected = "^Failed The Deployment demo/injector";
+
+        AssertDeep(Expected, Injector(Broken with { Kill = Kill }), Job(Working));
+        AssertDeep(Expected, Injector(Broken with { HasStarted = false }), Job(Working));
+        AssertDeep(Expected, Injector(Broken), Job(Pod(isReady: true, seconds: 5)));
+        AssertDeep(Expected, Injector(Broken), Job(Pod(isReady: false, seconds: 9000) with { HasEnded = true }));
+    }
+
+    [Fact]
+    public void Gateway_needs_its_namespace_in_the_list_of_the_injector() =>
+        AssertDeep(
+            "^Failed .*'connectInject.k8sAllowNamespaces' lacks 'demo'",
+            Component("gateway", "mesh-gateway", Broken),
+            Injector(Working) with
+            {
+                InjectorSettings = new(["shop"], [], CreatesNamespaces: false),
+            }
+        );
 
     [Fact]
     public void Rejected_Pods_are_quoted()
     {
-        CheckVerdict verdict = Evaluate(
-            Injector() with
-            {
-                Replicas = 1,
-                CreationFailure = new(Injector().Id, "exceeded quota", Now.AddHours(-1)),
-            },
-            isDeep: false
-        );
+        var failure = new CreationFailure(Injector().Id, "exceeded quota", Now.AddHours(-1));
 
-        Assert.Matches("^Warning .*exceeded quota", $"{verdict.Result} {verdict.Detail}");
+        AssertDeep("^Failed .*exceeded quota", Injector() with { Replicas = 1, CreationFailure = failure });
+        AssertDeep("^Warning .*exceeded quota", Agents(Working) with { Replicas = 2, CreationFailure = failure });
     }
 
     [Theory]
@@ -56,21 +103,35 @@ public sealed class ComponentsTests
     [InlineData(null, true, "Failed")]
     [InlineData("connection refused", false, "Warning")]
     public void Dry_run_decides_about_an_injector_without_replicas(string? error, bool isDeep, string expected) =>
-        Assert.Equal(expected, Evaluate(Injector() with { Replicas = 0 }, isDeep, new("demo", false, error)).Result);
+        Assert.Equal(expected, Evaluate(isDeep, new("demo", false, error), Injector() with { Replicas = 0 }).Result);
 
     [Theory]
-    [InlineData(5, "Passed")]
+    [InlineData(5, "Skipped")]
     [InlineData(600, "Failed")]
     public void Failed_dry_run_counts_after_the_start_of_the_injector(int seconds, string expected) =>
         Assert.Equal(
             expected,
-            Evaluate(Injector(Pod(isReady: true, seconds)), isDeep: true, new("demo", false, "x509")).Result
+            Evaluate(isDeep: true, new("demo", false, "x509"), Injector(Pod(isReady: true, seconds))).Result
         );
+
+    [Theory]
+    [InlineData("other", true, true, "'connectInject.k8sAllowNamespaces' lacks 'shop'")]
+    [InlineData("*", false, true, "'connectInject.namespaceSelector' does not select 'shop'")]
+    [InlineData("*", true, true, "cannot call the injector")]
+    [InlineData("shop", true, false, "^All settings select it now.$")]
+    public void Missing_sidecar_has_one_reason(string allowed, bool isSelected, bool ignoresFailures, string expected)
+    {
+        var settings = new InjectorSettings([allowed], [], CreatesNamespaces: false);
+        var webhook = new WebhookMatch(isSelected, SelectsPod: true, ignoresFailures);
+
+        Assert.Matches(expected, new InjectionScope("shop", settings, webhook).ExplainMissingSidecar());
+        Assert.DoesNotMatch("^All", new InjectionScope("shop", settings, null).ExplainMissingSidecar());
+    }
 
     [Fact]
     public void Missing_permission_is_skipped()
     {
-        var components = new ObservedComponents([Injector(Pod(isReady: true))])
+        var components = new ObservedComponents([Injector(Working)])
         {
             ListFailure = new(ErrorId.KubernetesForbidden, "Forbidden.", string.Empty),
         };
@@ -78,56 +139,38 @@ public sealed class ComponentsTests
         Assert.Equal("Skipped", ComponentsCheck.Evaluate(components, Now, isDeep: true).Result);
     }
 
-    [Fact]
-    public void Excerpt_omits_the_help_of_a_program() =>
-        Assert.Equal("\"unknown flag: -x\".", Excerpt(["unknown flag: -x", "Usage: tool", "-quiet hides each error"]));
-
-    [Fact]
-    public void Excerpt_groups_the_symptom_and_keeps_the_rare_line()
-    {
-        string[] symptoms = [.. Enumerable.Range(10, 20).Select(static number => $"request {number} failed")];
-
-        Assert.Equal(
-            "\"request 29 failed\" (40 times). \"invalid key\".",
-            Excerpt(["started", .. symptoms, "invalid key", .. symptoms])
-        );
-    }
-
-    [Fact]
-    public void Excerpt_is_short_and_has_the_reason_but_no_secret()
-    {
-        const string Token = "3f2b8c1e-9d4a-4b7e-8a61-5c0d2e7f9a13";
-        string excerpt = Excerpt([$"error /v1/kv?token={Token} {new string('x', 900)} refused"]);
-
-        Assert.DoesNotContain(Token, excerpt, StringComparison.Ordinal);
-        Assert.Matches("^.{1,300} refused\"\\.$", excerpt);
-    }
-
-    [Fact]
-    public void Full_Event_is_preferred_to_its_short_repetitions()
-    {
-        ObservedWarning[] events =
-        [
-            new("a", "Failed", "Error: ErrImagePull"),
-            new("a", "Failed", "Failed to pull image: not found"),
-        ];
-        var explanation = new PodExplanation(Pod(isReady: false), new(events), new(ObservedFailure.NotApplicable));
-
-        Assert.Contains("not found", explanation.AppendTo("It waits."), StringComparison.Ordinal);
-    }
-
-    private static string Excerpt(string[] lines) =>
-        LogExcerpt.Describe(LogTail.Parse(lines.Select(static line => (Now, line))), Now);
-
     private static PodState Pod(bool isReady, int seconds = 600) =>
-        new("demo", "a", "uid", "main") { IsReady = isReady, Since = Now.AddSeconds(-seconds) };
+        new("demo", "a", "uid", "main")
+        {
+            IsReady = isReady,
+            HasStarted = true,
+            Since = Now.AddSeconds(-seconds),
+            Created = Now.AddSeconds(-seconds),
+        };
+
+    private static ObservedComponent Component(string name, string role, params PodState[] pods) =>
+        new(new("Deployment", "demo", name), role, pods);
 
     private static ObservedComponent Injector(params PodState[] pods) =>
-        new(new("Deployment", "demo", "injector"), ObservedComponent.Injector, pods);
+        Component("injector", ObservedComponent.Injector, pods);
 
-    private static CheckVerdict Evaluate(ObservedComponent component, bool isDeep, InjectionResult? injection = null)
+    private static ObservedComponent Agents(params PodState[] pods) =>
+        new(new("DaemonSet", "demo", "agents"), ObservedComponent.Client, pods);
+
+    private static ObservedComponent Job(PodState attempt) =>
+        new(new("Job", "demo", "init"), ObservedComponent.AclJob, [attempt]);
+
+    private static void AssertDeep(string pattern, params ObservedComponent[] components)
     {
-        var components = new ObservedComponents([component])
+        CheckVerdict verdict = Evaluate(isDeep: true, null, components);
+
+        Assert.Matches(pattern, $"{verdict.Result} {verdict.Detail}");
+        Finding.AssertShort(verdict.Detail);
+    }
+
+    private static CheckVerdict Evaluate(bool isDeep, InjectionResult? injection, params ObservedComponent[] items)
+    {
+        var components = new ObservedComponents(items)
         {
             Injection = injection is null ? new(ObservedFailure.NotApplicable) : new(injection),
         };

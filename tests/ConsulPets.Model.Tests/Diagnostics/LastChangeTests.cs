@@ -22,10 +22,7 @@ public sealed class LastChangeTests
             Changes(new ObservedChange(null, "consul", Ago(301), "kubectl-edit") { Differences = ["image a -> b"] })
         )!;
 
-        Assert.Equal(
-            "Before the trouble began, kubectl changed the Pod template 5 minutes ago: image a -> b.",
-            cause.Facts[^1]
-        );
+        Assert.Equal("Before that, kubectl changed the Pod template 5 minutes ago: image a -> b.", cause.Facts[^1]);
         Assert.IsType<Suggestion.Undo>(cause.Fix);
     }
 
@@ -35,7 +32,7 @@ public sealed class LastChangeTests
         Evidence evidence = Changes(new ObservedChange("ConfigMap", "settings", Ago(302), "helm"));
 
         Assert.Contains(
-            "do not restart consul-0, consul-1,",
+            "do not restart consul-0, consul-1.",
             InRollout.Unhealthy("consul-1").CauseOf(evidence)!.Remedy,
             StringComparison.Ordinal
         );
@@ -56,8 +53,7 @@ public sealed class LastChangeTests
             .Run();
 
         Assert.Matches(
-            "Helm changed .* Get the previous values of the Helm release, "
-                + "and upgrade with them.* do not restart consul-0, consul-1",
+            "Helm changed .* Upgrade with the previous values.* do not restart consul-0, consul-1",
             checks[0].Detail
         );
         Assert.Equal("helm get values consul --revision 4 --output yaml", checks[0].Fix);

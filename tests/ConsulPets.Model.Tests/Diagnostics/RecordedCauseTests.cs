@@ -163,6 +163,11 @@ public sealed class RecordedCauseTests
     }
 
     [Theory]
+    [MemberData(nameof(Recordings))]
+    public void Finding_has_at_most_60_words_and_two_quotations(string recording) =>
+        Assert.All(Diagnose(Read(recording)).Run(), static check => Finding.AssertShort(check.Detail));
+
+    [Theory]
     [InlineData("node-stopped-1.8.7", OperationKind.Restart, true)]
     [InlineData("node-stopped-1.8.7", OperationKind.Reset, true)]
     [InlineData("volume-on-deleted-node-2.1.0", OperationKind.Restart, true)]

@@ -22,6 +22,21 @@ public class WriteAccessRulesTests
     }
 
     [Fact]
+    public void Blocked_endpoint_is_named_although_keys_can_be_written()
+    {
+        ProbedWrite[] writes =
+        [
+            new("/v1/kv", WriteResult.Works) { IsCommitted = true },
+            new("/v1/session/create", WriteResult.Refused, "a setting blocks them"),
+        ];
+        var probes = new Dictionary<string, WriteProbeResult> { ["consul-0"] = new(writes) };
+
+        CheckVerdict verdict = WriteAccessRules.Apply(CheckVerdict.Passed("Fast."), Given.Healthy(), probes);
+
+        Assert.Matches("^Warning Writes to /v1/session/create fail on consul-0", $"{verdict.Result} {verdict.Detail}");
+    }
+
+    [Fact]
     public void Allow_list_is_only_a_note_if_applications_have_client_agents()
     {
         PetSetObservation set = Given

@@ -30,7 +30,7 @@ public class ServiceLoginCheckTests
             new(new AccessSettings(HasAcls: true, AllowsConnections: false)),
             hasInjector ? Read(sidecar with { Role = MeshRole.Injector }) : Read<MeshPod>(),
             new Dictionary<ResourceKind, Reading<MeshResource[]>>(),
-            new ServiceLogs([], [], []),
+            new ServiceLogs([], [], null),
             ServiceLogins.None with
             {
                 Methods = new(methods),

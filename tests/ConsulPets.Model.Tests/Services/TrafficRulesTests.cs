@@ -14,6 +14,7 @@ public class TrafficRulesTests
         ["caller"] = Caller,
         ["sidecar"] = Caller with { HasSidecar = true },
         ["replaced"] = Caller with { Obstacle = "the image lacks sh" },
+        ["favored"] = Caller with { Obstacle = "the image lacks sh", PolicyDoubt = "a policy" },
         ["temporary"] = new(Caller: null),
     };
 
@@ -22,6 +23,9 @@ public class TrafficRulesTests
     [InlineData("caller", false, "Connected Refused", "Warning: 1 of 2 .*refused")]
     [InlineData("caller", false, "TimedOut", "Failed: .*times out")]
     [InlineData("caller", false, "Unreachable", "Failed: .*no route")]
+    [InlineData("temporary", false, "Unreachable", "Warning: .*no route.*NetworkPolicy.*-FromPod")]
+    [InlineData("replaced", false, "Connected", "Passed")]
+    [InlineData("favored", false, "Connected", "Unknown: .*does not show that shop/web-1 can: a policy")]
     [InlineData("caller", false, "Unknown", "Unknown")]
     [InlineData("temporary", false, "TimedOut", "Warning: .*times out.*-FromPod")]
     [InlineData("temporary", false, "TimedOut Refused", "Failed: .*loopback.*NetworkPolicies.*-FromPod")]
@@ -44,7 +48,7 @@ public class TrafficRulesTests
 
         AssertVerdict(
             expected,
-            ConnectionRules.CheckInstances([.. results.Keys], new(Origins[origin], results), isInMesh)
+            ConnectionRules.CheckInstances([.. results.Keys], new(Origins[origin], results), isInMesh, [])
         );
     }
 
@@ -54,17 +58,72 @@ public class TrafficRulesTests
     [InlineData("10.0.0.9,10.0.0.9,,", "Failed: Wrong answer.*where DNS forwards")]
     [InlineData(",10.0.0.1,,", "Failed: .*search path")]
     [InlineData(",,10.0.0.9,", "Failed: .*do reach Consul")]
-    [InlineData(",,,10.96.0.1", "Failed: .*does not forward")]
+    [InlineData(",,,10.96.0.1", "Warning: .*does not forward")]
     [InlineData(",,,", "Failed: .*Neither does kubernetes")]
     public void Other_names_explain_an_answer(string answers, string expected) =>
         AssertVerdict(expected, CheckDns(answers, Catalog));
+
+    [Fact]
+    public void Missing_forwarding_fails_a_name_in_DNS() =>
+        AssertVerdict("Failed: .*does not forward", CheckDns(",,,10.96.0.1", Catalog with { IsRequired = true }));
+
+    [Fact]
+    public void Missing_route_fails_an_address_that_no_Pod_has()
+    {
+        var target = new TrafficTarget("10.0.0.1", 80);
+        var results = new Dictionary<TrafficTarget, TrafficResult> { [target] = new(TrafficOutcome.Unreachable, []) };
+
+        AssertVerdict(
+            "Failed: .*no Pod has this address",
+            ConnectionRules.CheckInstances([target], new(Origins["temporary"], results), false, [target.Host])
+        );
+    }
+
+    [Fact]
+    public void Instance_that_Consul_checks_over_UDP_is_not_tried()
+    {
+        var instance = new CatalogInstance("statsd", "node", "10.0.0.1", 8125)
+        {
+            Checks = [new("check", "check", "passing", string.Empty, Type: "udp")],
+        };
+
+        Assert.Empty(TrafficPlan.Create("statsd", [instance], [], null).Instances);
+    }
+
+    [Theory]
+    [InlineData("shop", "In", true, null, true)]
+    [InlineData("shop", "In", false, null, false)]
+    [InlineData("other", "In", true, null, false)]
+    [InlineData("other", "In", false, "NotIn", true)]
+    [InlineData("other", "In", false, "In", false)]
+    public void Policy_matters_only_if_it_can_favor_a_Pod_without_labels(
+        string namespaceName,
+        string selects,
+        bool limitsEgress,
+        string? admits,
+        bool expected
+    )
+    {
+        Dictionary<string, string> none = [];
+        var policy = new NetworkPolicy(
+            namespaceName,
+            "policy",
+            Select(selects),
+            limitsEgress,
+            admits is null ? [] : [Select(admits)]
+        );
+
+        Assert.Equal(expected, policy.CanFavor(none, new Dictionary<string, string> { ["app"] = "web" }, "shop"));
+
+        LabelSelector Select(string comparison) => new(none, [new("app", comparison, ["web"])]);
+    }
 
     [Fact]
     public void Dns_is_not_blamed_without_evidence()
     {
         AssertVerdict("Skipped", CheckDns(",,,10.96.0.1", Catalog with { IsOptional = true }));
         AssertVerdict("Skipped", CheckDns(",,,10.96.0.1", Catalog with { IsDomainKnown = false }));
-        AssertVerdict("Failed: .*ACLs hide", CheckDns(",,,10.96.0.1", Catalog with { IsHidden = true }));
+        AssertVerdict("Warning: .*ACLs hide", CheckDns(",,,10.96.0.1", Catalog with { IsHidden = true }));
         AssertVerdict("Skipped", CheckDns("10.0.0.9,,,", Catalog with { IsComplete = false }));
         AssertVerdict("Skipped", CheckDns("10.0.0.9,,,", new DnsExpectation(["db.example"])));
         AssertVerdict("Skipped", CheckDns(",,,", Catalog, Origins["replaced"] with { LacksResolver = true }));

@@ -16,8 +16,8 @@ public sealed partial class TestConsulServiceTests
         """;
 
     [Theory]
-    [InlineData("""{"conditions":[{"type":"PodScheduled","status":"False"}]}""", "Passed: .*no node")]
-    [InlineData(Starting, "Passed: .*init container")]
+    [InlineData("""{"conditions":[{"type":"PodScheduled","status":"False"}]}""", "Passed: .*Test-ConsulService -Pod")]
+    [InlineData(Starting, "Passed: .*Test-ConsulService -Pod")]
     [InlineData("""{"containerStatuses":[{"name":"consul","state":{"running":{}}}]}""", "Warning: .*not a member")]
     [InlineData(
         """
@@ -81,13 +81,77 @@ public sealed partial class TestConsulServiceTests
     [Fact]
     public void Injector_is_tried_in_a_namespace_with_injected_Pods()
     {
-        AddSync(isReady: true);
-        Set.Cluster.Change("default", "pods", "sync-1", static pod =>
-            pod["metadata"]!["labels"]!["component"] = "connect-injector"
-        );
+        AddWorkingInjector();
         Server.On("POST", ".*/default/pods", ForbidAsync);
         Server.On("POST", ".*/shop/pods", 201, """{"metadata":{"name":"without-sidecar"}}""");
         Assert.Matches("Failed: .*'shop' gets no sidecar", CheckComponents("-Deep"));
+    }
+
+    [Fact]
+    public void Injector_that_denies_each_Pod_fails()
+    {
+        const string Denial = "admission webhook \"injector.consul.hashicorp.com\" denied the request: ACL not found";
+        AddWorkingInjector();
+        Server.On("POST", ".*/pods", static call => call.StatusAsync(400, "BadRequest", Denial));
+        Assert.Matches("Failed: .*rejects a new Pod.*ACL not found", CheckComponents("-Deep"));
+    }
+
+    [Fact]
+    public void Injector_that_creates_namespaces_is_tried_only_where_the_mesh_is()
+    {
+        AddWorkingInjector("-allow-k8s-namespace=\"*\" -enable-namespaces=true");
+        Server.On("POST", ".*/default/pods", ForbidAsync);
+        Server.On("POST", ".*/shop/pods", 201, """{"metadata":{"name":"without-sidecar"}}""");
+        CheckComponents("-Deep");
+        Assert.Equal(
+            ["/api/v1/namespaces/shop/pods"],
+            from request in Server.Requests
+            where request.Method == "POST" && $"{request.Body}".Contains("consulpets-dry-run", StringComparison.Ordinal)
+            select request.Path
+        );
+    }
+
+    [Fact]
+    public void Container_that_runs_between_two_kills_names_its_limit()
+    {
+        AddSync(isReady: false);
+        Set.Cluster.Change("default", "pods", "sync-1", static pod =>
+        {
+            pod["spec"]!["containers"]![0]!["resources"] = JsonNode.Parse("""{"limits":{"memory":"14Mi"}}""");
+            pod["status"]!["containerStatuses"] = JsonNode.Parse(
+                $$"""
+                [{ "name": "sync", "state": { "running": {} }, "lastState": {
+                   "terminated": { "exitCode": 137, "reason": "OOMKilled", "finishedAt": "{{DateTime.UtcNow:O}}" } } }]
+                """
+            );
+        });
+        Assert.Matches("Warning: .*limit of 14Mi.*'syncCatalog.resources.limits.memory'[^\"]*$", CheckComponents());
+    }
+
+    [Fact]
+    public void Long_log_is_read_again_for_its_end()
+    {
+        AddSync(isReady: false);
+        string start = string.Concat(Enumerable.Repeat($"2020-01-01T00:00:01.000Z {new string('x', 2000)}\n", 490));
+        Server.On("GET", ".*/sync-1/log", call =>
+            call.TextAsync(
+                200,
+                call.Request.Query.Contains("tailLines=1000", StringComparison.Ordinal)
+                    ? start
+                    : "2020-01-01T00:00:02.000Z fatal: no license\n"
+            )
+        );
+        Assert.Matches("fatal: no license", CheckComponents());
+    }
+
+    private void AddWorkingInjector(string arguments = "")
+    {
+        AddSync(isReady: true);
+        Set.Cluster.Change("default", "pods", "sync-1", pod =>
+        {
+            pod["metadata"]!["labels"]!["component"] = "connect-injector";
+            pod["spec"]!["containers"]![0]!["args"] = new JsonArray(arguments);
+        });
     }
 
     private void AddSync(bool isReady)

@@ -58,8 +58,8 @@ public sealed partial class TestConsulServiceTests
         "-consul.hostname=$(IP):8501",
         "at 10.9.0.1:8501 "
     )]
-    [InlineData("""[{"name":"CONSUL_HTTP_ADDR","value":"unix:///consul.sock"}]""", "", "was not found")]
-    [InlineData("[]", "-consul-addr=$HOST:8500", "was not found")]
+    [InlineData("""[{"name":"CONSUL_HTTP_ADDR","value":"unix:///consul.sock"}]""", "", "in no variable")]
+    [InlineData("[]", "-consul-addr=$HOST:8500", "in no variable")]
     public void Address_for_Consul_comes_from_a_variable_or_an_option(string variables, string option, string expected)
     {
         MisnameConsul();

@@ -424,7 +424,7 @@ public sealed partial class TestConsulServiceTests : FakeShellTest
     // hashicorp/consul-helm#851
     [Theory]
     [InlineData("2019", "probably down")]
-    [InlineData("2021", "excluded the namespace")]
+    [InlineData("2021", "was running.*namespaceSelector")]
     public void Age_of_a_Pod_shows_why_it_is_not_injected(string year, string expected)
     {
         AddInjector();

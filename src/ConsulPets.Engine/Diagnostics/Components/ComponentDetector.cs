@@ -17,6 +17,9 @@ internal sealed partial class ComponentDetector(ObservedWorkload set)
 
     public static string GetRole(JsonElement item) => item.Text("metadata", "labels", "component");
 
+    public static bool HasAgent(JsonElement pod) =>
+        pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers")).Any(IsClientAgent);
+
     /// <summary>Returns whether an object belongs to the release, and not to its servers.</summary>
     public bool IsInRelease(JsonElement item) =>
         ReleaseSelector is not null

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Mesh;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -19,7 +20,10 @@ internal sealed class ComponentPodReader(PetSetObservation set)
         }
 
         string role = detector.IsInRelease(pod) ? ComponentDetector.GetRole(pod) : ObservedComponent.Client;
-        return new ComponentPod(state, role, HasSucceeded: pod.Text("status", "phase") == "Succeeded");
+        return new ComponentPod(state, role, HasSucceeded: pod.Text("status", "phase") == "Succeeded")
+        {
+            InjectorSettings = role == ObservedComponent.Injector ? MeshPodReader.ReadInjectorSettings(pod) : null,
+        };
     }
 
     private AgentContainer ReadAgent(JsonElement pod, string name)
@@ -40,7 +44,8 @@ internal sealed class ComponentPodReader(PetSetObservation set)
         {
             IsRunning = status.Find("state", "running") is not null,
             IsReady = status.Is("ready"),
-            Problem = stateReader.DescribeContainerProblem(status),
+            Problem = stateReader.DescribeContainerProblem(pod, status),
+            Kill = stateReader.FindKill(pod, status),
             IsBesideApplication = !detector.IsInRelease(pod) && pod.Items("spec", "containers").Count() > 1,
         };
     }

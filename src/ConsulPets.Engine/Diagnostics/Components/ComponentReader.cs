@@ -9,6 +9,8 @@ namespace ConsulPets.Engine.Diagnostics;
 /// </summary>
 internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservation set)
 {
+    private const int MaxExplained = 4;
+
     private static readonly TimeSpan DeepTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ComponentDetector detector = new(set.Workload);
@@ -61,9 +63,12 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         await AddWorkloadsAsync(components, "Deployment", await deploymentsRead, cancellationToken);
         await AddWorkloadsAsync(components, "DaemonSet", await daemonSetsRead, cancellationToken);
 
-        IEnumerable<ObservedComponent> faultyComponents = ComponentsCheck
-            .SortFaulty([.. components.Values], set.ObservedAt)
-            .Take(ComponentsCheck.MaxExplained);
+        var faults = new ComponentFaults(new ObservedComponents([.. components.Values]), set.ObservedAt);
+        IEnumerable<ObservedComponent> faultyComponents = faults
+            .Lasting.Concat(faults.Find(ComponentHealth.Starting))
+            .Concat(faults.Find(ComponentHealth.Starting).Select(faults.FindBlockingJob).OfType<ObservedComponent>())
+            .Distinct()
+            .Take(MaxExplained);
         foreach (ObservedComponent component in await Task.WhenAll(faultyComponents.Select(ExplainAsync)))
         {
             components[component.Id] = component;
@@ -78,17 +83,20 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         // Only a dry run shows whether an injector without Pods keeps Kubernetes from creating other Pods.
         if (result.Injector is { } injector && (Deep || injector.Replicas == 0))
         {
-            var probe = new InjectionProbe(cluster, set.Workload, injector.Id.Name);
-            result = result with { Injection = await probe.RunAsync(search.Namespace, cancellationToken) };
+            var probe = new InjectionProbe(cluster, set.Workload, injector);
+            result = result with
+            {
+                Injection = await probe.RunAsync(search.Namespace, search.WaitingNamespaces, cancellationToken),
+            };
         }
 
         return new(result);
 
         async Task<ObservedComponent> ExplainAsync(ObservedComponent component) =>
-            component.FaultyPod is { } pod
+            component.FindFaultyPod(set.ObservedAt) is { } pod
                 ? component with
                 {
-                    Explanation = await explainer.ExplainAsync(pod, cancellationToken),
+                    Explanation = await explainer.ExplainAsync(pod, set, cancellationToken),
                 }
                 : component;
     }
@@ -117,7 +125,8 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
             CreationFailure? failure = FindCreationFailure(workload);
 
             // A DaemonSet reports a rejected Pod only in an Event.
-            if (kind == "DaemonSet" && component.Pods.Count == 0 && replicas > 0)
+            bool isSettled = component.Pods.All(pod => set.ObservedAt - pod.Since >= ObservedComponent.GracePeriod);
+            if (kind == "DaemonSet" && component.Pods.Count < replicas && isSettled)
             {
                 IReadOnlyList<ObservedWarning>? events = await cluster.ReadOptionalAsync(
                     token => explainer.ReadEventsAsync(id.Namespace, workload.Uid(), token),
@@ -184,6 +193,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
     private async Task<PodSearch?> ListPodsAsync(string? namespaceName, CancellationToken cancellationToken)
     {
         var agents = new List<ComponentPod>();
+        var waitingNamespaces = new SortedSet<string>(StringComparer.Ordinal);
         int podCount = 0;
 
         // Injected Pods have no agent of their own. They are large, and the check Mesh already reads them.
@@ -197,7 +207,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
             cancellationToken,
             onlyFirstPage: !Deep
         );
-        return new PodSearch(agents, namespaceName, podCount);
+        return new PodSearch(agents, waitingNamespaces, namespaceName, podCount);
 
         void Add(JsonElement pod)
         {
@@ -211,10 +221,21 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
             {
                 agents.Add(podReader.Read(pod));
             }
+
+            if (pod.Text("metadata", "annotations", "consul.hashicorp.com/connect-inject") == "true")
+            {
+                waitingNamespaces.Add(pod.Namespace());
+            }
         }
     }
 
     /// <param name="Agents">The Pods outside the release that run a client agent for the set.</param>
+    /// <param name="WaitingNamespaces">Where a Pod asks for a sidecar, and has none.</param>
     /// <param name="Namespace">The namespace that was searched. Null for all.</param>
-    private sealed record PodSearch(List<ComponentPod> Agents, string? Namespace, int PodCount);
+    private sealed record PodSearch(
+        List<ComponentPod> Agents,
+        SortedSet<string> WaitingNamespaces,
+        string? Namespace,
+        int PodCount
+    );
 }

@@ -3,25 +3,39 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Mesh;
+using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Sends a Pod that asks for a sidecar as a dry run, which stores nothing.</summary>
-/// <param name="injector">The name of the injector's Deployment.</param>
-internal sealed partial class InjectionProbe(ClusterConnection cluster, ObservedWorkload set, string injector)
+/// <summary>Sends a Pod that asks for a sidecar as a dry run, which stores nothing in Kubernetes.</summary>
+internal sealed partial class InjectionProbe(
+    ClusterConnection cluster,
+    ObservedWorkload set,
+    ObservedComponent injector
+)
 {
+    private const int MaxWaitingNamespaces = 5;
+
     // Kubernetes waits ten seconds for a webhook by default.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
 
     /// <param name="searchNamespace">
     /// Where to look for injected Pods, which show that the injector serves their namespace. Null for all namespaces.
     /// </param>
-    public async Task<Reading<InjectionResult>> RunAsync(string? searchNamespace, CancellationToken cancellationToken)
+    /// <param name="waitingNamespaces">Where a Pod asks for a sidecar, and has none.</param>
+    public async Task<Reading<InjectionResult>> RunAsync(
+        string? searchNamespace,
+        IEnumerable<string> waitingNamespaces,
+        CancellationToken cancellationToken
+    )
     {
-        Reading<InjectionResult> reading = await SendAsync(set.Namespace, cancellationToken);
-        if (reading.Shows(static result => result.HasSidecar || result.WebhookError is not null))
+        // With Consul Enterprise, the injector would create a namespace in Consul that no Pod uses.
+        Reading<InjectionResult>? first = injector.InjectorSettings is { CreatesNamespaces: true }
+            ? null
+            : await SendAsync(set.Namespace, cancellationToken);
+        if (first is not null && first.Shows(IsConclusive))
         {
-            return reading;
+            return first;
         }
 
         Reading<HashSet<string>> search = await cluster.ReadEvidenceAsync(
@@ -34,20 +48,43 @@ internal sealed partial class InjectionProbe(ClusterConnection cluster, Observed
             return new(failure);
         }
 
-        if (meshNamespaces.Contains(set.Namespace))
+        string? namespaceName = meshNamespaces.Contains(set.Namespace)
+            ? set.Namespace
+            : meshNamespaces.Min(StringComparer.Ordinal);
+        namespaceName ??= await FindSelectedAsync(waitingNamespaces, cancellationToken);
+        if (namespaceName is null)
         {
-            return reading;
+            string message = $"No Pod shows which namespaces {injector.Id.Name} serves.";
+            return new(first?.Failure ?? new ObservedFailure(ErrorId.KubernetesNotFound, message, string.Empty));
         }
 
-        if (meshNamespaces.Min(StringComparer.Ordinal) is { } meshNamespace)
-        {
-            return await SendAsync(meshNamespace, cancellationToken);
-        }
+        Reading<InjectionResult> reading =
+            first is not null && namespaceName == set.Namespace
+                ? first
+                : await SendAsync(namespaceName, cancellationToken);
+        return reading.TryGet(out InjectionResult? result, out _) && !IsConclusive(result)
+            ? new(result with { Scope = await ReadScopeAsync(namespaceName, cancellationToken) })
+            : reading;
+    }
 
-        string message =
-            $"A new Pod in '{set.Namespace}' gets no sidecar, but no other Pod shows that {injector} "
-            + "serves this namespace.";
-        return new(reading.Failure ?? new ObservedFailure(ErrorId.KubernetesNotFound, message, string.Empty));
+    private static bool IsConclusive(InjectionResult result) => result.HasSidecar || result.WebhookError is not null;
+
+    private async Task<string?> FindSelectedAsync(IEnumerable<string> namespaces, CancellationToken cancellationToken)
+    {
+        InjectionScope[] scopes = await Task.WhenAll(
+            namespaces.Take(MaxWaitingNamespaces).Select(name => ReadScopeAsync(name, cancellationToken))
+        );
+        return scopes.FirstOrDefault(static scope => scope.IsSelected)?.Namespace;
+    }
+
+    private async Task<InjectionScope> ReadScopeAsync(string namespaceName, CancellationToken cancellationToken)
+    {
+        WebhookMatch? webhook = await new WebhookReader(cluster, set).ReadAsync(
+            namespaceName,
+            new Dictionary<string, string>(),
+            cancellationToken
+        );
+        return new InjectionScope(namespaceName, injector.InjectorSettings, webhook);
     }
 
     private async Task<HashSet<string>?> ListMeshNamespacesAsync(
@@ -136,6 +173,6 @@ internal sealed partial class InjectionProbe(ClusterConnection cluster, Observed
         return JsonNode.Parse(manifest)!.AsObject();
     }
 
-    [GeneratedRegex(@"failed calling webhook \S*consul\.hashicorp\.com.*", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"(failed calling|admission) webhook \S*consul\.hashicorp\.com.*", RegexOptions.CultureInvariant)]
     private static partial Regex WebhookErrorPattern();
 }

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 
@@ -6,17 +8,24 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Reads the Events and the end of the log of a Pod that does not work.</summary>
 internal sealed class PodExplainer(ClusterConnection cluster)
 {
-    public async Task<PodExplanation> ExplainAsync(PodState pod, CancellationToken cancellationToken)
+    private const int MaxLines = 1000;
+    private const int MaxBytes = 1_000_000;
+
+    public async Task<PodExplanation> ExplainAsync(
+        PodState pod,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
     {
-        var events = cluster.ReadEvidenceAsync<IReadOnlyList<ObservedWarning>>(
+        var events = cluster.ReadOptionalAsync<IReadOnlyList<ObservedWarning>>(
             async token => await ReadEventsAsync(pod.Namespace, pod.Uid, token),
             cancellationToken
         );
-        var log = cluster.ReadEvidenceAsync<IReadOnlyList<LogLine>>(
+        var log = cluster.ReadOptionalAsync<IReadOnlyList<LogLine>>(
             async token => await ReadLogAsync(pod, token),
             cancellationToken
         );
-        return new PodExplanation(pod, await events, await log);
+        return PodExplanation.Create(pod, await events ?? [], await log ?? [], set);
     }
 
     /// <summary>Returns the Events of an object. Warnings come first, and the newest of those first.</summary>
@@ -54,25 +63,45 @@ internal sealed class PodExplainer(ClusterConnection cluster)
             IsNormal: item.Text("type") != "Warning"
         );
 
-    // For a container that waits for its next start, the node returns the run that has ended.
+    // The limit of bytes cuts off the newest lines, so a log with long lines is read again with fewer of them.
     private async Task<IReadOnlyList<LogLine>> ReadLogAsync(PodState pod, CancellationToken cancellationToken)
+    {
+        List<string> lines = await ReadLinesAsync(pod, MaxLines, cancellationToken);
+        int bytes = lines.Sum(static line => Encoding.UTF8.GetByteCount(line) + 1);
+        if (bytes >= MaxBytes * 0.9)
+        {
+            lines = await ReadLinesAsync(pod, Math.Max(1, lines.Count / 4), cancellationToken);
+        }
+
+        var entries = new List<(DateTimeOffset, string)>();
+        foreach (string line in lines)
+        {
+            if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
+            {
+                entries.Add((time, text));
+            }
+        }
+
+        return LogTail.Parse(entries);
+    }
+
+    // For a container that waits for its next start, the node returns the run that has ended.
+    private async Task<List<string>> ReadLinesAsync(PodState pod, int maxLines, CancellationToken cancellationToken)
     {
         (string, string?)[] options =
         [
             ("container", pod.Container),
+            ("previous", pod.HasRestarted ? "true" : null),
             ("timestamps", "true"),
-            ("tailLines", "1000"),
-            ("limitBytes", "1000000"),
+            ("tailLines", maxLines.ToString(CultureInfo.InvariantCulture)),
+            ("limitBytes", MaxBytes.ToString(CultureInfo.InvariantCulture)),
         ];
-        var lines = new List<(DateTimeOffset, string)>();
+        var lines = new List<string>();
         await foreach (string line in cluster.Api.ReadLogAsync(pod.Namespace, pod.Name, options, cancellationToken))
         {
-            if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
-            {
-                lines.Add((time, text));
-            }
+            lines.Add(line);
         }
 
-        return LogTail.Parse(lines);
+        return lines;
     }
 }

@@ -30,10 +30,28 @@ internal sealed class PodStateReader(DateTimeOffset now)
             && containerStatus.Count("restartCount") >= CrashLoopRestarts
             && WasLastRunShort(containerStatus);
         DateTimeOffset? readyChanged = keepsCrashing ? null : ready.Time("lastTransitionTime");
+        bool isReady = ready.Text("status") == "True";
+        MemoryKill[] kills = [.. statuses.Select(status => FindKill(pod, status)).OfType<MemoryKill>()];
+
+        // The control plane marks the Pods of a lost node as not ready, and leaves the status of their containers.
+        string? node = pod.TextOrNull("spec", "nodeName");
+        bool hasStaleStatus = !isReady && pod.Items("status", "containerStatuses").All(static item => item.Is("ready"));
         return new PodState(pod.Namespace(), pod.Name(), pod.Uid(), container)
         {
             Problem = problem,
-            IsReady = ready.Text("status") == "True",
+            Kill = kills.FirstOrDefault(kill => kill.Container == container) ?? kills.FirstOrDefault(),
+            HasRestarted = IsBetweenCrashes(containerStatus),
+            HasStarted =
+                containerStatus.Find("state", "running") is not null
+                || FindTermination(containerStatus).ValueKind == JsonValueKind.Object,
+            IsReady = isReady,
+            IsUnschedulable = FindCondition(pod, "PodScheduled").Text("status") == "False",
+            IsOnUnreadyNode = node is not null && hasStaleStatus,
+            HasAgent = ComponentDetector.HasAgent(pod),
+            Node = node,
+            Address = pod.TextOrNull("status", "podIP"),
+            NodeAddress = pod.TextOrNull("status", "hostIP"),
+            Created = pod.Created() ?? now,
             HasEnded = pod.Text("status", "phase") is "Succeeded" or "Failed",
             IsDeleting = pod.IsDeleting(),
             Since = readyChanged ?? pod.Created() ?? now,
@@ -42,13 +60,50 @@ internal sealed class PodStateReader(DateTimeOffset now)
     }
 
     /// <summary>Returns why a container other than an init container does not run.</summary>
-    public string? DescribeContainerProblem(JsonElement status) =>
-        FindContainerProblem(status, blocksStart: false) is { } problem
+    public string? DescribeContainerProblem(JsonElement pod, JsonElement status) =>
+        FindContainerProblem(pod, status, blocksStart: false) is { } problem
             ? $"its container '{status.Text("name")}' {problem}"
             : null;
 
+    /// <summary>Returns the last end of a container if it was for lack of memory, and still matters.</summary>
+    public MemoryKill? FindKill(JsonElement pod, JsonElement status)
+    {
+        JsonElement termination = FindTermination(status);
+        if (termination.Text("reason") != "OOMKilled")
+        {
+            return null;
+        }
+
+        bool isRunning = status.Find("state", "running") is not null;
+        bool isCurrent = !status.Is("ready") && (!isRunning || HasEndedWithin(status, ContainerCauses.MaxBackOff));
+        if (!isCurrent && !HasEndedWithin(status, ContainerCauses.OomKillWindow))
+        {
+            return null;
+        }
+
+        string name = status.Text("name");
+        JsonElement container = pod.Items("spec", "containers")
+            .Concat(pod.Items("spec", "initContainers"))
+            .FirstOrDefault(item => item.Text("name") == name);
+        long? limit = Quantity.ParseBytes(container.TextOrNull("resources", "limits", "memory"));
+        return new MemoryKill(name, limit, isCurrent);
+    }
+
     public static JsonElement FindCondition(JsonElement item, string type) =>
         item.Items("status", "conditions").FirstOrDefault(condition => condition.Text("type") == type);
+
+    private static JsonElement FindTermination(JsonElement status) =>
+        status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default;
+
+    private bool HasEndedWithin(JsonElement status, TimeSpan window) =>
+        FindTermination(status).Time("finishedAt") is { } endTime && now - endTime < window;
+
+    private bool IsBetweenCrashes(JsonElement status) =>
+        !status.Is("ready")
+        && status.Find("state", "running") is not null
+        && status.Count("restartCount") >= 2
+        && FindTermination(status).Count("exitCode") != 0
+        && HasEndedWithin(status, ContainerCauses.MaxBackOff);
 
     private static bool WasLastRunShort(JsonElement status) =>
         status.Time("lastState", "terminated", "startedAt") is { } startTime
@@ -79,7 +134,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
         bool isPending = pod.Text("status", "phase") == "Pending";
         foreach (JsonElement status in pod.Items("status", "initContainerStatuses"))
         {
-            if (FindContainerProblem(status, blocksStart: isPending) is { } problem)
+            if (FindContainerProblem(pod, status, blocksStart: isPending) is { } problem)
             {
                 return (status.Text("name"), $"its init container '{status.Text("name")}' {problem}");
             }
@@ -87,7 +142,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
 
         foreach (JsonElement status in pod.Items("status", "containerStatuses"))
         {
-            if (DescribeContainerProblem(status) is { } problem)
+            if (DescribeContainerProblem(pod, status) is { } problem)
             {
                 return (status.Text("name"), problem);
             }
@@ -96,18 +151,21 @@ internal sealed class PodStateReader(DateTimeOffset now)
         return (null, null);
     }
 
-    private string? FindContainerProblem(JsonElement status, bool blocksStart)
+    private string? FindContainerProblem(JsonElement pod, JsonElement status, bool blocksStart)
     {
         if (status.Is("ready"))
         {
             return null;
         }
 
+        if (FindKill(pod, status) is { IsCurrent: true } kill)
+        {
+            return $"{kill}";
+        }
+
         DateTimeOffset? startTime = status.Time("state", "running", "startedAt");
-        JsonElement termination = status.Find("state", "terminated")
-            ?? status.Find("lastState", "terminated")
-            ?? default;
-        if (termination.Count("exitCode") != 0 && (startTime is null || blocksStart))
+        JsonElement termination = FindTermination(status);
+        if (termination.Count("exitCode") != 0 && (startTime is null || blocksStart || IsBetweenCrashes(status)))
         {
             return $"fails with exit code {termination.Count("exitCode")} ({termination.Text("reason")})";
         }

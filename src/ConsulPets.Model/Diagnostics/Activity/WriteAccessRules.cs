@@ -27,7 +27,8 @@ internal static class WriteAccessRules
         CheckVerdict? refusal = CheckRateLimit(set)
             ?? CheckProbes(set, probes)
             ?? CheckValueSize(set)
-            ?? CheckAllowList(set);
+            ?? CheckAllowList(set)
+            ?? CheckOtherEndpoints(set, probes);
         if (refusal is not null)
         {
             return refusal;
@@ -97,6 +98,32 @@ internal static class WriteAccessRules
                     isRefused ? null : Suggestion.ShowWarnings(set.Workload.Name),
                     server
                 );
+            }
+        }
+
+        return null;
+    }
+
+    private static CheckVerdict? CheckOtherEndpoints(
+        PetSetObservation set,
+        IReadOnlyDictionary<string, WriteProbeResult> probes
+    )
+    {
+        foreach ((string server, WriteProbeResult probe) in probes.Where(static probe => probe.Value.Lockout is null))
+        {
+            ProbedWrite[] refusals =
+            [
+                .. probe.Writes.Where(write =>
+                    write.Result == WriteResult.Failed || (write.Result == WriteResult.Refused && !set.HasClientAgents)
+                ),
+            ];
+            if (refusals is [var refusal, ..])
+            {
+                string endpoints = string.Join(", ", refusals.Select(static write => write.Endpoint));
+                string detail = $"Writes to {endpoints} fail on {server}: {refusal.Message}.";
+                return refusal.Result == WriteResult.Refused
+                    ? CheckVerdict.Warning($"{detail} Unless you intend this, correct the setting.", null, server)
+                    : CheckVerdict.Warning(detail, Suggestion.ShowWarnings(set.Workload.Name), server);
             }
         }
 

@@ -8,7 +8,13 @@ internal static partial class ContainerCauses
     /// <summary>How long an OOM kill is reported after the server has recovered.</summary>
     public static readonly TimeSpan OomKillWindow = TimeSpan.FromHours(1);
 
-    private static readonly TimeSpan MaxBackOff = TimeSpan.FromMinutes(6);
+    /// <summary>How long the end of a container can explain why it is not ready.</summary>
+    public static readonly TimeSpan MaxBackOff = TimeSpan.FromMinutes(6);
+
+    public static string DescribeKill(long? memoryLimit) =>
+        memoryLimit is { } bytes
+            ? $"killed at the memory limit of {Phrases.FormatBytes(bytes)} (OOMKilled)"
+            : "killed because the node was out of memory (OOMKilled)";
 
     public static Cause? FindOutOfMemory(Clues clues)
     {
@@ -39,10 +45,7 @@ internal static partial class ContainerCauses
             .. kills.Where(kill => kill.Container.Name == container.Name).Select(static kill => kill.Pod.Name),
         ];
         string verb = names.Length == 1 ? "was" : "were";
-        string reason = container.MemoryLimit is { } bytes
-            ? $"at the memory limit of {Phrases.FormatBytes(bytes)}"
-            : "because the node was out of memory";
-        string detail = $"{DescribeContainers(pod, container, names)} {verb} killed {reason} (OOMKilled).";
+        string detail = $"{DescribeContainers(pod, container, names)} {verb} {DescribeKill(container.MemoryLimit)}.";
         (string remedy, Suggestion? fix) = Remedies.SuggestMoreMemory(clues, pod, container);
         bool isRepeated = kills.Any(kill =>
             kill.Pod.IsFailing(kill.Container, clues.Now) && kill.Container.Restarts >= 2

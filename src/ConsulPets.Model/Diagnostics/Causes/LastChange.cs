@@ -56,7 +56,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
                 ? cause
                 : cause with
                 {
-                    Facts = [.. cause.Facts, $"Before the trouble began, {Describe(suspects)}."],
+                    Facts = [.. cause.Facts, $"Before that, {Describe(suspects)}."],
                 };
         return HasBetterFixThanRollback ? explainedCause : SuggestRevert(explainedCause, suspects);
     }
@@ -85,7 +85,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
     {
         ObservedChange mainChange = changes.FirstOrDefault(static change => change.IsByHelm) ?? changes[0];
         string[] differences = [.. changes.SelectMany(static change => change.Differences).Distinct()];
-        string? differenceList = differences.Length > 0 ? $": {Phrases.List(differences)}" : null;
+        string? differenceList = differences.Length > 0 ? $": {Phrases.List(differences, maxNames: 2)}" : null;
 
         // The user of Helm changes values, and not the objects that they lead to.
         bool showsValues = changes.All(static change =>
@@ -249,8 +249,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
         ObservedPod[] otherRunningPods = [.. clues.Set.Pods.Where(static pod => pod.Running).Except(affectedPods)];
         string? restartWarning =
             isInFiles && otherRunningPods.Length > 0
-                ? $" Until then, do not restart {Clues.FormatNames(otherRunningPods)}, "
-                    + "because each server that starts reads the same files."
+                ? $" Until then, do not restart {Clues.FormatNames(otherRunningPods)}."
                 : null;
         return explainedCause with
         {
@@ -296,12 +295,12 @@ internal sealed class LastChange(Clues clues, Cause cause)
 
         if (suspects.Any(static change => change.IsByHelm))
         {
-            string? partitionAdvice = clues.Workload.IsFromChart ? " and with server.updatePartition=99" : null;
+            string? partitionAdvice = clues.Workload.IsFromChart ? " and server.updatePartition=99" : null;
             int? previousRevision = (int?)
                 suspects.Where(static change => change.IsByHelm).Min(static change => change.PreviousRevision);
             string firstStep = previousRevision is null
-                ? "Find the previous values of the Helm release in its history"
-                : "Get the previous values of the Helm release";
+                ? "Upgrade with the previous values from Helm's history"
+                : "Upgrade with the previous values";
             Suggestion? step = null;
             if (clues.Workload.Release is { } release)
             {
@@ -309,7 +308,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
                     ? new Suggestion.Show($"helm history {release}")
                     : new Suggestion.Show($"helm get values {release}{previousRevision:--revision} --output yaml");
             }
-            return ($"{firstStep}, and upgrade with them{partitionAdvice}. Then run {updateCommand}.", step);
+            return ($"{firstStep}{partitionAdvice}. Then run {updateCommand}.", step);
         }
 
         string changedObjects = string.Join(" and ", suspects.Take(3).Select(DescribeObject));
@@ -317,6 +316,6 @@ internal sealed class LastChange(Clues clues, Cause cause)
             cause.IsVague || cause.Remedy.Length == 0
                 ? $"Correct or revert the change of {changedObjects}."
                 : cause.Remedy;
-        return isInFiles ? ($"{remedy} Then run the checks again.", null) : null;
+        return isInFiles ? ($"{remedy} Check again.", null) : null;
     }
 }

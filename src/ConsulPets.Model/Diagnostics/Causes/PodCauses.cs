@@ -115,7 +115,7 @@ internal static partial class PodCauses
         }
         string volumeNote = claimEvent is null
             ? string.Empty
-            : $" The claim {claimEvent.Subject} has no volume: {LogTail.Quote(claimEvent.Message)}";
+            : $" The claim {claimEvent.Subject} has no volume: {QuoteClaimEvent(claimEvent)}";
         string resetAdvice = VolumeConflictPattern().IsMatch(detail)
             ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume. "
                 + "That deletes its data, and copies the data of the other servers."
@@ -128,7 +128,7 @@ internal static partial class PodCauses
             Remedy = claimEvent is null
                 ? "Add or uncordon a node that fits, or change the requests and the scheduling rules "
                     + $"of the servers.{resetAdvice}"
-                : "Check the StorageClass and its driver.",
+                : SuggestOtherStorage(clues.Set),
             Fix = claimEvent is null
                 ? new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true)
                 : new Suggestion.Show($"kubectl describe pvc {claimEvent.Subject}"),
@@ -220,6 +220,23 @@ internal static partial class PodCauses
     public static bool IsOverdue(Clues clues, ObservedPod pod) =>
         clues.Set.ObservedAt - pod.Created >= MaxProvisioningTime
         || VolumeConflictPattern().IsMatch(pod.PhaseDetail ?? string.Empty);
+
+    private static string SuggestOtherStorage(PetSetObservation set)
+    {
+        if (!BootstrapRules.HasNoVolume(set))
+        {
+            return "Check the StorageClass and its driver.";
+        }
+
+        string removal = set.Workload is { IsCreatedByModule: true, DeploymentTool: null }
+            ? "use Remove-ConsulPetSet -PurgeVolumes"
+            : "delete the StatefulSet and its claims";
+        return $"Repair the driver of the StorageClass. Or {removal}, which loses no data, and choose another class.";
+    }
+
+    // The controller follows its report with general advice.
+    private static string QuoteClaimEvent(ObservedWarning claimEvent) =>
+        LogExcerpt.Quote(claimEvent.Message.Split(". If volume creation is delayed")[0]);
 
     private static string QuoteEvent(ObservedWarning? warning) =>
         warning is null ? string.Empty : $" Kubernetes reports: {LogTail.Quote(warning.Message)}";

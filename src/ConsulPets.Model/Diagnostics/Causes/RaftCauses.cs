@@ -96,8 +96,7 @@ internal static partial class RaftCauses
         {
             Remedy =
                 $"Reduce the writes, and check the network and the disk of {firstServer.Name}. "
-                + "Then raise 'raft_trailing_logs' on the leader. Do not restart the server, "
-                + "because that puts it further behind.",
+                + "Then raise 'raft_trailing_logs'. Do not restart the server.",
             Fix = Suggestion.ShowWarnings(clues.Workload.Name),
             IsVague = true,
         };
@@ -126,7 +125,7 @@ internal static partial class RaftCauses
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"{lag} The leader has deleted the missing entries, because it keeps only {trailingLogs} entries "
+                $"{lag} The leader has deleted them, because it keeps only {trailingLogs} entries "
                     + $"before its snapshot."
             );
         }

@@ -3,6 +3,9 @@ namespace ConsulPets.Diagnostics;
 /// <param name="Target">The names of the affected objects. Empty if the whole pet set is affected.</param>
 internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fix, IReadOnlyList<string> Target)
 {
+    /// <summary>The length to which a finding shortens its quotations.</summary>
+    public const int MaxWords = 60;
+
     /// <summary>Why the command of the check is not suggested. Null if it is, or if the check has none.</summary>
     public string? WithheldFixReason { get; init; }
 

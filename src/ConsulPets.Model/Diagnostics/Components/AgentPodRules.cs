@@ -14,9 +14,15 @@ internal sealed class AgentPodRules(PetSetObservation set)
     /// <summary>Returns the state of a Pod in which only the agent counts, and not an application beside it.</summary>
     public PodState Evaluate(PodState pod, AgentContainer agent)
     {
+        pod = pod with { HasApplication = agent.IsBesideApplication };
+        if (agent.IsRunning || agent.IsBesideApplication)
+        {
+            pod = pod with { Kill = agent.Kill, HasRestarted = false };
+        }
+
         if (agent.IsRunning)
         {
-            pod = pod with { Container = agent.Name, Problem = null, IsReady = agent.IsReady };
+            pod = pod with { Container = agent.Name, Problem = agent.Problem, IsReady = agent.IsReady };
             return IsLost(pod, agent) ? MarkAsLost(pod) : pod;
         }
 
@@ -76,6 +82,8 @@ internal sealed record AgentContainer(string Name, IReadOnlyList<string> Address
 
     /// <summary>Why it does not run. Null if its status shows no fault.</summary>
     public string? Problem { get; init; }
+
+    public MemoryKill? Kill { get; init; }
 
     /// <summary>Whether its Pod has other containers, and is not a part of the Helm release.</summary>
     public bool IsBesideApplication { get; init; }

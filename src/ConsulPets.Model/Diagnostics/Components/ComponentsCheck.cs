@@ -5,9 +5,6 @@ internal static class ComponentsCheck
 {
     public const string Name = "Components";
 
-    /// <summary>The most components that a result explains.</summary>
-    public const int MaxExplained = 3;
-
     public static CheckVerdict Run(CheckSubject subject)
     {
         if (!subject.Surroundings.Components.TryGet(out ObservedComponents? components, out ObservedFailure? failure))
@@ -25,95 +22,87 @@ internal static class ComponentsCheck
             );
     }
 
+    /// <summary>Returns the components that this check reports, so that no other check explains them again.</summary>
+    public static ObservedComponent[] FindReported(CheckSubject subject) =>
+        subject.Surroundings.Components.TryGet(out ObservedComponents? components, out _)
+            ? new ComponentFaults(components, subject.Observation.ObservedAt).Lasting
+            : [];
+
     public static CheckVerdict Evaluate(ObservedComponents components, DateTimeOffset now, bool isDeep)
     {
-        ObservedComponent[] faultyComponents = SortFaulty(components.Items, now);
-        HashSet<string> workingRoles =
-        [
-            .. components.Items.Where(static item => item.WorkingCount > 0).Select(static item => item.Role),
-        ];
-        List<ObservedComponent> outages =
-        [
-            .. faultyComponents.Where(component => IsOutage(component, workingRoles, now)),
-        ];
-        List<string> sentences =
-        [
-            .. faultyComponents.Take(MaxExplained).Select(static component => component.Describe()),
-        ];
-        LogQuote[] logs = [.. faultyComponents.Take(MaxExplained).SelectMany(static component => component.QuoteLog())];
-        if (DescribeFailedInjection(components, isDeep) is { } injectionFault)
+        var faults = new ComponentFaults(components, now);
+        string outageResult = isDeep ? CheckResult.Failed : CheckResult.Warning;
+        string? injectionFault = DescribeFailedInjection(components, isDeep);
+        bool isInjectionDown = injectionFault is not null && !IsInjectorStarting(components, now);
+        if (isInjectionDown && !faults.Lasting.Any(IsNeededForInjection))
         {
-            sentences.Add(injectionFault);
-            if (!IsInjectorStarting(components, now))
-            {
-                outages.Add(components.Injector!);
-            }
+            WorkloadId injector = components.Injector!.Id;
+            string? scale = components.Injector.Replicas == 0 ? $"The {injector} is scaled to zero. " : null;
+            string detail = $"{scale}{injectionFault} {NameOthers(faults.Lasting)}".TrimEnd();
+            string[] names = GetNames([components.Injector, .. faults.Lasting]);
+            return new CheckVerdict(outageResult, detail, injector.SuggestDescribe(), names);
         }
 
-        if (outages.Count > 0)
+        if (faults.Lasting is [var first, .. var others])
         {
-            string[] names = [.. outages.Select(static component => component.Id.Name).Distinct()];
-            return new CheckVerdict(
-                isDeep ? CheckResult.Failed : CheckResult.Warning,
-                string.Join(' ', sentences),
-                outages[0].Fix,
-                names
-            )
-            {
-                Logs = logs,
-            };
+            bool isOutage = isInjectionDown || faults.Find(ComponentHealth.Down).Length > 0;
+            string otherNames = NameOthers([
+                .. others.Where(other => !first.IsJob || faults.FindBlockingJob(other) is null),
+            ]);
+            string result = isOutage ? outageResult : CheckResult.Warning;
+            return faults.Describe(first, new CheckVerdict(result, otherNames, null, GetNames(faults.Lasting)));
         }
 
-        bool hasNotes = sentences.Count > 0;
-        if (!hasNotes)
+        const string TooEarly = "That has lasted less than two minutes, as in a rollout, so check again.";
+        if (faults.Find(ComponentHealth.Starting) is [var starting, ..])
         {
-            sentences.Add(Summarize(components));
+            return faults.Describe(starting, CheckVerdict.Skipped(TooEarly)) with { Fix = null };
         }
 
+        return injectionFault is null
+            ? Summarize(components, faults)
+            : CheckVerdict.Skipped("A new Pod gets no sidecar yet, but the injector has just started, so check again.");
+    }
+
+    private static bool IsNeededForInjection(ObservedComponent component) =>
+        component.Role is ObservedComponent.Injector or ObservedComponent.CertificateManager;
+
+    private static string[] GetNames(IEnumerable<ObservedComponent> components) =>
+        [.. components.Select(static component => component.Id.Name).Distinct()];
+
+    private static string NameOthers(ObservedComponent[] others) =>
+        others.Length == 0 ? string.Empty : $"Also broken: {Phrases.List(GetNames(others), maxNames: 2)}.";
+
+    private static CheckVerdict Summarize(ObservedComponents components, ComponentFaults faults)
+    {
+        string?[] notes =
+        [
+            List(ComponentHealth.ScaledToZero, "These are scaled to zero"),
+            List(ComponentHealth.Incomplete, "These Jobs have not completed, but no part waits for them"),
+            List(ComponentHealth.ApplicationFault, "For a Pod of these applications, use Test-ConsulService -Pod"),
+        ];
         ObservedFailure? failure = components.ListFailure ?? components.Injection.Failure;
-        if (failure is not null)
-        {
-            string part = components.ListFailure is null ? "the injection of a sidecar" : "some workloads";
-            sentences.Add($"Not checked: {part}. {Phrases.EndWithPeriod(failure.Message)}");
-        }
-
+        string unreadPart = components.ListFailure is null ? "the injection of a sidecar" : "some workloads";
+        string?[] sentences =
+        [
+            components.Items.Count == 0 ? "Found no client agent, and no other part of a Helm release." : null,
+            List(ComponentHealth.Working, "These work"),
+            components.Injection.Shows(static result => result.HasSidecar) ? "A new Pod gets a sidecar." : null,
+            .. notes,
+            failure is null ? null : $"Not checked: {unreadPart}. {Phrases.EndWithPeriod(failure.Message)}",
+        ];
         string result = failure is null && components.Items.Count > 0 ? CheckResult.Passed : CheckResult.Skipped;
-        var verdict = new CheckVerdict(result, string.Join(' ', sentences), null, [])
+        var verdict = new CheckVerdict(result, string.Join(' ', sentences.OfType<string>()), null, [])
         {
-            IsNotable = hasNotes,
-            Logs = logs,
+            IsNotable = notes.Any(static note => note is not null),
         };
         return verdict.NameUnread(
             "agents in the rest of this large namespace, which -Deep reads",
             components.HasUnreadPods
         );
-    }
 
-    /// <summary>Returns the components that are not healthy, starting with those that are down.</summary>
-    public static ObservedComponent[] SortFaulty(IReadOnlyList<ObservedComponent> components, DateTimeOffset now) =>
-        [
-            .. components
-                .Where(component => component.IsDown(now))
-                .Union(components.Where(static component => !component.IsHealthy)),
-        ];
-
-    // An agent in a Pod without a workload is one of many if another agent works.
-    private static bool IsOutage(ObservedComponent component, HashSet<string> workingRoles, DateTimeOffset now)
-    {
-        bool isOneOfMany = component.Id.Kind == "Pod" && workingRoles.Contains(component.Role);
-        return component.IsDown(now) && !isOneOfMany;
-    }
-
-    private static string Summarize(ObservedComponents components)
-    {
-        if (components.Items.Count == 0)
-        {
-            return "Found no client agent, and no other part of a Helm release.";
-        }
-
-        string names = Phrases.List([.. components.Items.Select(static component => component.Id.Name)], maxNames: 6);
-        bool hasSidecar = components.Injection.Shows(static result => result.HasSidecar);
-        return hasSidecar ? $"These work: {names}. A new Pod gets a sidecar." : $"These work: {names}.";
+        string? List(ComponentHealth health, string heading) =>
+            GetNames(faults.Find(health)) is [_, ..] names ? $"{heading}: {Phrases.List(names, maxNames: 6)}." : null;
     }
 
     private static string? DescribeFailedInjection(ObservedComponents components, bool isDeep)
@@ -128,19 +117,15 @@ internal static class ComponentsCheck
             return $"Kubernetes rejects a new Pod in the namespace '{result.Namespace}': {LogExcerpt.Quote(error)}";
         }
 
-        return isDeep
-            ? $"A new Pod in the namespace '{result.Namespace}' gets no sidecar. "
-                + "Check the injector, and the 'caBundle' of its MutatingWebhookConfiguration."
-            : null;
+        string? reason = components.Injector!.Replicas == 0 ? null : $" {result.Scope.ExplainMissingSidecar()}";
+        return isDeep ? $"A new Pod in the namespace '{result.Namespace}' gets no sidecar.{reason}" : null;
     }
 
     // A new certificate manager issues a new certificate, which takes a while to reach the injector.
     private static bool IsInjectorStarting(ObservedComponents components, DateTimeOffset now) =>
         components.Injector!.Replicas != 0
         && components
-            .Items.Where(static component =>
-                component.Role is ObservedComponent.Injector or ObservedComponent.CertificateManager
-            )
+            .Items.Where(IsNeededForInjection)
             .SelectMany(static component => component.Pods)
-            .Any(pod => now - pod.Since < ObservedComponent.GracePeriod);
+            .Any(pod => pod.IsDeleting || now - pod.Since < ObservedComponent.GracePeriod);
 }

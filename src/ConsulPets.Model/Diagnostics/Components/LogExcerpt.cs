@@ -2,74 +2,94 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Selects the few lines of any program's log that say why it does not work.</summary>
+/// <summary>Selects the lines of any program's log that say why it does not work.</summary>
 internal static partial class LogExcerpt
 {
     private const int HeadLength = 120;
     private const int TailLength = 170;
+    private const int MaxWords = 30;
 
     // A probe must fail several times before its Pod is no longer ready.
     private static readonly TimeSpan ProbeDelay = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Returns at most four quotations, in the order of the log. A cause is usually early or rare, and its symptom
-    /// repeats.
+    /// Returns the complaints that still apply, or else the last line. The rarest comes first, because the symptom of a
+    /// cause repeats more often.
     /// </summary>
-    /// <param name="log">At least one line.</param>
     /// <param name="since">When the Pod stopped to work.</param>
-    public static string Describe(IReadOnlyList<LogLine> log, DateTimeOffset since)
+    public static Complaint[] FindComplaints(IReadOnlyList<LogLine> log, DateTimeOffset since)
     {
         // A program that rejects its arguments prints the reason before its help.
         LogLine[] linesBeforeHelp = [.. log.TakeWhile(static line => !UsagePattern().IsMatch(line.Text))];
-        IReadOnlyList<LogLine> lines = linesBeforeHelp.Length > 0 ? linesBeforeHelp : log;
-        LogLine[] problems = [.. lines.Where(IsProblem)];
+        if (linesBeforeHelp.Length > 0 && linesBeforeHelp.Length < log.Count)
+        {
+            return [new Complaint(linesBeforeHelp[^1], 1)];
+        }
+
+        LogLine[] problems = [.. log.Where(IsProblem)];
+        if (problems.Length == 0)
+        {
+            return [.. log.TakeLast(1).Select(static line => new Complaint(line, 1))];
+        }
+
         LogLine[] recentProblems = [.. problems.Where(line => since - line.Time < ProbeDelay)];
-        List<LogLine> candidates = [.. recentProblems.Length > 0 ? recentProblems : problems];
-        if (candidates.Count == 0)
-        {
-            candidates.Add(lines[0]);
-        }
+        LogLine[] candidates = recentProblems.Length > 0 ? recentProblems : problems;
 
-        if (problems.Length == 0 || lines.Count < log.Count)
-        {
-            candidates = [.. candidates.Union([lines[^1]])];
-        }
-
-        LogLine[][] groups =
+        // A program that has a new error for the same step has overcome the earlier one.
+        IEnumerable<LogLine[]> groups = Enumerable
+            .Reverse(candidates)
+            .GroupBy(static line => LogLine.Normalize(FieldsPattern().Replace(line.Text, string.Empty)))
+            .Select(static step => step.Where(line => line.NormalizedText == step.First().NormalizedText).ToArray());
+        return
         [
-            .. candidates.GroupBy(static line => line.NormalizedText).Select(static group => group.ToArray()),
+            .. groups
+                .Where(group => !HasStopped(group, candidates[^1].Time))
+                .OrderBy(static group => group.Length)
+                .Select(static group => new Complaint(group[0], group.Length)),
         ];
-        HashSet<LogLine[]> selection = [groups[0], groups.First(group => group.Contains(candidates[^1]))];
-        selection.UnionWith(groups.Where(static group => group[0].Level == ConsulLogLevel.Error).Take(1));
-        LogLine[][] rarestGroups =
-        [
-            .. groups.Except(selection).OrderBy(static group => group.Length).Take(4 - selection.Count),
-        ];
-        selection.UnionWith(rarestGroups);
-        return string.Join(' ', groups.Where(selection.Contains).Select(DescribeGroup));
     }
+
+    public static bool IsProblem(LogLine line) =>
+        line.Level >= ConsulLogLevel.Warning || ProblemPattern().IsMatch(line.Text);
 
     /// <summary>
     /// Returns a quotation without secrets. It keeps the end of a long text, where a wrapped error has its reason.
     /// </summary>
-    public static string Quote(string text)
+    public static string Quote(string text, int maxWords = MaxWords)
     {
-        string line = SecretPatterns.Hide(text).ReplaceLineEndings(" ").Trim();
+        string[] words = SecretPatterns
+            .Hide(text)
+            .ReplaceLineEndings(" ")
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        if (words.Length > maxWords)
+        {
+            int headCount = maxWords / 3;
+            int tailCount = maxWords - headCount - 1;
+            words = [.. words[..headCount], "...", .. words[^tailCount..]];
+        }
+
+        string line = string.Join(' ', words);
         bool isLong = line.Length > HeadLength + TailLength;
-        return LogTail.Quote(isLong ? $"{line[..HeadLength]} ... {line[^TailLength..]}" : line);
+        return LogTail.Quote(isLong ? $"{line[..HeadLength]}...{line[^TailLength..]}" : line);
     }
 
-    private static bool IsProblem(LogLine line) =>
-        line.Level >= ConsulLogLevel.Warning || ProblemPattern().IsMatch(line.Text);
-
-    private static string DescribeGroup(LogLine[] lines)
+    // A line that has repeated has stopped if it is long overdue, while the program logs other errors.
+    private static bool HasStopped(LogLine[] newestFirst, DateTimeOffset lastProblemTime)
     {
-        string quotation = Quote(lines[^1].Text);
-        return lines.Length == 1 ? quotation : $"{quotation[..^1]} ({Phrases.Count(lines.Length, "time")}).";
+        if (newestFirst.Length < 2)
+        {
+            return false;
+        }
+
+        TimeSpan longestGap = newestFirst.Zip(newestFirst.Skip(1), static (next, line) => next.Time - line.Time).Max();
+        return lastProblemTime - newestFirst[0].Time > ProbeDelay + (2 * longestGap);
     }
 
     [GeneratedRegex(@"^[Uu]sage( of \S*)?:", RegexOptions.CultureInvariant)]
     private static partial Regex UsagePattern();
+
+    [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
+    private static partial Regex FieldsPattern();
 
     [GeneratedRegex(
         @"(error|exception)\b|\b(warn|warning|fatal|panic|failed|unable|cannot|denied|refused|invalid)\b",
@@ -77,3 +97,6 @@ internal static partial class LogExcerpt
     )]
     private static partial Regex ProblemPattern();
 }
+
+/// <summary>The newest of several similar lines, and their number.</summary>
+internal sealed record Complaint(LogLine Line, int Count);

@@ -1,13 +1,16 @@
+using ConsulPets.Mesh;
+
 namespace ConsulPets.Diagnostics;
 
 /// <summary>A workload that belongs to Consul, and does not run its servers.</summary>
 /// <param name="Role">The label 'component' of HashiCorp's chart.</param>
 internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyList<PodState> Pods)
 {
-    public const string Injector = "connect-injector";
+    public const string AclJob = "server-acl-init";
     public const string CertificateManager = "webhook-cert-manager";
-    public const string Sync = "sync-catalog";
     public const string Client = "client";
+    public const string Injector = "connect-injector";
+    public const string Sync = "sync-catalog";
 
     /// <summary>How long a rollout or a drain may leave a component without a working Pod.</summary>
     public static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(2);
@@ -18,23 +21,17 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
     /// <summary>Why Kubernetes cannot create its Pods.</summary>
     public CreationFailure? CreationFailure { get; init; }
 
-    /// <summary>The explanation of <see cref="FaultyPod"/>. Null if it was not read.</summary>
+    /// <summary>The explanation of the Pod that <see cref="FindFaultyPod"/> returns. Null if it was not read.</summary>
     public PodExplanation? Explanation { get; init; }
+
+    /// <summary>Null for other components, and for an injector without Pods.</summary>
+    public InjectorSettings? InjectorSettings { get; init; }
 
     public int WorkingCount => Pods.Count(static pod => pod.IsWorking);
 
-    public bool IsHealthy => WorkingCount > 0 && FaultyPod is null && CreationFailure is null;
+    public bool IsJob => Id.Kind == "Job";
 
-    /// <summary>The Pod that has not worked for the longest time. For a Job, its last attempt.</summary>
-    public PodState? FaultyPod =>
-        IsJob
-            ? Pods.MaxBy(static pod => pod.Since)
-            : Pods.Where(static pod => pod is { IsWorking: false, IsDeleting: false, HasEnded: false })
-                .MinBy(static pod => pod.Since);
-
-    public Suggestion Fix => Explanation?.Fix ?? Id.SuggestDescribe();
-
-    private bool IsJob => Id.Kind == "Job";
+    public IEnumerable<PodState> LivePods => Pods.Where(static pod => pod is { HasEnded: false, IsDeleting: false });
 
     /// <summary>Returns a component for each owner of the Pods, except for completed Jobs.</summary>
     public static IEnumerable<ObservedComponent> FromPods(IEnumerable<ComponentPod> pods)
@@ -45,68 +42,70 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
             if (!isCompletedJob)
             {
                 PodState[] states = [.. group.Select(static pod => pod.State)];
-                yield return new ObservedComponent(group.Key, group.First().Role, states);
+                ComponentPod newestPod = group.MaxBy(static pod => pod.State.Created)!;
+                yield return new ObservedComponent(group.Key, newestPod.Role, states)
+                {
+                    InjectorSettings = newestPod.InjectorSettings,
+                };
             }
         }
     }
 
-    /// <summary>
-    /// Returns whether no Pod has worked during the grace period, unless an application is the cause.
-    /// </summary>
-    public bool IsDown(DateTimeOffset now)
+    /// <summary>Returns the Pod that shows most about a fault. For a Job, its last attempt.</summary>
+    public PodState? FindFaultyPod(DateTimeOffset now)
     {
-        if (WorkingCount > 0 || Replicas == 0)
+        if (IsJob)
+        {
+            return Pods.MaxBy(static pod => pod.Since);
+        }
+
+        PodState[] pods =
+        [
+            .. LivePods.Where(static pod => !pod.IsWorking || pod.Kill is not null).OrderBy(static pod => pod.Since),
+        ];
+        return pods.FirstOrDefault(static pod => pod.Kill is { IsCurrent: true })
+            ?? pods.FirstOrDefault(pod => !pod.IsWorking && HasLastingFault(pod, now))
+            ?? pods.FirstOrDefault(pod => HasLastingFault(pod, now))
+            ?? pods.FirstOrDefault();
+    }
+
+    /// <summary>
+    /// Returns whether one of its Pods has a fault that no rollout, drain, lost node, or application explains.
+    /// </summary>
+    public bool HasLastingFault(PodState pod, DateTimeOffset now)
+    {
+        if (pod.HasApplicationFault)
         {
             return false;
         }
 
-        PodState[] livePods = [.. Pods.Where(static pod => pod is { HasEnded: false, IsDeleting: false })];
-        if (livePods.Length > 0)
+        // A DaemonSet cannot move its Pod to another node.
+        bool waitsForNode = pod.IsOnUnreadyNode || (pod.IsUnschedulable && Id.Kind != "DaemonSet");
+        if (WorkingCount > 0 && (waitsForNode || pod.HasApplication))
         {
-            return livePods.All(pod => now - pod.Since >= GracePeriod)
-                && !livePods.All(static pod => pod.HasApplicationFault);
+            return false;
         }
 
-        return CreationFailure is not null && now - CreationFailure.Since >= GracePeriod;
-    }
-
-    public LogQuote[] QuoteLog() =>
-        Replicas == 0 || Explanation is null ? [] : Explanation.QuoteLog($"The log of {Explanation.Pod.Name}");
-
-    public string Describe()
-    {
-        if (Replicas == 0)
-        {
-            return $"The {Id} is scaled to zero.";
-        }
-
-        int podCount = Math.Max(Replicas ?? 0, Pods.Count(static pod => !pod.HasEnded));
-        string text = IsJob
-            ? $"The {Id} has not completed."
-            : $"The {Id} has {WorkingCount} of {Phrases.Count(podCount, "Pod")} working.";
-        if (CreationFailure is not null)
-        {
-            text += $" It cannot create a Pod: {LogExcerpt.Quote(CreationFailure.Message)}";
-        }
-
-        if (FaultyPod is { } pod)
-        {
-            text += $" {pod.Describe()}";
-        }
-
-        return Explanation?.AppendTo(text) ?? text;
+        return pod.Kill is not null || (!pod.IsWorking && now - pod.Since >= GracePeriod);
     }
 }
 
-internal sealed record ComponentPod(PodState State, string Role, bool HasSucceeded);
+internal sealed record ComponentPod(PodState State, string Role, bool HasSucceeded)
+{
+    public InjectorSettings? InjectorSettings { get; init; }
+}
 
 internal sealed record CreationFailure(WorkloadId Workload, string Message, DateTimeOffset Since);
 
 /// <summary>What the dry run of a Pod that asks for a sidecar has returned.</summary>
 /// <param name="WebhookError">
-/// Why Kubernetes could not call the injector, if it has rejected the Pod for that reason.
+/// Why the injector has denied the Pod, or why Kubernetes could not call it. Null if the Pod was accepted.
 /// </param>
-internal sealed record InjectionResult(string Namespace, bool HasSidecar, string? WebhookError = null);
+internal sealed record InjectionResult(string Namespace, bool HasSidecar, string? WebhookError = null)
+{
+    /// <summary>Only read if the Pod was accepted without a sidecar.</summary>
+    public InjectionScope Scope { get; init; } = new(Namespace, null, null);
+}
 
 /// <summary>The rest of the Helm release of a set, and the client agents that join the set.</summary>
 internal sealed record ObservedComponents(IReadOnlyList<ObservedComponent> Items)

@@ -1,44 +1,125 @@
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Why a Pod does not work. It only explains a fault, so it omits a part that was not read.</summary>
+/// <summary>Why a Pod does not work. It only explains a fault, so a part that was not read is empty.</summary>
 /// <param name="Events">Warnings come first, and the newest of those first.</param>
+/// <param name="Complaints">From its log, with the most telling one first.</param>
+/// <param name="Cure">What the first complaint means, and what helps. Null if that is not known.</param>
 internal sealed record PodExplanation(
     PodState Pod,
-    Reading<IReadOnlyList<ObservedWarning>> Events,
-    Reading<IReadOnlyList<LogLine>> Log
+    IReadOnlyList<ObservedWarning> Events,
+    IReadOnlyList<Complaint> Complaints,
+    string? Cure = null
 )
 {
-    public Suggestion Fix =>
-        Log.Shows(static lines => lines.Count > 0)
-            ? new Suggestion.Show($"kubectl logs {Pod.Name} --container {Pod.Container} --namespace {Pod.Namespace}")
-            : new Suggestion.Show($"kubectl describe pod {Pod.Name} --namespace {Pod.Namespace}");
+    private const int MaxQuotations = 2;
+    private const int MinQuotedWords = 10;
 
-    /// <summary>Returns a text about the state of the Pod, followed by the deciding Event.</summary>
-    public string AppendTo(string state) =>
-        FindDecidingEvent() is { } warning ? $"{state} Kubernetes reports: {LogExcerpt.Quote(warning.Message)}" : state;
+    private Suggestion ShowLog =>
+        new Suggestion.Show(
+            $"kubectl logs {Pod.Name} --container {Pod.Container}{Pod.HasRestarted:--previous} "
+                + $"--namespace {Pod.Namespace}"
+        );
 
-    /// <summary>Returns the deciding lines, or nothing if the log is empty or was not read.</summary>
-    /// <param name="subject">The start of the sentence, for example "The log".</param>
-    public LogQuote[] QuoteLog(string subject) =>
-        Log.TryGet(out IReadOnlyList<LogLine>? lines, out _) && lines.Count > 0
-            ? [new LogQuote($"{subject} says: {LogExcerpt.Describe(lines, Pod.Since)}", Fix)]
-            : [];
+    private Suggestion DescribePod =>
+        new Suggestion.Show($"kubectl describe pod {Pod.Name} --namespace {Pod.Namespace}");
+
+    public static PodExplanation Create(
+        PodState pod,
+        IReadOnlyList<ObservedWarning> events,
+        IReadOnlyList<LogLine> log,
+        PetSetObservation set
+    )
+    {
+        Complaint[] complaints = LogExcerpt.FindComplaints(log, pod.Since);
+        foreach (Complaint complaint in complaints)
+        {
+            if (ComplaintRules.Explain(complaint.Line, pod, set) is { } cure)
+            {
+                return new PodExplanation(pod, events, [complaint], cure);
+            }
+        }
+
+        string? guess = pod.IsLostAgent ? "If it has joined before, replace the Pod, so that it joins again." : null;
+        return new PodExplanation(pod, events, complaints, guess);
+    }
+
+    /// <summary>Returns a finding about the Pod with its cure, and as much evidence as fits.</summary>
+    public CheckVerdict AddTo(CheckVerdict verdict)
+    {
+        if (Pod.Kill is { } kill && (kill.IsCurrent || Pod.IsWorking))
+        {
+            return verdict with { Fix = DescribePod };
+        }
+
+        string detail = $"{verdict.Detail} {Cure}".TrimEnd();
+        int maxQuotations = MaxQuotations;
+        if (Cure is null && FindDecidingEvent() is { } warning)
+        {
+            detail += " Kubernetes reports:";
+            int eventWords = CountFreeWords(detail) / (Complaints.Count > 0 ? 2 : 1);
+            detail += $" {LogExcerpt.Quote(warning.Message, Math.Max(eventWords, MinQuotedWords))}";
+            maxQuotations--;
+        }
+
+        return Complaints.Count == 0
+            ? verdict with
+            {
+                Detail = detail,
+                Fix = DescribePod,
+            }
+            : verdict with
+            {
+                Detail = detail,
+                Logs = [QuoteLog(CountFreeWords(detail), maxQuotations)],
+                Fix = ShowLog,
+            };
+    }
+
+    private static int CountFreeWords(string text) => CheckVerdict.MaxWords - Phrases.CountWords(text);
+
+    private static string QuoteComplaint(Complaint complaint, int maxWords)
+    {
+        if (complaint.Count == 1)
+        {
+            return LogExcerpt.Quote(complaint.Line.Text, maxWords);
+        }
+
+        string quotation = LogExcerpt.Quote(complaint.Line.Text, maxWords - 2);
+        return $"{quotation[..^1]} ({Phrases.Count(complaint.Count, "time")}).";
+    }
+
+    // A second quotation is the newest other complaint, and only gets the words that the first one leaves.
+    private LogQuote QuoteLog(int maxWords, int maxQuotations)
+    {
+        string text = "The log says:";
+        Complaint? newest = Complaints.Skip(1).MaxBy(static complaint => complaint.Line.Time);
+        text += $" {QuoteComplaint(Complaints[0], Math.Max(maxWords - Phrases.CountWords(text), MinQuotedWords))}";
+        int freeWords = maxWords - Phrases.CountWords(text);
+        if (newest is not null && maxQuotations > 1 && freeWords >= MinQuotedWords)
+        {
+            text += $" {QuoteComplaint(newest, freeWords)}";
+        }
+
+        return new LogQuote(text, ShowLog);
+    }
 
     private ObservedWarning? FindDecidingEvent()
     {
-        if (Pod.IsReady || !Events.TryGet(out IReadOnlyList<ObservedWarning>? events, out _))
+        if (Pod.IsReady)
         {
             return null;
         }
 
-        bool hasStarted = Log.Shows(static lines => lines.Count > 0);
+        bool hasStarted = Complaints.Count > 0;
+        bool hasError = Complaints.Any(static complaint => LogExcerpt.IsProblem(complaint.Line));
 
         // The state already shows a back-off, and why no node accepts the Pod.
         ObservedWarning[] warnings =
         [
-            .. events
+            .. Events
                 .Where(static warning => !warning.IsHarmless && warning.Reason is not ("BackOff" or "FailedScheduling"))
-                .Where(warning => !hasStarted || warning is { IsAboutStart: false, IsNormal: false }),
+                .Where(warning => !hasStarted || warning is { IsAboutStart: false, IsNormal: false })
+                .Where(warning => !hasError || !IsSymptomOfError(warning)),
         ];
 
         // The kubelet follows a full report with short ones of the same reason, such as "Error: ErrImagePull".
@@ -46,4 +127,7 @@ internal sealed record PodExplanation(
             .Where(warning => warning.Reason == warnings[0].Reason)
             .MaxBy(static warning => warning.Message.Length);
     }
+
+    private static bool IsSymptomOfError(ObservedWarning warning) =>
+        warning.Reason == "Unhealthy" && !warning.Message.StartsWith("Liveness", StringComparison.Ordinal);
 }

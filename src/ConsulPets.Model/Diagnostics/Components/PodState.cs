@@ -7,11 +7,39 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
     /// <summary>Why it does not run, for example "its init container 'login' fails with exit code 1".</summary>
     public string? Problem { get; init; }
 
+    /// <summary>The last time that one of its containers ran out of memory. Null if that is long ago.</summary>
+    public MemoryKill? Kill { get; init; }
+
+    /// <summary>Whether the container runs again after a crash, so that its previous log has the reason.</summary>
+    public bool HasRestarted { get; init; }
+
     public bool IsReady { get; init; }
 
     public bool HasEnded { get; init; }
 
     public bool IsDeleting { get; init; }
+
+    /// <summary>Whether the container has ever run.</summary>
+    public bool HasStarted { get; init; }
+
+    public bool IsUnschedulable { get; init; }
+
+    /// <summary>Whether its status shows that the kubelet no longer reports.</summary>
+    public bool IsOnUnreadyNode { get; init; }
+
+    public string? Node { get; init; }
+
+    public string? Address { get; init; }
+
+    public string? NodeAddress { get; init; }
+
+    public DateTimeOffset Created { get; init; }
+
+    /// <summary>Whether one of its containers runs an agent, which can belong to other servers.</summary>
+    public bool HasAgent { get; init; }
+
+    /// <summary>Whether it is an application's Pod with a client agent for these servers.</summary>
+    public bool HasApplication { get; init; }
 
     /// <summary>Whether it runs a client agent that the servers do not list as alive.</summary>
     public bool IsLostAgent { get; init; }
@@ -32,11 +60,18 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
         {
             { Problem: { } problem } => $"The Pod {Name} does not run, because {Phrases.EndWithPeriod(problem)}",
             { HasEnded: true } => $"The Pod {Name} has failed.",
-            { IsLostAgent: true } => $"The agent in the Pod {Name} runs, but is not a member. "
-                + "If it has joined before, replace the Pod, because an agent joins only when it starts.",
-            { IsReady: true } => $"The Pod {Name} still runs.",
+            { IsLostAgent: true } => $"The agent in the Pod {Name} runs, but is not a member.",
+            { IsReady: true, Kill: { } kill } => $"In the Pod {Name}, the container '{kill.Container}' {kill} within "
+                + "the last hour.",
             _ => $"The Pod {Name} is not ready.",
         };
+}
+
+/// <summary>The end of a container with the reason OOMKilled.</summary>
+/// <param name="IsCurrent">Whether it explains why the container is not ready.</param>
+internal sealed record MemoryKill(string Container, long? Limit, bool IsCurrent)
+{
+    public override string ToString() => $"was {ContainerCauses.DescribeKill(Limit)}";
 }
 
 internal sealed record WorkloadId(string Kind, string Namespace, string Name)

@@ -14,7 +14,7 @@ internal static class MeshCheck
         MeshFaults? faults = subject.Surroundings.Deep!.Mesh;
         if (faults is { HasFaults: true })
         {
-            return ReportFaults(faults, subject.Workload);
+            return ReportFaults(faults, subject);
         }
 
         if (faults is not null && CheckUnreadableParts(subject, faults.View) is { } unreadVerdict)
@@ -31,7 +31,12 @@ internal static class MeshCheck
                 .NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
         }
 
-        string[] notes = [.. faults.GetNotes()];
+        if (CheckResources(faults.View, subject.Observation) is { } unsyncedVerdict)
+        {
+            return unsyncedVerdict;
+        }
+
+        string[] notes = [.. faults.GetNotes(withResources: false)];
         string resources = faults.View is { Resources: { } customResources, Entries: not null }
             ? $" and {Phrases.Count(customResources.Count, "custom resource")}"
             : string.Empty;
@@ -58,15 +63,55 @@ internal static class MeshCheck
         return null;
     }
 
-    private static CheckVerdict ReportFaults(MeshFaults faults, ObservedWorkload set)
+    private static CheckVerdict? CheckResources(MeshView view, PetSetObservation set)
     {
-        (string? advice, Suggestion? fix) = SuggestNextStep(faults, set);
+        MeshResource[] resources =
+        [
+            .. (view.Resources ?? []).Where(resource => resource.IsSynced is false && !IsAppliedElsewhere(resource)),
+        ];
+        if (resources.Length == 0)
+        {
+            return null;
+        }
+
+        MeshResource first = resources.FirstOrDefault(static resource => resource.HasConflict) ?? resources[0];
+        string[] names = [.. resources.Select(static resource => $"{resource}")];
+        string problem = $"The {first} is not synced ({first.Reason}), so its rules do not apply.";
+        string? others = resources.Length > 1 ? $" The same goes for {resources.Length - 1} more." : null;
+        if (first.HasConflict)
+        {
+            string advice = $"{EntryConflict.Describe(first, view)} Until the next sync, neither denies any traffic.";
+            return CheckVerdict.Warning($"{problem}{others} {advice}", first.SuggestShow(), names);
+        }
+
+        // The injector tries again after an error of Consul.
+        bool isSettled = set
+            .Pods.Select(static pod => (DateTimeOffset?)(pod.RunningSince ?? pod.Created))
+            .Concat(view.Injectors.Select(static injector => injector.Started))
+            .All(start => start is { } startTime && view.Taken - startTime >= MaxLeaseTakeoverTime);
+        return isSettled
+            ? CheckVerdict.Warning($"{problem}{others} Its status has the error.", first.SuggestShow(), names)
+            : CheckVerdict.Skipped($"{problem}{others} A server or the injector has just started, so check again.");
+
+        // Federated clusters often get the same resources, and only one of them can write the entry.
+        bool IsAppliedElsewhere(MeshResource resource) =>
+            resource is { HasConflict: true, Kind.HasSameFields: true }
+            && (view.Entries ?? []).Any(entry =>
+                entry.Id == resource.EntryId && entry.Owner is not null && resource.Matches(entry)
+            );
+    }
+
+    private static CheckVerdict ReportFaults(MeshFaults faults, CheckSubject subject)
+    {
+        (string? advice, Suggestion? fix) = ComponentsCheck.FindReported(subject) is [{ IsJob: true } job, ..]
+            ? ($"First complete the {job.Id}, as the check '{ComponentsCheck.Name}' explains.", null)
+            : SuggestNextStep(faults, subject.Workload);
         string?[] sentences =
         [
             .. faults.DescribeFaults(),
             advice,
             .. MeshRemedy.DescribeManualRestarts(faults),
-            .. faults.GetNotes(),
+            .. faults.GetNotes(withResources: false),
         ];
         string[] workloads = MeshFaults.GetWorkloadNames([
             .. faults.CrashingInjectors,

@@ -17,6 +17,12 @@ internal sealed record LineMeaning(bool IsHarmful, string? Text = null, bool IsR
 /// </summary>
 internal static class LineMeanings
 {
+    private const string NameConflict =
+        "is reserved by node|conflicting node ID|duplicate node ID|Conflicting address for";
+    private const string WrongGossipKey =
+        "No installed keys could decrypt|encryption is not configured|remote state is not encrypted";
+    private const string WrongDatacenter = "part of wrong datacenter";
+
     // The first row that matches decides.
     private static readonly (string Pattern, LineMeaning Meaning)[] Rows =
     [
@@ -30,7 +36,7 @@ internal static class LineMeanings
             "DNS queries for names outside of Consul fail. Correct the setting 'recursors'."
         ),
         CreateHarmfulRow(
-            "is reserved by node|conflicting node ID|duplicate node ID|Conflicting address for",
+            NameConflict,
             "An agent cannot register, because another node has its name or its ID. "
                 + "If both are in use, give each its own. Otherwise, deregister the old node, "
                 + "which removes its services, checks, and sessions, and let the agent keep its ID."
@@ -72,14 +78,14 @@ internal static class LineMeanings
         ),
         // The members of another cluster cause these lines too, if one of them had the address of a server.
         (
-            "No installed keys could decrypt|encryption is not configured|remote state is not encrypted",
+            WrongGossipKey,
             new LineMeaning(
                 IsHarmful: false,
                 "If the sender is an agent of this cluster, it cannot join until it has the servers' gossip key."
             )
         ),
         (
-            "part of wrong datacenter",
+            WrongDatacenter,
             new LineMeaning(
                 IsHarmful: false,
                 "If the sender is an agent of this cluster, it cannot join until you correct its setting 'datacenter'."
@@ -98,11 +104,23 @@ internal static class LineMeanings
         ),
     ];
 
+    /// <summary>Returns what helps if an agent that is not a member logs the line. Null if that is not known.</summary>
+    public static string? FindCureForAgent(LogLine line, string? datacenter)
+    {
+        (string Pattern, string Cure)[] cures =
+        [
+            (WrongDatacenter, $"Set its 'datacenter' to '{datacenter}'."),
+            (WrongGossipKey, "Give it the gossip key of the servers, and delete an old keyring in its data folder."),
+            (NameConflict, "Give it a node name and an ID that no other member has."),
+        ];
+        return cures.FirstOrDefault(row => Matches(line.Text, row.Pattern)).Cure;
+    }
+
     public static LineMeaning Classify(RepeatedLine line)
     {
         foreach ((string pattern, LineMeaning meaning) in Rows)
         {
-            if (Regex.IsMatch(line.Text, pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant))
+            if (Matches(line.Text, pattern))
             {
                 return meaning;
             }
@@ -112,6 +130,9 @@ internal static class LineMeanings
             ? new LineMeaning(IsHarmful: true, "Consul keeps failing at a part of its own work.")
             : new LineMeaning(IsHarmful: false);
     }
+
+    private static bool Matches(string text, string pattern) =>
+        Regex.IsMatch(text, pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant);
 
     private static (string, LineMeaning) CreateHarmfulRow(string pattern, string text) =>
         (pattern, new LineMeaning(IsHarmful: true, text));

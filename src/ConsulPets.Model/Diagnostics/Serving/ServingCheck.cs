@@ -14,7 +14,7 @@ internal static class ServingCheck
     {
         PetSetObservation set = subject.Observation;
         ObservedServing serving = subject.Surroundings.Serving;
-        IReadOnlyList<RepeatedLine> lines = RepeatedLine.FindAll(serving.Logs.Items, set.ObservedAt);
+        IReadOnlyList<RepeatedLine> lines = FindRepeatedLines(subject);
         var routes = new RouteRules(set, serving);
         CheckVerdict?[] problems =
         [
@@ -39,6 +39,19 @@ internal static class ServingCheck
             && pod is { Running: true, Ready: true, Deleting: false, IsOutsideService: false }
             && !new Clues(set, new()).IsUnhealthy(pod)
         );
+
+    // The check 'Components' explains its own Pod. The servers' view of that Pod matters only if it shows harm.
+    private static RepeatedLine[] FindRepeatedLines(CheckSubject subject)
+    {
+        ObservedComponent? component = ComponentsCheck.FindReported(subject).FirstOrDefault();
+        string? reportedAddress = component?.FindFaultyPod(subject.Observation.ObservedAt)?.Address;
+        return
+        [
+            .. RepeatedLine
+                .FindAll(subject.Surroundings.Serving.Logs.Items, subject.Observation.ObservedAt)
+                .Where(line => line.Meaning.IsHarmful || reportedAddress is null || line.Sender != reportedAddress),
+        ];
+    }
 
     // A rollout that continues restores the selector. The patch remains the fix if applications cannot wait for that,
     // or if the check 'Operation' does not suggest a rollout.

@@ -60,8 +60,7 @@ internal static partial class StartRules
 
         string timeout = Phrases.Count((int)probe.FailureWindow.TotalSeconds, "second");
         return new StartProblem(
-            $"The {probe.Kind} probe needs a leader, and stops a server after {timeout} without one. "
-                + "So it can stop the servers before they have elected a leader.",
+            $"The {probe.Kind} probe needs a leader, and stops a server after {timeout} of an election.",
             $"Remove the {probe.Kind} probe from the Pod template, "
                 + "or change the probe to check only whether the agent responds."
         );
@@ -98,8 +97,7 @@ internal static partial class StartRules
 
     private static StartProblem DescribeBrokenEntry(BrokenEntry entry)
     {
-        const string EncodeOnce =
-            "Store the base64 text of the key under 'stringData'. Under 'data', that text must be encoded once more.";
+        const string EncodeOnce = "Store that text under 'stringData', because 'data' needs another encoding.";
         (string flaw, string remedy) = entry.Flaw switch
         {
             EntryFlaw.Missing => (

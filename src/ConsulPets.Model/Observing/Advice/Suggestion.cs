@@ -39,7 +39,10 @@ internal abstract record Suggestion
     public static Suggestion ShowWarnings(string set) => new Show($"Get-ConsulPetLog {set} -Level Warning -Tail 20");
 
     /// <summary>Returns the command as a user can paste it.</summary>
-    public string ToCommandText(ObservedWorkload workload) => ToCommand(workload).ToString();
+    public string ToCommandText(ObservedWorkload workload) =>
+        this is Sequence sequence
+            ? string.Join("; ", sequence.Steps.Select(step => step.ToCommandText(workload)))
+            : ToCommand(workload).ToString();
 
     /// <summary>Returns the command with its location.</summary>
     public ShellCommand ToCommand(ObservedWorkload workload)
@@ -111,6 +114,9 @@ internal abstract record Suggestion
     /// </summary>
     /// <param name="Input">The text that the command reads.</param>
     public sealed record Configure(ShellCommand Command, string? Input = null) : Suggestion;
+
+    /// <summary>Several commands in one line. Only a check can suggest it.</summary>
+    public sealed record Sequence(IReadOnlyList<Suggestion> Steps) : Suggestion;
 
     public sealed record SetMinQuorum(int Number) : Suggestion;
 

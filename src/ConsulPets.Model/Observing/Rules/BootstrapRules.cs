@@ -36,6 +36,12 @@ internal static class BootstrapRules
         return observation.Pods.Count > 0 || isWorkloadNew || HasOnlyNewClaims(observation);
     }
 
+    /// <summary>Returns whether no claim has ever had a volume, so that deleting the claims loses nothing.</summary>
+    public static bool HasNoVolume(PetSetObservation set) =>
+        HasOnlyNewClaims(set)
+        && set.Claims.All(static claim => claim is { Volume: null, IsSupplied: false })
+        && !set.Pods.Any(static pod => pod.Running);
+
     /// <summary>
     /// Returns whether all servers of a new set run, but have not found each other. Servers that are meant to join
     /// another cluster do not count, because they would start a second one.

@@ -8,10 +8,12 @@ internal static class ConnectionRules
     public const string NoInstance = "No healthy instance has an address and a TCP port that another Pod can try.";
 
     /// <param name="canBeInMesh">Whether proxies can be in front of the instances.</param>
+    /// <param name="deadAddresses">The addresses that no Pod has.</param>
     public static CheckVerdict CheckInstances(
         IReadOnlyList<TrafficTarget> targets,
         ObservedTraffic traffic,
-        bool canBeInMesh
+        bool canBeInMesh,
+        IReadOnlyList<string> deadAddresses
     )
     {
         if (targets.Count == 0)
@@ -38,7 +40,7 @@ internal static class ConnectionRules
         }
 
         CheckVerdict fault = ServiceChecks.FindMostSevere(
-            failedTargets.Select(target => DescribeFailure(target, traffic))
+            failedTargets.Select(target => DescribeFailure(target, traffic, deadAddresses.Contains(target.Host)))
         )!;
         fault = fault with { Target = [.. failedTargets.Select(static target => target.ToString())] };
         if (failedTargets.Length == targets.Count)
@@ -118,12 +120,17 @@ internal static class ConnectionRules
     private static CheckVerdict DescribeConnected(string destination, TrafficOrigin origin, bool canBeSidecar)
     {
         string detail = $"From {origin}, TCP connects to {destination}.";
+        if (!canBeSidecar && origin.PolicyDoubt is { } doubt)
+        {
+            return CheckVerdict.Unknown($"{detail} That does not show that {origin.Caller!.FullName} can: {doubt}.");
+        }
+
         return canBeSidecar
             ? CheckVerdict.Skipped($"{detail} That proves nothing, because a sidecar can have accepted the connection.")
             : CheckVerdict.Passed(detail);
     }
 
-    private static CheckVerdict DescribeFailure(TrafficTarget target, ObservedTraffic traffic)
+    private static CheckVerdict DescribeFailure(TrafficTarget target, ObservedTraffic traffic, bool isDead = false)
     {
         string connection = $"The connection from {traffic.Origin} to {target}";
         return traffic.Results[target].Outcome switch
@@ -138,9 +145,13 @@ internal static class ConnectionRules
                 $"{connection} times out. Check NetworkPolicies, firewalls, and whether the address is still in use.",
                 traffic.Origin
             ),
-            TrafficOutcome.Unreachable => CheckVerdict.Failed(
-                $"{connection} finds no route. Check whether the address is still in use.",
+            TrafficOutcome.Unreachable when isDead => CheckVerdict.Failed(
+                $"{connection} finds no route, because no Pod has this address.",
                 null
+            ),
+            TrafficOutcome.Unreachable => DescribeBlocked(
+                $"{connection} finds no route. A NetworkPolicy or a firewall can reject it in this way.",
+                traffic.Origin
             ),
             _ => CheckVerdict.Unknown($"{connection} fails for an unknown reason."),
         };

@@ -16,6 +16,9 @@ internal sealed record DnsExpectation(IReadOnlyList<string> Addresses)
     public bool IsOptional { get; init; }
 
     public bool IsDomainKnown { get; init; } = true;
+
+    /// <summary>Whether the user has asked for a name in DNS. Otherwise, callers can use Consul's API.</summary>
+    public bool IsRequired { get; init; }
 }
 
 /// <summary>Compares what a Pod gets for the name of a service with the catalog.</summary>
@@ -121,6 +124,8 @@ internal static class DnsAnswerRules
         string cause = expectation.IsHidden
             ? $"ACLs hide it from queries without a token, and the forwarding of '.{plan.Domain}' can be missing too"
             : $"The DNS of the cluster responds, but does not forward '.{plan.Domain}' to Consul";
-        return CheckVerdict.Failed($"{problem} {cause}. To set up DNS, see {Runbook}.", null);
+        return expectation.IsRequired
+            ? CheckVerdict.Failed($"{problem} {cause}. To set up DNS, see {Runbook}.", null)
+            : CheckVerdict.Warning($"{problem} {cause}. If callers use DNS, see {Runbook}.", null);
     }
 }

@@ -47,6 +47,12 @@ internal sealed record TrafficOrigin(NamedPod? Caller, string? Obstacle = null)
     /// <summary>Whether the caller has a DNS server on loopback, which the short-lived Pod does not have.</summary>
     public bool LacksResolver { get; init; }
 
+    /// <summary>Null unless it is a short-lived Pod.</summary>
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    /// <summary>Why NetworkPolicies can block the caller, and allow the Pod that has replaced it.</summary>
+    public string? PolicyDoubt { get; init; }
+
     public bool IsTemporary => Caller is null || Obstacle is not null;
 
     public override string ToString() => IsTemporary ? "a short-lived Pod" : Caller!.FullName;

@@ -48,7 +48,10 @@ internal static class ServiceTrafficCheck
             .Distinct();
         string detail = string.Join(' ', sortedVerdicts.Select(static verdict => verdict.Detail).Concat(limits));
         CheckVerdict result = sortedVerdicts[0] with { Detail = detail };
-        return result.NameUnread("the Pod's address for Consul, which was not found", consul is { Address: null });
+        return result.NameUnread(
+            "the Pod's address for Consul, which is in no variable or option",
+            consul is { Address: null }
+        );
     }
 
     /// <summary>
@@ -80,15 +83,17 @@ internal static class ServiceTrafficCheck
             IsHidden = view.IsPublic is false,
             IsOptional = canBeInMesh,
             IsDomainKnown = view.Settings is not null,
+            IsRequired = view.DnsName is not null,
         };
+        string[] deadAddresses = [.. view.Orphans.Select(static orphan => orphan.Instance.Address)];
         return
         [
             DnsAnswerRules.Check(plan, traffic, expectation),
-            ConnectionRules.CheckInstances(plan.Instances, traffic, canBeInMesh || hasSidecars),
+            ConnectionRules.CheckInstances(plan.Instances, traffic, canBeInMesh || hasSidecars, deadAddresses),
         ];
     }
 
     private static string DescribeLimits(TrafficOrigin origin) =>
-        $"The test cannot run in {origin.Caller!.FullName} ({origin.Obstacle}). The short-lived Pod has its DNS "
-        + "settings, but cannot show the effects of its NetworkPolicies, sidecar, node, or resolver library.";
+        $"The test cannot run in {origin.Caller!.FullName} ({origin.Obstacle}). The short-lived Pod "
+        + "cannot show the effects of its labels, sidecar, or node.";
 }

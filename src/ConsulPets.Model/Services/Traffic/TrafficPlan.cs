@@ -33,7 +33,7 @@ internal sealed record TrafficPlan(TrafficTarget? Name, string Domain, IReadOnly
 
         CatalogInstance[] healthyInstances = [.. instances.Where(static instance => !instance.IsCritical)];
         IEnumerable<TrafficTarget> targets = healthyInstances
-            .Where(instance => !pods.Any(pod => pod.NonTcpPorts.Contains(instance.Port) && pod.Owns(instance)))
+            .Where(instance => !UsesOnlyUdp(instance, [.. pods.Where(pod => pod.Owns(instance))]))
             .Select(static instance => new TrafficTarget(instance.Address, instance.Port))
             .Where(static target => target is { IsValid: true, IsLoopback: false, Port: > 0 })
             .Distinct()
@@ -44,5 +44,16 @@ internal sealed record TrafficPlan(TrafficTarget? Name, string Domain, IReadOnly
         var name = new TrafficTarget(host);
         bool isInDns = healthyInstances.Length > 0 && ServiceDiscoveryCheck.IsDnsLabel(service) && name.IsValid;
         return new TrafficPlan(isInDns ? name : null, domain, [.. targets]);
+    }
+
+    // A container need not declare its ports, so the checks of the instance count too.
+    private static bool UsesOnlyUdp(CatalogInstance instance, ServicePod[] owners)
+    {
+        if (owners.Any(pod => pod.Ports.Contains(instance.Port)))
+        {
+            return owners.Any(pod => pod.NonTcpPorts.Contains(instance.Port));
+        }
+
+        return instance.Checks.Any(static check => check.Type == "udp");
     }
 }

@@ -1,0 +1,199 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>How a component is doing, starting with the worst.</summary>
+internal enum ComponentHealth
+{
+    /// <summary>No Pod works, and that has lasted.</summary>
+    Down,
+
+    /// <summary>Some Pods work, and another one has a lasting fault.</summary>
+    Degraded,
+
+    /// <summary>No Pod works, which a rollout or a drain can still explain.</summary>
+    Starting,
+
+    /// <summary>Only a single application is affected.</summary>
+    ApplicationFault,
+
+    /// <summary>A Job has not completed.</summary>
+    Incomplete,
+    ScaledToZero,
+    Working,
+}
+
+/// <summary>Finds the first broken link of a release.</summary>
+internal sealed class ComponentFaults(ObservedComponents components, DateTimeOffset now)
+{
+    // A component can need those before it. All others come last.
+    private static readonly string[] LinkOrder =
+    [
+        ObservedComponent.AclJob,
+        ObservedComponent.CertificateManager,
+        ObservedComponent.Client,
+        ObservedComponent.Injector,
+    ];
+
+    // Where HashiCorp's chart has the resources of each component.
+    private static readonly Dictionary<string, string> ChartValues = new(StringComparer.Ordinal)
+    {
+        [ObservedComponent.AclJob] = "global.acls",
+        [ObservedComponent.CertificateManager] = "webhookCertManager",
+        [ObservedComponent.Injector] = "connectInject",
+        [ObservedComponent.Sync] = "syncCatalog",
+        ["cni"] = "connectInject.cni",
+        ["mesh-gateway"] = "meshGateway",
+        ["ingress-gateway"] = "ingressGateways.defaults",
+        ["terminating-gateway"] = "terminatingGateways.defaults",
+    };
+
+    /// <summary>The components with a lasting fault. The first one can be the cause of the others.</summary>
+    public ObservedComponent[] Lasting
+    {
+        get
+        {
+            ObservedComponent[] broken = [.. Find(ComponentHealth.Down), .. Find(ComponentHealth.Degraded)];
+            return broken is [var first, ..] && FindBlockingJob(first) is { } job ? [job, .. broken] : broken;
+        }
+    }
+
+    /// <summary>Returns the advice for a container that has run out of memory.</summary>
+    public static string SuggestMoreMemory(MemoryKill kill, string? role = null)
+    {
+        if (kill.Limit is null)
+        {
+            return "Free memory on the node, or raise the memory request.";
+        }
+
+        if (role is not null && ChartValues.TryGetValue(role, out string? values))
+        {
+            return $"Raise '{values}.resources.limits.memory' in the values of the chart.";
+        }
+
+        return kill.Container.StartsWith("consul-dataplane", StringComparison.Ordinal)
+            ? "Raise the annotation 'consul.hashicorp.com/sidecar-proxy-memory-limit' in the Pod template."
+            : "Raise the limit in the Pod template.";
+    }
+
+    /// <summary>Returns the components in the order in which they need each other.</summary>
+    public ObservedComponent[] Find(ComponentHealth health) =>
+        [.. components.Items.Where(component => GetHealth(component) == health).OrderBy(GetLinkPosition)];
+
+    /// <summary>Returns the finding for a component, or for the Job that it waits for.</summary>
+    public CheckVerdict Describe(ObservedComponent component, CheckVerdict verdict)
+    {
+        ObservedComponent subject = FindBlockingJob(component) ?? component;
+        PodState? pod = subject.FindFaultyPod(now);
+        string?[] sentences = subject.IsJob ? DescribeJob(subject, pod!) : DescribeWorkload(subject, pod);
+        string detail = string.Join(' ', sentences.OfType<string>().Append(verdict.Detail)).TrimEnd();
+        verdict = verdict with { Detail = detail, Fix = subject.Id.SuggestDescribe() };
+        bool isExplained = subject.CreationFailure is not null || subject.Replicas == 0;
+        return isExplained ? verdict : subject.Explanation?.AddTo(verdict) ?? verdict;
+    }
+
+    /// <summary>Returns the unfinished ACL Job if it explains why a component cannot log in.</summary>
+    public ObservedComponent? FindBlockingJob(ObservedComponent component)
+    {
+        ObservedComponent? job = Find(ComponentHealth.Incomplete)
+            .FirstOrDefault(static job => job.Role == ObservedComponent.AclJob);
+        bool logsIn = !component.IsJob && component.Role is not (ObservedComponent.CertificateManager or "cni");
+        if (job is null || !logsIn || component.FindFaultyPod(now) is not { } pod)
+        {
+            return null;
+        }
+
+        bool hasOwnCause = pod.Kill is not null || !pod.HasStarted;
+        bool isOverdue = job.Pods.Any(attempt => now - attempt.Created >= ObservedComponent.GracePeriod);
+
+        // A Pod that has worked after the last attempt does not need the Job.
+        bool hasNeverWorked = job.LivePods.Any() || job.Pods.Any(attempt => attempt.Since >= pod.Since);
+        return isOverdue && hasNeverWorked && !hasOwnCause ? job : null;
+    }
+
+    private static int GetLinkPosition(ObservedComponent component) =>
+        LinkOrder.Contains(component.Role) ? Array.IndexOf(LinkOrder, component.Role) : LinkOrder.Length;
+
+    private ComponentHealth GetHealth(ObservedComponent component)
+    {
+        if (component.IsJob)
+        {
+            return ComponentHealth.Incomplete;
+        }
+
+        if (component.Replicas == 0)
+        {
+            return ComponentHealth.ScaledToZero;
+        }
+
+        PodState[] pods = [.. component.LivePods];
+        bool isRejected =
+            component.CreationFailure is { } failure && now - failure.Since >= ObservedComponent.GracePeriod;
+        if (!isRejected && !pods.Any(pod => component.HasLastingFault(pod, now)))
+        {
+            if (pods.Any(static pod => pod is { HasApplication: true, IsWorking: false }))
+            {
+                return ComponentHealth.ApplicationFault;
+            }
+
+            return component.WorkingCount > 0 ? ComponentHealth.Working : ComponentHealth.Starting;
+        }
+
+        if (component.WorkingCount > 0)
+        {
+            return ComponentHealth.Degraded;
+        }
+
+        // An agent in a Pod without a workload is one of many if another agent works.
+        bool isOneOfMany =
+            component.Id.Kind == "Pod"
+            && components.Items.Any(other => other.Role == component.Role && other.WorkingCount > 0);
+        if (!isOneOfMany)
+        {
+            return ComponentHealth.Down;
+        }
+
+        return pods[0] is { HasApplication: true } or { IsOnUnreadyNode: true }
+            ? ComponentHealth.ApplicationFault
+            : ComponentHealth.Degraded;
+    }
+
+    private string?[] DescribeJob(ObservedComponent job, PodState attempt)
+    {
+        string[] victims =
+        [
+            .. components
+                .Items.Where(item => item.WorkingCount < item.Pods.Count && FindBlockingJob(item) is not null)
+                .Select(static item => item.Id.Name),
+        ];
+        return
+        [
+            $"The {job.Id} has not completed, so {Phrases.List(victims)} cannot log in.",
+            attempt.Problem is null || attempt.HasEnded ? null : attempt.Describe(),
+            attempt.Kill is { } kill ? SuggestMoreMemory(kill, job.Role) : null,
+            "Correct the cause, delete the Job, and run 'helm upgrade'.",
+        ];
+    }
+
+    private string?[] DescribeWorkload(ObservedComponent component, PodState? pod)
+    {
+        if (component.Replicas == 0)
+        {
+            return [$"The {component.Id} is scaled to zero."];
+        }
+
+        if (component.CreationFailure is { } failure)
+        {
+            return [$"The {component.Id} cannot create a Pod: {LogExcerpt.Quote(failure.Message)}"];
+        }
+
+        int podCount = Math.Max(component.Replicas ?? 0, component.LivePods.Count());
+        string? exclusion = component.Role.EndsWith("gateway", StringComparison.Ordinal)
+            ? components.Injector?.InjectorSettings?.DescribeExclusion(component.Id.Namespace)
+            : null;
+        return
+        [
+            $"The {component.Id} has {component.WorkingCount} of {Phrases.Count(podCount, "Pod")} working.",
+            exclusion is null ? pod?.Describe() : $"The injector does not register it. {exclusion}",
+            pod?.Kill is { } kill && (kill.IsCurrent || pod.IsWorking) ? SuggestMoreMemory(kill, component.Role) : null,
+        ];
+    }
+}

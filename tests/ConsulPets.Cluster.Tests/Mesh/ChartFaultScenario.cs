@@ -1,0 +1,205 @@
+using System.Management.Automation;
+using Xunit.Abstractions;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>HashiCorp's own chart. Each test follows the first finding until the mesh works.</summary>
+public sealed class ChartFaultScenario(ITestOutputHelper output)
+{
+    private const string TestSet = "Test-ConsulPetSet consul-server";
+    private const string TestDeep = $"{TestSet} -Deep";
+    private const string Acls = "--set=global.acls.manageSystemACLs=true";
+    private const string NoTransparentProxy = "--set=connectInject.transparentProxy.defaultEnabled=false";
+
+    // hashicorp/consul-k8s#1295
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Stuck_ACL_Job_comes_before_the_parts_that_wait_for_it(ClusterKind cluster)
+    {
+        const string Cause =
+            "The Job .*acl-init .*connect-injector.*terminating-gateway.*consul-auth-method. not found";
+        using var ns = new TestNamespace(cluster, "acl-job");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        chart.StartReleaseWithout(
+            "auth-method-secret.yaml",
+            "--no-hooks",
+            Acls,
+            "--set=terminatingGateways.enabled=true"
+        );
+
+        PSObject finding = steps.WaitForFirst(TestSet, $"^Components: Warning: {Cause}");
+        steps.WaitForFirst(TestDeep, $"^Components: Failed: {Cause}");
+        Assert.StartsWith("kubectl logs consul-server-acl-init", finding.Text("Fix"), StringComparison.Ordinal);
+
+        new Kubectl(ns).Run("delete job consul-server-acl-init");
+        chart.Upgrade();
+        steps.WaitForCure(TestDeep);
+    }
+
+    // hashicorp/consul-k8s#2071
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Killed_injector_names_its_limit_and_its_value(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "killed");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        chart.InstallRelease();
+        chart.Upgrade(
+            "--no-hooks",
+            "--set=connectInject.resources.limits.memory=14Mi,connectInject.resources.requests.memory=14Mi"
+        );
+
+        steps.WaitForFirst(TestSet, "^Components: Warning: .*limit of 14Mi.*'connectInject.resources.limits.memory'");
+
+        chart.Upgrade("--set=connectInject.resources.limits.memory=300Mi");
+        steps.WaitForCure(TestDeep);
+    }
+
+    // hashicorp/consul-k8s#269
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Missing_sidecar_has_one_reason(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "webhook");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        var kubectl = new Kubectl(ns);
+        chart.InstallRelease(NoTransparentProxy, "--set=connectInject.failurePolicy=Ignore");
+        SetTargetPort(8099);
+        kubectl.Run("delete pod -l component=connect-injector");
+        kubectl.Run("rollout status deployment");
+        chart.StartApplications();
+
+        steps.WaitForFirst("Test-ConsulService web", "^Pod: Failed: .*So the API server cannot call the injector");
+        steps.WaitForFirst(TestDeep, "^Components: Failed: .*So the API server cannot call the injector");
+
+        SetTargetPort(8080);
+        chart.Upgrade("--force-conflicts", $"--set=connectInject.k8sDenyNamespaces={{{chart.Apps}}}");
+        kubectl.Run("rollout status deployment");
+        steps.WaitForFirst("Test-ConsulService web", "^Pod: Failed: .*'connectInject.k8sDenyNamespaces'.*replace");
+
+        chart.Upgrade("--set=connectInject.k8sDenyNamespaces={other}");
+        kubectl.Run("rollout status deployment");
+        chart.ReplaceWeb();
+        steps.WaitForCure("Test-ConsulService web");
+
+        void SetTargetPort(int port) =>
+            kubectl.Run(
+                "patch service consul-connect-injector --field-manager=helm --type=json -p "
+                    + $$"""[{"op":"add","path":"/spec/ports/0/targetPort","value":{{port}}}]"""
+            );
+    }
+
+    // hashicorp/consul-k8s#764
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Pod_with_two_Services_needs_the_label_and_a_replacement(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "two-services");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        chart.InstallRelease(NoTransparentProxy);
+        chart.StartApplications(
+            """
+            apiVersion: v1
+            kind: Service
+            metadata: { name: web-headless }
+            spec: { clusterIP: None, selector: { app: web }, ports: [{ port: 8080 }] }
+            """
+        );
+
+        steps.WaitForFirst("Test-ConsulService web", "^Pod: Failed: .*service-ignore=true.*then replace the Pod");
+        Wait.Until(() => steps.Run("Get-ConsulService web*").Count == 2, "the injector does not register both names");
+        chart.KubectlInApps("label service web-headless consul.hashicorp.com/service-ignore=true");
+        steps.WaitForFirst("Test-ConsulService web", "^Pod: Failed: .*web, web-headless.*Replace the Pod");
+
+        chart.KubectlInApps("delete pod -l app=web");
+        steps.WaitForCure("Test-ConsulService web");
+    }
+
+    // hashicorp/consul-api-gateway#532
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Resource_that_meets_an_entry_syncs_and_keeps_all_intentions(ClusterKind cluster)
+    {
+        const string Entry =
+            """{"Kind":"service-intentions","Name":"api","Sources":[{"Name":"edge","Action":"allow"}]}""";
+        using var ns = new TestNamespace(cluster, "entry");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        chart.InstallRelease(NoTransparentProxy, Acls);
+        steps.Run($"Invoke-ConsulApi config consul-server -Method Put -Body '{Entry}'");
+        chart.StartApplications(
+            """
+            apiVersion: consul.hashicorp.com/v1alpha1
+            kind: ServiceIntentions
+            metadata: { name: api }
+            spec: { destination: { name: api }, sources: [{ name: web, action: allow }] }
+            """
+        );
+
+        steps.WaitForFirst("Test-ConsulService api", "^Discovery: Warning: .*not synced.*'Mesh'");
+        steps.WaitForFirst(TestDeep, "^Mesh: Warning: .*loses the intentions from edge.*first copy.*Then delete");
+
+        chart.KubectlInApps(
+            """patch serviceintentions api --type=json -p [{"op":"add","path":"/spec/sources/-","value":"""
+                + """{"name":"edge","action":"allow"}}]"""
+        );
+        steps.Run("Invoke-ConsulApi config/service-intentions/api consul-server -Method Delete");
+        steps.WaitForCure("Test-ConsulService api -From web");
+        Assert.Equal(
+            "True",
+            steps.Run("Invoke-ConsulApi 'connect/intentions/check?source=edge&destination=api'")[0].Text("Allowed")
+        );
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public async Task Upgrade_and_drain_raise_no_alarm(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "calm");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        var kubectl = new Kubectl(ns);
+        chart.InstallRelease(NoTransparentProxy, Acls, "--set=server.replicas=3,connectInject.replicas=2");
+        chart.StartApplications();
+        steps.WaitForCure(TestDeep);
+
+        Task maintenance = Task.Run(UpgradeAndDrain);
+        var alarms = new List<string>();
+        try
+        {
+            while (!maintenance.IsCompleted)
+            {
+                IEnumerable<PSObject> checks = steps.Run(TestDeep);
+                foreach (PSObject check in checks.Where(static check => check.Text("Name") is "Components" or "Mesh"))
+                {
+                    output.WriteLine($"{DateTime.UtcNow:T} {check}");
+                    alarms.AddRange(check.Text("Result") is "Passed" or "Skipped" ? [] : [$"{check}"]);
+                }
+            }
+        }
+        finally
+        {
+            await maintenance;
+        }
+
+        Assert.Empty(alarms);
+
+        void UpgradeAndDrain()
+        {
+            chart.Upgrade("--set=global.logLevel=warn", "--wait");
+            foreach (string node in kubectl.Run("get nodes -o name").Split('\n'))
+            {
+                try
+                {
+                    kubectl.Run(
+                        $"drain {node} --ignore-daemonsets --delete-emptydir-data --pod-selector=release=consul"
+                    );
+                }
+                finally
+                {
+                    kubectl.Run($"uncordon {node}");
+                }
+
+                kubectl.Run("rollout status statefulset");
+            }
+        }
+    }
+}
