@@ -1,6 +1,5 @@
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Mesh;
-using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -71,7 +70,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
                 Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
                 Applications = await new ApplicationProbe(cluster, observation).RunAsync(cancellationToken),
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
-                Mesh = await FindMeshFaultsAsync(observation, cancellationToken),
+                Mesh = await new MeshChecker(cluster).FindFaultsAsync(observation, cancellationToken),
                 LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(
                     surroundings.Loads.Items,
                     cancellationToken
@@ -118,30 +117,5 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
 
         Cause? cause = await FindCauseAsync(set, cancellationToken);
         return CauseErrors.Explain(error, set with { Cause = cause }, command, parameters);
-    }
-
-    // The other deep checks can take minutes, so a drain can have evicted a server since the observation.
-    private async Task<MeshFaults> FindMeshFaultsAsync(PetSetObservation set, CancellationToken cancellationToken)
-    {
-        MeshFaults faults = await new MeshReader(cluster, set, waitsForMemory: true).FindFaultsAsync(cancellationToken);
-        if (!faults.View.UnreadParts.Any(static read => read.Failure is { IsDenied: false }))
-        {
-            return faults;
-        }
-
-        PetSetObservation latest = await cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAgainAsync(set.Workload, new(ToleratesRefusal: true), cancellationToken),
-            WaitRules.CanRecoverSoon,
-            cancellationToken
-        );
-        if (latest.Consul is not { HasLeader: true } || GetServingIds(set).All(GetServingIds(latest).Contains))
-        {
-            return faults;
-        }
-
-        return await new MeshReader(cluster, latest, waitsForMemory: true).FindFaultsAsync(cancellationToken);
-
-        static IEnumerable<string> GetServingIds(PetSetObservation observation) =>
-            observation.Pods.Where(static pod => pod is { Ready: true, Deleting: false }).Select(static pod => pod.Uid);
     }
 }

@@ -12,7 +12,6 @@ namespace ConsulPets.Engine.Mesh;
 /// <param name="waitsForMemory">Whether a large read waits until the server has collected its garbage.</param>
 internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation set, bool waitsForMemory = false)
 {
-    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MetricsDelay = TimeSpan.FromSeconds(11);
     private static readonly TimeSpan TrustDomainTimeout = TimeSpan.FromSeconds(20);
 
@@ -26,23 +25,6 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     public bool FollowsRestore { get; init; }
 
     private bool UsesStaleReads => !FollowsRestore && ReadOrder.GetHealthyPods(set).Length > 0;
-
-    /// <summary>Returns the faults that two views have in common.</summary>
-    public async Task<MeshFaults> FindFaultsAsync(CancellationToken cancellationToken)
-    {
-        var firstFaults = MeshFaults.Evaluate(await ReadAsync(cancellationToken));
-        if (!firstFaults.HasFaults)
-        {
-            return firstFaults;
-        }
-
-        // This releases the memory of the first view.
-        firstFaults = firstFaults with { View = new(firstFaults.View.Taken, null) };
-        cluster.OnWaiting?.Invoke("checking the mesh again");
-        await Task.Delay(ConfirmationDelay, cluster.Clock, cancellationToken);
-        MeshFaults faults = MeshFaults.Evaluate(await ReadAsync(cancellationToken)).ConfirmedBy(firstFaults);
-        return await InjectorLeaseReader.AddAsync(cluster, faults, cancellationToken);
-    }
 
     /// <summary>
     /// Returns the whole view. Kubernetes comes first, because a Pod that runs already has its token and its instance.

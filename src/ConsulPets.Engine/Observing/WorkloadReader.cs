@@ -208,6 +208,9 @@ internal static class WorkloadReader
                 .Any(static condition => condition.Text("type") is "Resizing" or "FileSystemResizePending"),
             IsOwnedByPod = claim.Owners().Any() && claim.Owners().All(static owner => owner.Text("kind") == "Pod"),
             IsSupplied = IsSupplied(claim),
+            HasSource = ((string[])["dataSource", "dataSourceRef", "selector"]).Any(field =>
+                claim.Find("spec", field) is not null
+            ),
             Volume = claim.TextOrNull("spec", "volumeName"),
             AgentRecord = claim.TextOrNull("metadata", "annotations", AgentRecord.AnnotationName) is { } record
                 ? OperationAnnotation.TryRead<AgentRecord>(record)

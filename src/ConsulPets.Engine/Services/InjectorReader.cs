@@ -56,21 +56,21 @@ internal sealed class InjectorReader(ServiceReads reads)
 
         ResourceKind[] kinds =
         [
-            .. ResourceKind.All.Where(static kind => kind.Entry.StartsWith("service-", StringComparison.Ordinal)),
+            .. ResourceKind.All.Where(kind =>
+                kind == ResourceKind.Intentions
+                    ? withIntentions
+                    : kind.Entry.StartsWith("service-", StringComparison.Ordinal)
+            ),
         ];
-        Reading<MeshResource[]>[] lists = await Task.WhenAll(
-            kinds.Select(kind =>
-                ListKindAsync(kind, service, searchesAll: withIntentions && kind == ResourceKind.Intentions)
-            )
-        );
+        Reading<MeshResource[]>[] lists = await Task.WhenAll(kinds.Select(kind => ListKindAsync(kind, service)));
         return kinds.Zip(lists).ToDictionary();
     }
 
     // Only the resource for intentions can have another name than its service.
-    private async Task<Reading<MeshResource[]>> ListKindAsync(ResourceKind kind, string service, bool searchesAll)
+    private async Task<Reading<MeshResource[]>> ListKindAsync(ResourceKind kind, string service)
     {
         var resource = new KubernetesResource(ResourceKind.Group, ResourceKind.Version, kind.Plural, kind.Name);
-        string? fieldSelector = searchesAll ? null : $"metadata.name={service}";
+        string? fieldSelector = kind == ResourceKind.Intentions ? null : $"metadata.name={service}";
         Reading<IReadOnlyList<JsonElement>> list = await reads.ListAsync(resource, null, null, fieldSelector);
         if (!list.TryGet(out IReadOnlyList<JsonElement>? items, out ObservedFailure? failure))
         {

@@ -3,31 +3,17 @@ using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
 
-/// <summary>Reads whether NetworkPolicies treat a caller like the short-lived Pod that replaces it.</summary>
-internal sealed class NetworkPolicyReader(ClusterConnection cluster)
+internal static class NetworkPolicyReader
 {
-    /// <summary>Returns why the result of that Pod might not apply to the caller. Null if it does.</summary>
-    /// <param name="targetNamespaces">The namespaces of the Pods that it connects to.</param>
-    public async Task<string?> FindDoubtAsync(
-        JsonElement caller,
-        IReadOnlyDictionary<string, string> substituteLabels,
-        IEnumerable<string> targetNamespaces,
+    /// <summary>Returns the policies of some namespaces. Null if one of them cannot be read.</summary>
+    public static async Task<NetworkPolicy[]?> ReadAsync(
+        ClusterConnection cluster,
+        IEnumerable<string> namespaces,
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(
-            targetNamespaces.Prepend(caller.Namespace()).Distinct().Select(ListAsync)
-        );
-        NetworkPolicy? policy = lists
-            .SelectMany(static list => list ?? [])
-            .Select(Parse)
-            .FirstOrDefault(item => item.CanFavor(substituteLabels, caller.Labels(), caller.Namespace()));
-        if (policy is not null)
-        {
-            return $"the NetworkPolicy {policy} treats the two differently";
-        }
-
-        return lists[0] is null ? "the NetworkPolicies of its namespace cannot be read" : null;
+        IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(namespaces.Distinct().Select(ListAsync));
+        return lists.Contains(null) ? null : [.. lists.SelectMany(static list => list!).Select(Parse)];
 
         Task<IReadOnlyList<JsonElement>?> ListAsync(string namespaceName) =>
             cluster.ReadOptionalAsync(
@@ -38,18 +24,34 @@ internal sealed class NetworkPolicyReader(ClusterConnection cluster)
 
     private static NetworkPolicy Parse(JsonElement policy)
     {
-        IEnumerable<LabelSelector> sources = policy
-            .Items("spec", "ingress")
-            .SelectMany(static rule => rule.Items("from"))
-            .Select(static peer => peer.Find("podSelector"))
-            .OfType<JsonElement>()
-            .Select(PlacementReader.ParseSelector);
         return new NetworkPolicy(
             policy.Namespace(),
             policy.Name(),
             PlacementReader.ParseSelector(policy.Find("spec", "podSelector") ?? default),
-            LimitsEgress: policy.Texts("spec", "policyTypes").Contains("Egress"),
-            [.. sources]
+            ParseRules("Ingress", "ingress", "from"),
+            ParseRules("Egress", "egress", "to")
         );
+
+        NetworkRule[]? ParseRules(string type, string field, string peerField) =>
+            policy.Texts("spec", "policyTypes").Contains(type)
+                ? [.. policy.Items("spec", field).Select(rule => ParseRule(rule, peerField))]
+                : null;
+    }
+
+    private static NetworkRule ParseRule(JsonElement rule, string peerField)
+    {
+        JsonElement?[] selectors = [.. rule.Items(peerField).Select(static peer => peer.Find("podSelector"))];
+        long?[] ports = [.. rule.Items("ports").Select(FindSinglePort)];
+        bool needsLabels = selectors.Length > 0 && selectors.All(static selector => selector is not null);
+        bool needsPorts = ports.Length > 0 && !ports.Contains(null);
+        return new NetworkRule(
+            needsLabels ? [.. selectors.OfType<JsonElement>().Select(PlacementReader.ParseSelector)] : null,
+            needsPorts ? [.. ports.OfType<long>()] : null
+        );
+
+        static long? FindSinglePort(JsonElement port) =>
+            port.Find("endPort") is null && port.Find("port") is { ValueKind: JsonValueKind.Number } number
+                ? number.GetInt64()
+                : null;
     }
 }

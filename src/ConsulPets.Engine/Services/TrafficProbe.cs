@@ -89,19 +89,32 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
             return await RunInTemporaryPodAsync(new TrafficOrigin(Caller: null), null, plan.Targets, cancellationToken);
         }
 
+        Task<NetworkPolicy[]?> policiesRead = NetworkPolicyReader.ReadAsync(
+            cluster,
+            pods.Found.Select(static pod => pod.Id.Namespace).Prepend(caller.Value.Namespace()),
+            cancellationToken
+        );
         ObservedTraffic traffic = await RunAsCallerAsync(caller.Value, plan.Targets, cancellationToken);
-        if (traffic.Origin.Labels is not { } labels)
+        NetworkPolicy[]? policies = await policiesRead;
+        if (!traffic.Origin.IsTemporary)
         {
             return traffic;
         }
 
-        string? doubt = await new NetworkPolicyReader(cluster).FindDoubtAsync(
-            caller.Value,
-            labels,
-            pods.Found.Select(static pod => pod.Id.Namespace),
-            cancellationToken
-        );
-        return traffic with { Origin = traffic.Origin with { PolicyDoubt = doubt } };
+        ServicePod callerPod = new ServicePodReader(set).Read(caller.Value, null);
+        NetworkPolicy? blockingPolicy = plan
+            .Instances.Select(target =>
+            {
+                ServicePod? targetPod = pods.Found.FirstOrDefault(pod => pod.Address == target.Host);
+                return NetworkPolicy.FindBlocking(policies ?? [], callerPod, targetPod, target.Port);
+            })
+            .FirstOrDefault(static policy => policy is not null);
+        TrafficOrigin origin = traffic.Origin with
+        {
+            BlockingPolicy = blockingPolicy,
+            ArePoliciesUnread = policies is null,
+        };
+        return traffic with { Origin = origin };
     }
 
     private async Task<ConsulAddressTraffic> ProbeConsulAsync(NamedPod podId, CancellationToken cancellationToken)
@@ -275,11 +288,6 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
         }
 
         // An admission policy can insist on a sidecar.
-        origin = origin with
-        {
-            HasSidecar = !Sidecars.IsInjectionDisabled(pod),
-            Labels = JsonSerializer.SerializeToElement(pod).Labels(),
-        };
-        return new ObservedTraffic(origin, results);
+        return new ObservedTraffic(origin with { HasSidecar = !Sidecars.IsInjectionDisabled(pod) }, results);
     }
 }

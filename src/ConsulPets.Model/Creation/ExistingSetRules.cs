@@ -55,7 +55,7 @@ internal static class ExistingSetRules
                 ErrorId.PetSetExists,
                 $"'{set.FullName}' exists, and asks for other volumes. It has never got one, so it has no data.",
                 (
-                    "remove it before you repeat this command",
+                    "remove it with its Secrets before you repeat this command",
                     new Suggestion.Configure($"Remove-ConsulPetSet {set.Name} -PurgeVolumes -Wait")
                 )
             );

@@ -5,13 +5,20 @@ namespace ConsulPets.Mesh;
 /// <summary>The advice for a custom resource whose config entry someone else has written.</summary>
 internal static class EntryConflict
 {
+    public static MeshEntry? FindEntry(MeshResource resource, MeshView view) =>
+        view.Entries?.FirstOrDefault(item => item.Id.Equals(resource.EntryId, StringComparison.OrdinalIgnoreCase));
+
+    public static bool HasOtherOwner(MeshResource resource, MeshView view) =>
+        FindEntry(resource, view)?.Owner is { } owner && owner != view.Datacenter;
+
     public static string Describe(MeshResource resource, MeshView view)
     {
         string id = resource.EntryId;
-        MeshEntry? entry = view.Entries?.FirstOrDefault(item => item.Id.Equals(id, StringComparison.OrdinalIgnoreCase));
-        if (entry?.Owner is { } owner && owner != view.Datacenter)
+        MeshEntry? entry = FindEntry(resource, view);
+        if (HasOtherOwner(resource, view))
         {
-            return $"The datacenter '{owner}' manages '{id}', so add the rules of {resource} to the resource there.";
+            return $"The datacenter '{entry!.Owner}' manages '{id}', "
+                + $"so add the rules of {resource} to the resource there.";
         }
 
         if (entry is null || !resource.Kind.HasSameFields || HasUncomparedValues(ResourceSpec.FromEntry(entry)))

@@ -147,6 +147,9 @@ internal sealed record ObservedClaim(string Name, int? Ordinal, string Phase, bo
     /// <summary>Whether a person or a tool has created it, and not the controller of a StatefulSet.</summary>
     public bool IsSupplied { get; init; }
 
+    /// <summary>Whether it asks for a volume that already has data, such as the copy of a snapshot.</summary>
+    public bool HasSource { get; init; }
+
     /// <summary>The name of its PersistentVolume. Null if it has none yet.</summary>
     public string? Volume { get; init; }
 

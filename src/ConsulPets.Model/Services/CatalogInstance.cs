@@ -74,4 +74,6 @@ internal sealed record InstanceCheck(
     public bool IsCritical => Status == "critical";
 
     public bool IsPassing => Status == "passing";
+
+    public bool IsMaintenance => Id.Split(':')[0] is "_node_maintenance" or "_service_maintenance";
 }

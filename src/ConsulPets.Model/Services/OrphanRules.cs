@@ -81,10 +81,15 @@ internal static class OrphanRules
             _ => 3,
         };
 
-    // An agent puts an instance back that someone has removed from the catalog. Only a failing check confirms that the
-    // application does not run elsewhere.
+    // An agent puts an instance back that someone has removed from the catalog. Machines can share the network of the
+    // Pods, so the fix needs a failed check, and other instances of the service in Pods.
     private static CheckVerdict? CheckServerRegistrations(ServiceView view, CatalogInstance[] orphans)
     {
+        if (!view.Pods.Any(pod => view.Instances.Any(pod.Owns)))
+        {
+            return null;
+        }
+
         var steps = new List<Suggestion>();
         foreach (CatalogInstance orphan in orphans)
         {
@@ -112,12 +117,13 @@ internal static class OrphanRules
             $"No Pod has the address of {Phrases.Count(ids.Length, "instance")} with a failing check: "
                 + $"{Phrases.List(ids, maxNames: 2)}. Only the server at which an instance was registered can remove "
                 + "it, and a Service can choose another one. Use client agents, or set "
-                + "'DeregisterCriticalServiceAfter'. The fix deregisters these instances. Then check again.",
+                + "'DeregisterCriticalServiceAfter'. Unless they run elsewhere, deregister them with the fix.",
             new Suggestion.Sequence(steps),
             ids
         );
 
         static bool HasFailed(CatalogInstance instance) =>
-            instance.Checks.Any(static check => check is { IsCritical: true, IsNodeCheck: false });
+            instance.Checks.Any(static check => check is { IsCritical: true, IsNodeCheck: false })
+            && !instance.Checks.Any(static check => check.IsMaintenance);
     }
 }

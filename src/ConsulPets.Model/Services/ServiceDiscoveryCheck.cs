@@ -26,13 +26,6 @@ internal static class ServiceDiscoveryCheck
             return syncFault;
         }
 
-        // With -From, the link Intention shows what that means for the caller.
-        MeshResource[] conflicts = [.. view.IntentionResources.Where(static resource => resource.HasConflict)];
-        if (view.Source is null && CheckResourceSync(view, conflicts) is { } conflict)
-        {
-            return conflict with { Result = CheckResult.Warning };
-        }
-
         foreach (RouteTarget target in view.Routes.Select(static route => route.Target))
         {
             if (target.Peer is not null && CheckPeering(view, target.Peer, view.FindPeeringState(target)) is { } fault)

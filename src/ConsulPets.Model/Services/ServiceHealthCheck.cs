@@ -74,8 +74,7 @@ internal static class ServiceHealthCheck
         string? remedy = check switch
         {
             { Id: "serfHealth" } => " Start the agent of this node, or allow its gossip.",
-            _ when check.Id.Split(':')[0] is "_node_maintenance" or "_service_maintenance" =>
-                " To end the maintenance, use 'consul maint -disable' there.",
+            { IsMaintenance: true } => " To end the maintenance, use 'consul maint -disable' there.",
             { Type: "ttl" } => $" The application must report to the agent '{instance.Node}' within the TTL.",
             { Type: "kubernetes-readiness" } => " Find out why the Pod is not ready.",
             { Type: "http" or "tcp" or "grpc" } =>

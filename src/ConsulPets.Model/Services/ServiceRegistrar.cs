@@ -18,9 +18,13 @@ internal sealed class ServiceRegistrar(ServiceState service, ObservedComponents 
     {
         ObservedComponent? component = Stopped.FirstOrDefault(static item => item.Replicas != 0)
             ?? Stopped.FirstOrDefault();
-        return component is null
-            ? null
-            : new ComponentFaults(components, service.Set.ObservedAt).Describe(component, symptom);
+        if (component is null)
+        {
+            return null;
+        }
+
+        var faults = new ComponentFaults(components, service.Set.ObservedAt);
+        return faults.Describe(component, symptom, FindBrokenAgent(component));
     }
 
     /// <summary>
@@ -66,15 +70,21 @@ internal sealed class ServiceRegistrar(ServiceState service, ObservedComponents 
     private static bool IsNodeAgent(ObservedComponent component) =>
         component is { Role: ObservedComponent.Client, Id.Kind: "DaemonSet" };
 
+    // Returns an agent that does not work, on the node of a Pod without an instance.
+    private PodState? FindBrokenAgent(ObservedComponent component) =>
+        component.LivePods.FirstOrDefault(agent =>
+            IsNodeAgent(component)
+            && agent is { IsWorking: false, Node: not null }
+            && service.UnregisteredPods.Any(pod => pod.State.Node == agent.Node)
+        );
+
     private bool IsStopped(ObservedComponent component)
     {
         if (IsNodeAgent(component))
         {
-            PodState? agent = component.FindFaultyPod(service.Set.ObservedAt);
-            bool isOnSameNode =
-                agent is { IsWorking: false, Node: not null }
-                && service.UnregisteredPods.Any(pod => pod.State.Node == agent.Node);
-            return !NeedsInjector && !isSynced && (component.WorkingCount == 0 || isOnSameNode);
+            return !NeedsInjector
+                && !isSynced
+                && (component.WorkingCount == 0 || FindBrokenAgent(component) is not null);
         }
 
         bool canRegister = component.Role switch

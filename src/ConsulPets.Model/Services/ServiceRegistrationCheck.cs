@@ -83,14 +83,10 @@ internal static class ServiceRegistrationCheck
             );
         }
 
-        if (ExplainByPath(view, CheckVerdict.Failed(detail, null)) is { } explained)
-        {
-            return explained;
-        }
-
         if (view.Pods.Any(static pod => pod.IsInjected))
         {
-            return CheckVerdict.Failed($"{detail} The injector has not registered its Pods.", view.SuggestMeshTest());
+            return ExplainByPath(view, CheckVerdict.Failed(detail, null))
+                ?? CheckVerdict.Failed($"{detail} The injector has not registered its Pods.", view.SuggestMeshTest());
         }
 
         IEnumerable<string> serviceNames = view.CatalogNames.Where(static name =>
@@ -100,6 +96,12 @@ internal static class ServiceRegistrationCheck
         Denial? denial = view.Denials.FirstOrDefault(static denial =>
             denial is { IsRegistration: true, Permission: null }
         );
+        bool hasEvidence = denial is not null || (spellingHint.Length > 0 && view.Pods.Count == 0);
+        if (!hasEvidence && ExplainByPath(view, CheckVerdict.Failed(detail + spellingHint, null)) is { } explained)
+        {
+            return explained;
+        }
+
         string advice = denial is not null
             ? $" Consul has denied a registration from {denial.Sender}, without logging its name. "
                 + "Check that the application's token has service:write."

@@ -61,11 +61,12 @@ public sealed class FirstServersScenario(ITestOutputHelper output)
         string defaults = $$"""
             Copy-Item '{{ns.Cluster.AdminKubeConfig}}' ($env:KUBECONFIG = "$PWD/admin.kubeconfig")
             kubectl config set-context --current --namespace {{ns.Name}}
-            $ConfirmPreference = 'None'
             $PSDefaultParameterValues['New-ConsulPetSet:Image'] = '{{ns.Cluster.ConsulImage}}'
             """;
         string[] blocks = RunbookScenario.Blocks("replace-set.md")[^2..];
         output.WriteLine(UserScript.Run(ns, string.Join('\n', [defaults, .. blocks])));
+        string again = UserScript.Run(ns, $"try {{ {blocks[1]} }} catch {{ $_.Exception.Message }}");
+        Assert.Contains("move.snap exists", again, StringComparison.Ordinal);
 
         Wait.Until(() => ns.Api.Names("pods").Length == 3, "the old server does not stop");
         Assert.Equal("saved", kubectl.Run("exec consul-pets-0 -- consul kv get -http-addr=consul:8500 story"));

@@ -135,7 +135,7 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
             """
         );
 
-        steps.WaitForFirst("Test-ConsulService api", "^Discovery: Warning: .*not synced.*'Mesh'");
+        steps.WaitForFirst("Test-ConsulService api -From web", "^Intention: Failed: .*not synced.*'Mesh'");
         steps.WaitForFirst(TestDeep, "^Mesh: Warning: .*loses the intentions from edge.*first copy.*Then delete");
 
         chart.KubectlInApps(
@@ -157,7 +157,11 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
         using var chart = new ChartMesh(ns, output);
         var steps = new FindingSteps(ns, chart.Shell, output);
         var kubectl = new Kubectl(ns);
-        chart.InstallRelease(NoTransparentProxy, Acls, "--set=server.replicas=3,connectInject.replicas=2");
+        chart.InstallRelease(
+            NoTransparentProxy,
+            Acls,
+            "--set=server.replicas=3,connectInject.disruptionBudget.enabled=false"
+        );
         chart.StartApplications();
         steps.WaitForCure(TestDeep);
 

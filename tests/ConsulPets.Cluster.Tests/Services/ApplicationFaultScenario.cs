@@ -88,7 +88,10 @@ public sealed class ApplicationFaultScenario(ITestOutputHelper output)
         steps.Run("New-ConsulPetSet consul -Image $image -Wait");
         string address = ns.Api.Get("pods", "consul-0").At("status.podIP").ToString();
         string network = address[..address.LastIndexOf('.')];
-        Register("consul-0", "mail-live", "mail.example", "passing");
+        var kubectl = new Kubectl(ns);
+        kubectl.Run($"run mail --image={ns.Cluster.ConsulImage} --command -- sleep 600");
+        kubectl.Run("wait pod mail --for=condition=Ready --timeout 5m");
+        Register("consul-0", "mail-live", ns.Api.Get("pods", "mail").At("status.podIP").ToString(), "passing");
         Register("consul-1", "mail-a", $"{network}.253", "critical");
         Register("consul-2", "mail b;c", $"{network}.254", "critical");
 

@@ -65,6 +65,26 @@ public class MeshTests : RecordedMeshTest
         return AssertAsync("Passed", Healthy);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Server_that_stops_responding_is_skipped_only_after_its_eviction(bool isEvicted)
+    {
+        PetSetObservation set = await Lab.ObserveAsync();
+        await FindFaultsAsync(set);
+        Lab.Server.On("GET", ".*consul-2.*/v1/.*", static call =>
+            call.StatusAsync(503, "ServiceUnavailable", "error trying to reach service: connection refused")
+        );
+        if (isEvicted)
+        {
+            Lab.Set.Cluster.Remove("default", "pods", "consul-2");
+        }
+
+        MeshFaults faults = await FindFaultsAsync(set);
+
+        Assert.Equal(isEvicted, faults.View.UnreadParts.Count == 0);
+    }
+
     [Fact]
     public Task Pod_without_a_Service_is_a_note()
     {

@@ -35,10 +35,10 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
         Lab.Server.On("GET", path, status, body);
     }
 
-    private protected async Task<MeshFaults> FindFaultsAsync()
+    private protected async Task<MeshFaults> FindFaultsAsync(PetSetObservation? set = null)
     {
         Serve();
-        return await new MeshReader(Lab.Cluster, await Lab.ObserveAsync()).FindFaultsAsync(Token);
+        return await new MeshChecker(Lab.Cluster).FindFaultsAsync(set ?? await Lab.ObserveAsync(), Token);
     }
 
     /// <param name="minutes">How long the injector has been running.</param>

@@ -32,12 +32,38 @@ public sealed class ComponentsTests
     [Fact]
     public void Rollout_drain_and_lost_node_warn_nobody()
     {
-        AssertDeep("^Passed These work: injector.$", Injector(Working, Pod(isReady: false, seconds: 5)));
-        AssertDeep("^Passed These work: injector.$", Injector(Working, Broken with { IsUnschedulable = true }));
-        AssertDeep("^Passed These work: agents.$", Agents(Working, Broken with { IsOnUnreadyNode = true }));
+        AssertDeep(
+            "^Passed These work: injector. A Pod of these starts",
+            Injector(Working, Pod(isReady: false, seconds: 5))
+        );
+        AssertDeep(
+            "^Passed These work: injector. A Pod of these starts",
+            Injector(Working, Broken with { IsUnschedulable = true })
+        );
+        AssertDeep("^Passed .*waits for its node", Agents(Working, Broken with { IsOnUnreadyNode = true }));
+        AssertDeep("^Passed", Agents(Working, Pod(isReady: false, seconds: 300) with { HasStarted = false }));
         AssertDeep("^Skipped .*check again", Injector(Broken with { IsDeleting = true }, Pod(isReady: false, 5)));
         AssertDeep("^Skipped .*check again", Injector() with { Replicas = 1 });
     }
+
+    [Fact]
+    public void Agent_whose_node_returns_no_log_can_be_on_a_stopped_node()
+    {
+        PodState lost = Working with { IsLostAgent = true };
+
+        AssertDeep("^Passed", Agents(Working, lost) with { Explanation = new(lost, [], []) { IsLogUnread = true } });
+    }
+
+    [Fact]
+    public void Pod_that_cannot_end_does_not_hide_a_failed_dry_run() =>
+        Assert.Equal(
+            "Failed",
+            Evaluate(
+                isDeep: true,
+                new("demo", false, "x509"),
+                Injector(Working, Broken with { IsDeleting = true })
+            ).Result
+        );
 
     [Fact]
     public void Scale_to_zero_old_Job_and_one_application_are_notes()

@@ -156,6 +156,21 @@ public sealed class LastingTroubleTests
                 is not null
         );
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Claims_are_only_called_empty_if_they_copy_no_data(bool hasSource)
+    {
+        PetSetObservation set = Given.Healthy();
+        set = set with
+        {
+            Pods = [.. set.Pods.Select(static pod => pod with { Running = false })],
+            Claims = [new("data-consul-0", 0, "Pending", false) { HasSource = hasSource }],
+        };
+
+        Assert.Equal(!hasSource, BootstrapRules.HasNoVolume(set));
+    }
+
     [Fact]
     public void Normal_Event_says_what_a_claim_waits_for()
     {

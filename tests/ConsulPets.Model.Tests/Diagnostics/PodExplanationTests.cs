@@ -85,6 +85,13 @@ public sealed class PodExplanationTests
         Assert.Matches(expected, Explain(Pod, line));
 
     [Fact]
+    public void Address_does_not_hide_another_error() =>
+        Assert.Matches(
+            "no agent.*no database",
+            Explain(Pod, "localhost:8501: connection refused", "fatal: no database")
+        );
+
+    [Fact]
     public void Full_Event_is_preferred_to_its_short_repetitions()
     {
         ObservedWarning[] events =

@@ -14,7 +14,12 @@ public class TrafficRulesTests
         ["caller"] = Caller,
         ["sidecar"] = Caller with { HasSidecar = true },
         ["replaced"] = Caller with { Obstacle = "the image lacks sh" },
-        ["favored"] = Caller with { Obstacle = "the image lacks sh", PolicyDoubt = "a policy" },
+        ["blocked"] = Caller with
+        {
+            Obstacle = "the image lacks sh",
+            BlockingPolicy = new("shop", "deny", Select("web"), [], []),
+        },
+        ["unread"] = Caller with { Obstacle = "the image lacks sh", ArePoliciesUnread = true },
         ["temporary"] = new(Caller: null),
     };
 
@@ -25,7 +30,8 @@ public class TrafficRulesTests
     [InlineData("caller", false, "Unreachable", "Failed: .*no route")]
     [InlineData("temporary", false, "Unreachable", "Warning: .*no route.*NetworkPolicy.*-FromPod")]
     [InlineData("replaced", false, "Connected", "Passed")]
-    [InlineData("favored", false, "Connected", "Unknown: .*does not show that shop/web-1 can: a policy")]
+    [InlineData("blocked", false, "Connected", "Unknown: .*NetworkPolicy shop/deny does not allow")]
+    [InlineData("unread", false, "Connected", "Skipped: .*not read")]
     [InlineData("caller", false, "Unknown", "Unknown")]
     [InlineData("temporary", false, "TimedOut", "Warning: .*times out.*-FromPod")]
     [InlineData("temporary", false, "TimedOut Refused", "Failed: .*loopback.*NetworkPolicies.*-FromPod")]
@@ -91,31 +97,25 @@ public class TrafficRulesTests
     }
 
     [Theory]
-    [InlineData("shop", "In", true, null, true)]
-    [InlineData("shop", "In", false, null, false)]
-    [InlineData("other", "In", true, null, false)]
-    [InlineData("other", "In", false, "NotIn", true)]
-    [InlineData("other", "In", false, "In", false)]
-    public void Policy_matters_only_if_it_can_favor_a_Pod_without_labels(
-        string namespaceName,
-        string selects,
-        bool limitsEgress,
-        string? admits,
-        bool expected
-    )
+    [InlineData("web", "db", 5432, false)]
+    [InlineData("web", "db", 53, true)]
+    [InlineData("web", "dns", 5432, true)]
+    [InlineData("db", "web", 5432, false)]
+    [InlineData("db", "admin", 5432, true)]
+    [InlineData("other", "admin", 53, false)]
+    public void Policy_blocks_a_connection_that_no_rule_can_allow(string selected, string peer, int port, bool blocks)
     {
-        Dictionary<string, string> none = [];
-        var policy = new NetworkPolicy(
-            namespaceName,
-            "policy",
-            Select(selects),
-            limitsEgress,
-            admits is null ? [] : [Select(admits)]
-        );
+        NetworkRule[] rules = [new([Select(peer)], [port])];
+        NetworkPolicy[] policies =
+        [
+            new("shop", "allow", Select(selected), rules, rules),
+            new("shop", "deny", Select(selected), [], []),
+        ];
 
-        Assert.Equal(expected, policy.CanFavor(none, new Dictionary<string, string> { ["app"] = "web" }, "shop"));
+        Assert.Equal(blocks, NetworkPolicy.FindBlocking(policies, Pod("web"), Pod("db"), 5432) is not null);
 
-        LabelSelector Select(string comparison) => new(none, [new("app", comparison, ["web"])]);
+        static ServicePod Pod(string app) =>
+            new(new("shop", app, "uid"), "default", null) { Labels = Select(app).Labels };
     }
 
     [Fact]
@@ -157,6 +157,8 @@ public class TrafficRulesTests
         );
         Assert.Equal("10.0.0.1:80 [fd00::1]:80 db:80", string.Join(' ', plan.Targets));
     }
+
+    private static LabelSelector Select(string app) => new(new Dictionary<string, string> { ["app"] = app }, []);
 
     /// <param name="answers">An address or nothing for each target of the plan.</param>
     private static CheckVerdict CheckDns(string answers, DnsExpectation expectation, TrafficOrigin? origin = null)

@@ -144,6 +144,37 @@ public sealed partial class TestConsulServiceTests
         Assert.Matches("fatal: no license", CheckComponents());
     }
 
+    [Theory]
+    [InlineData("2020", "2019", "Warning: .*exceeded quota")]
+    [InlineData("2020", "2021", "Skipped")]
+    [InlineData("2099", "2019", "Skipped")]
+    public void DaemonSet_is_rejected_until_it_creates_a_Pod(string rejected, string created, string expected)
+    {
+        AddSync(isReady: true);
+        const string DaemonSets = """
+            { "items": [{ "metadata": { "name": "agents", "namespace": "default",
+                "labels": { "app": "consul", "release": "consul", "component": "client" } },
+              "spec": { "template": {} }, "status": { "desiredNumberScheduled": 1 } }] }
+            """;
+        Server.Interceptor = call =>
+            call.Request.Path.EndsWith("/daemonsets", StringComparison.Ordinal)
+            && call.Request.Query.Contains("release", StringComparison.Ordinal)
+                ? call.TextAsync(200, DaemonSets)
+                : null;
+        Server.On(
+            "GET",
+            ".*/events",
+            200,
+            $$"""
+            { "items": [
+              { "type": "Warning", "reason": "FailedCreate", "message": "exceeded quota",
+                "firstTimestamp": "{{rejected}}-01-01T00:00:00Z", "lastTimestamp": "{{rejected}}-01-01T00:00:00Z" },
+              { "type": "Normal", "reason": "SuccessfulCreate", "lastTimestamp": "{{created}}-01-01T00:00:00Z" }] }
+            """
+        );
+        Assert.Matches(expected, CheckComponents());
+    }
+
     private void AddWorkingInjector(string arguments = "")
     {
         AddSync(isReady: true);

@@ -125,16 +125,18 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
             CreationFailure? failure = FindCreationFailure(workload);
 
             // A DaemonSet reports a rejected Pod only in an Event.
-            bool isSettled = component.Pods.All(pod => set.ObservedAt - pod.Since >= ObservedComponent.GracePeriod);
-            if (kind == "DaemonSet" && component.Pods.Count < replicas && isSettled)
+            if (kind == "DaemonSet" && component.Pods.Count < replicas)
             {
                 IReadOnlyList<ObservedWarning>? events = await cluster.ReadOptionalAsync(
                     token => explainer.ReadEventsAsync(id.Namespace, workload.Uid(), token),
                     cancellationToken
                 );
-                if (events is [{ Reason: "FailedCreate" } rejection, ..])
+                ObservedWarning? lastAttempt = events
+                    ?.Where(static item => item.Reason is "FailedCreate" or "SuccessfulCreate")
+                    .MaxBy(static item => item.LastTime);
+                if (lastAttempt is { Reason: "FailedCreate" })
                 {
-                    failure = new CreationFailure(id, rejection.Message, workload.Created() ?? set.ObservedAt);
+                    failure = new CreationFailure(id, lastAttempt.Message, lastAttempt.FirstTime ?? set.ObservedAt);
                 }
             }
 

@@ -25,7 +25,10 @@ internal sealed class PodExplainer(ClusterConnection cluster)
             async token => await ReadLogAsync(pod, token),
             cancellationToken
         );
-        return PodExplanation.Create(pod, await events ?? [], await log ?? [], set);
+        return PodExplanation.Create(pod, await events ?? [], await log ?? [], set) with
+        {
+            IsLogUnread = await log is null,
+        };
     }
 
     /// <summary>Returns the Events of an object. Warnings come first, and the newest of those first.</summary>
@@ -42,14 +45,7 @@ internal sealed class PodExplainer(ClusterConnection cluster)
             $"involvedObject.uid={uid}",
             cancellationToken
         );
-        ObservedWarning[] events =
-        [
-            .. items
-                .OrderByDescending(static item =>
-                    item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created()
-                )
-                .Select(ParseEvent),
-        ];
+        ObservedWarning[] events = [.. items.Select(ParseEvent).OrderByDescending(static item => item.LastTime)];
         IEnumerable<ObservedWarning> warnings = events.Where(static item => !item.IsNormal);
         IEnumerable<ObservedWarning> normalEvents = events.Where(static item => item.IsNormal);
         return [.. warnings, .. normalEvents];
@@ -61,7 +57,11 @@ internal sealed class PodExplainer(ClusterConnection cluster)
             item.Text("reason"),
             SecretPatterns.Hide(StatusText.WithoutScripts(item.Text("message"))).Trim(),
             IsNormal: item.Text("type") != "Warning"
-        );
+        )
+        {
+            FirstTime = item.Time("firstTimestamp") ?? item.Created(),
+            LastTime = item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created(),
+        };
 
     // The limit of bytes cuts off the newest lines, so a log with long lines is read again with fewer of them.
     private async Task<IReadOnlyList<LogLine>> ReadLogAsync(PodState pod, CancellationToken cancellationToken)

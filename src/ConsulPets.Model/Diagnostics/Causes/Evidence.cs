@@ -70,6 +70,10 @@ internal sealed record ObservedChange(string? Kind, string Name, DateTimeOffset 
 /// <param name="Subject">The name of the object.</param>
 internal sealed record ObservedWarning(string Subject, string Reason, string Message, bool IsNormal = false)
 {
+    public DateTimeOffset? FirstTime { get; init; }
+
+    public DateTimeOffset? LastTime { get; init; }
+
     /// <summary>Whether it reports a step that has succeeded, or a flaw with which a Pod works.</summary>
     public bool IsHarmless =>
         IsNormal

@@ -229,9 +229,9 @@ internal static partial class PodCauses
         }
 
         string removal = set.Workload is { IsCreatedByModule: true, DeploymentTool: null }
-            ? "use Remove-ConsulPetSet -PurgeVolumes"
-            : "delete the StatefulSet and its claims";
-        return $"Repair the driver of the StorageClass. Or {removal}, which loses no data, and choose another class.";
+            ? "delete the empty set and its Secrets with Remove-ConsulPetSet -PurgeVolumes"
+            : "delete the StatefulSet and its empty claims";
+        return $"Repair the driver. Or {removal}, and choose another StorageClass.";
     }
 
     // The controller follows its report with general advice.

@@ -67,7 +67,9 @@ internal static class PetSetChecks
         new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, GetRequiredData: static surroundings =>
             surroundings.Deep
         ),
-        new(MeshCheck.Name, MeshCheck.Run, GetRequiredData: static surroundings => surroundings.Deep),
+        new(MeshCheck.Name, MeshCheck.Run, ApplicationsFail + 7, GetRequiredData: static surroundings =>
+            surroundings.Deep
+        ),
     ];
 
     /// <summary>Scripts rely on these names.</summary>

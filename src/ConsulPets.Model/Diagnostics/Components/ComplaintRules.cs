@@ -21,7 +21,7 @@ internal static partial class ComplaintRules
 
         string host = match.Groups["host"].Value;
         string port = match.Groups["port"].Value;
-        string subject = $"It looks for Consul at {host}:{port}";
+        string subject = $"It tries Consul's port at {host}:{port}";
         bool mayHaveAgents = set.HasClientAgents || !AgentPodRules.ShowsAllMembers(set);
         string cure = mayHaveAgents
             ? $"Use the address of a client agent ({Runbook})."

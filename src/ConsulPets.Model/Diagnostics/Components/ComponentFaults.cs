@@ -79,15 +79,21 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
         [.. components.Items.Where(component => GetHealth(component) == health).OrderBy(GetLinkPosition)];
 
     /// <summary>Returns the finding for a component, or for the Job that it waits for.</summary>
-    public CheckVerdict Describe(ObservedComponent component, CheckVerdict verdict)
+    /// <param name="pod">The Pod to explain. Null for the one that shows most.</param>
+    public CheckVerdict Describe(ObservedComponent component, CheckVerdict verdict, PodState? pod = null)
     {
         ObservedComponent subject = FindBlockingJob(component) ?? component;
-        PodState? pod = subject.FindFaultyPod(now);
+        pod = subject.IsJob || pod is null ? subject.FindFaultyPod(now) : pod;
         string?[] sentences = subject.IsJob ? DescribeJob(subject, pod!) : DescribeWorkload(subject, pod);
         string detail = string.Join(' ', sentences.OfType<string>().Append(verdict.Detail)).TrimEnd();
         verdict = verdict with { Detail = detail, Fix = subject.Id.SuggestDescribe() };
-        bool isExplained = subject.CreationFailure is not null || subject.Replicas == 0;
-        return isExplained ? verdict : subject.Explanation?.AddTo(verdict) ?? verdict;
+        if (pod is null || subject.CreationFailure is not null || subject.Replicas == 0)
+        {
+            return verdict;
+        }
+
+        PodExplanation explanation = subject.Explanation?.Pod == pod ? subject.Explanation : new(pod, [], []);
+        return explanation.AddTo(verdict);
     }
 
     /// <summary>Returns the unfinished ACL Job if it explains why a component cannot log in.</summary>
@@ -151,7 +157,7 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
             return ComponentHealth.Down;
         }
 
-        return pods[0] is { HasApplication: true } or { IsOnUnreadyNode: true }
+        return pods[0].HasApplication || component.IsOnLostNode(pods[0])
             ? ComponentHealth.ApplicationFault
             : ComponentHealth.Degraded;
     }

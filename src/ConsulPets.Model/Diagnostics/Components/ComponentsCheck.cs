@@ -53,7 +53,7 @@ internal static class ComponentsCheck
             return faults.Describe(first, new CheckVerdict(result, otherNames, null, GetNames(faults.Lasting)));
         }
 
-        const string TooEarly = "That has lasted less than two minutes, as in a rollout, so check again.";
+        const string TooEarly = "A rollout or a drain can explain that, so check again in two minutes.";
         if (faults.Find(ComponentHealth.Starting) is [var starting, ..])
         {
             return faults.Describe(starting, CheckVerdict.Skipped(TooEarly)) with { Fix = null };
@@ -75,11 +75,17 @@ internal static class ComponentsCheck
 
     private static CheckVerdict Summarize(ObservedComponents components, ComponentFaults faults)
     {
+        string[] incomplete = GetNames(
+            faults.Find(ComponentHealth.Working).Where(static item => item.LivePods.Any(static pod => !pod.IsWorking))
+        );
         string?[] notes =
         [
             List(ComponentHealth.ScaledToZero, "These are scaled to zero"),
             List(ComponentHealth.Incomplete, "These Jobs have not completed, but no part waits for them"),
             List(ComponentHealth.ApplicationFault, "For a Pod of these applications, use Test-ConsulService -Pod"),
+            incomplete.Length == 0
+                ? null
+                : $"A Pod of these starts, or waits for its node: {Phrases.List(incomplete)}.",
         ];
         ObservedFailure? failure = components.ListFailure ?? components.Injection.Failure;
         string unreadPart = components.ListFailure is null ? "the injection of a sidecar" : "some workloads";
@@ -127,5 +133,5 @@ internal static class ComponentsCheck
         && components
             .Items.Where(IsNeededForInjection)
             .SelectMany(static component => component.Pods)
-            .Any(pod => pod.IsDeleting || now - pod.Since < ObservedComponent.GracePeriod);
+            .Any(pod => now - pod.Since < ObservedComponent.GracePeriod);
 }

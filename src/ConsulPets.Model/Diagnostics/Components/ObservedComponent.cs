@@ -15,6 +15,9 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
     /// <summary>How long a rollout or a drain may leave a component without a working Pod.</summary>
     public static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(2);
 
+    // A new node must become ready, and pull the image.
+    private static readonly TimeSpan MaxCreationTime = TimeSpan.FromMinutes(10);
+
     /// <summary>Null if only its Pods were read.</summary>
     public int? Replicas { get; init; }
 
@@ -80,14 +83,23 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
         }
 
         // A DaemonSet cannot move its Pod to another node.
-        bool waitsForNode = pod.IsOnUnreadyNode || (pod.IsUnschedulable && Id.Kind != "DaemonSet");
+        bool waitsForNode = IsOnLostNode(pod) || (pod.IsUnschedulable && Id.Kind != "DaemonSet");
         if (WorkingCount > 0 && (waitsForNode || pod.HasApplication))
         {
             return false;
         }
 
-        return pod.Kill is not null || (!pod.IsWorking && now - pod.Since >= GracePeriod);
+        bool isBeingCreated = WorkingCount > 0 && pod is { HasStarted: false, Problem: null, IsLostAgent: false };
+        TimeSpan gracePeriod = isBeingCreated ? MaxCreationTime : GracePeriod;
+        return pod.Kill is not null || (!pod.IsWorking && now - pod.Since >= gracePeriod);
     }
+
+    /// <summary>
+    /// Returns whether the node of a Pod can have stopped. Gossip notices that a minute before Kubernetes does, so an
+    /// agent counts as lost only while the node still returns its log.
+    /// </summary>
+    public bool IsOnLostNode(PodState pod) =>
+        pod.IsOnUnreadyNode || (pod is { IsLostAgent: true, IsReady: true } && Explanation is { IsLogUnread: true });
 }
 
 internal sealed record ComponentPod(PodState State, string Role, bool HasSucceeded)

@@ -14,6 +14,8 @@ internal sealed record PodExplanation(
     private const int MaxQuotations = 2;
     private const int MinQuotedWords = 10;
 
+    public bool IsLogUnread { get; init; }
+
     private Suggestion ShowLog =>
         new Suggestion.Show(
             $"kubectl logs {Pod.Name} --container {Pod.Container}{Pod.HasRestarted:--previous} "
@@ -35,7 +37,9 @@ internal sealed record PodExplanation(
         {
             if (ComplaintRules.Explain(complaint.Line, pod, set) is { } cure)
             {
-                return new PodExplanation(pod, events, [complaint], cure);
+                // Another program can use the same port, so an application keeps its other complaints.
+                IEnumerable<Complaint> others = pod.IsLostAgent ? [] : complaints.Except([complaint]);
+                return new PodExplanation(pod, events, [complaint, .. others], cure);
             }
         }
 

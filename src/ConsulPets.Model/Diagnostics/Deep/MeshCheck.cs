@@ -80,7 +80,9 @@ internal static class MeshCheck
         string? others = resources.Length > 1 ? $" The same goes for {resources.Length - 1} more." : null;
         if (first.HasConflict)
         {
-            string advice = $"{EntryConflict.Describe(first, view)} Until the next sync, neither denies any traffic.";
+            bool leavesGap = first.Kind == ResourceKind.Intentions && !EntryConflict.HasOtherOwner(first, view);
+            string? gap = leavesGap ? " From then until the sync, neither denies traffic." : null;
+            string advice = EntryConflict.Describe(first, view) + gap;
             return CheckVerdict.Warning($"{problem}{others} {advice}", first.SuggestShow(), names);
         }
 
@@ -95,10 +97,9 @@ internal static class MeshCheck
 
         // Federated clusters often get the same resources, and only one of them can write the entry.
         bool IsAppliedElsewhere(MeshResource resource) =>
-            resource is { HasConflict: true, Kind.HasSameFields: true }
-            && (view.Entries ?? []).Any(entry =>
-                entry.Id == resource.EntryId && entry.Owner is not null && resource.Matches(entry)
-            );
+            resource.HasConflict
+            && EntryConflict.HasOtherOwner(resource, view)
+            && resource.Matches(EntryConflict.FindEntry(resource, view));
     }
 
     private static CheckVerdict ReportFaults(MeshFaults faults, CheckSubject subject)

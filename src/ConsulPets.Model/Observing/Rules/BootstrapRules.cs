@@ -39,7 +39,7 @@ internal static class BootstrapRules
     /// <summary>Returns whether no claim has ever had a volume, so that deleting the claims loses nothing.</summary>
     public static bool HasNoVolume(PetSetObservation set) =>
         HasOnlyNewClaims(set)
-        && set.Claims.All(static claim => claim is { Volume: null, IsSupplied: false })
+        && set.Claims.All(static claim => claim is { Volume: null, HasSource: false })
         && !set.Pods.Any(static pod => pod.Running);
 
     /// <summary>

@@ -120,9 +120,14 @@ internal static class ConnectionRules
     private static CheckVerdict DescribeConnected(string destination, TrafficOrigin origin, bool canBeSidecar)
     {
         string detail = $"From {origin}, TCP connects to {destination}.";
-        if (!canBeSidecar && origin.PolicyDoubt is { } doubt)
+        if (!canBeSidecar && origin.BlockingPolicy is { } policy)
         {
-            return CheckVerdict.Unknown($"{detail} That does not show that {origin.Caller!.FullName} can: {doubt}.");
+            return CheckVerdict.Unknown($"{detail} But the NetworkPolicy {policy} does not allow that for the caller.");
+        }
+
+        if (!canBeSidecar && origin.ArePoliciesUnread)
+        {
+            return CheckVerdict.Skipped($"{detail} The NetworkPolicies for the caller were not read.");
         }
 
         return canBeSidecar

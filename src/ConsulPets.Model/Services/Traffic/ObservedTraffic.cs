@@ -47,11 +47,11 @@ internal sealed record TrafficOrigin(NamedPod? Caller, string? Obstacle = null)
     /// <summary>Whether the caller has a DNS server on loopback, which the short-lived Pod does not have.</summary>
     public bool LacksResolver { get; init; }
 
-    /// <summary>Null unless it is a short-lived Pod.</summary>
-    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+    /// <summary>A policy that blocks the caller which this Pod has replaced.</summary>
+    public NetworkPolicy? BlockingPolicy { get; init; }
 
-    /// <summary>Why NetworkPolicies can block the caller, and allow the Pod that has replaced it.</summary>
-    public string? PolicyDoubt { get; init; }
+    /// <summary>Whether that is not known.</summary>
+    public bool ArePoliciesUnread { get; init; }
 
     public bool IsTemporary => Caller is null || Obstacle is not null;
 

@@ -1,0 +1,69 @@
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Tests.Services;
+
+/// <content>Applications that register themselves.</content>
+public sealed partial class TestConsulServiceTests
+{
+    [Theory]
+    [InlineData("dead", "service:dead", true, true)]
+    [InlineData("dead", "service:dead", false, false)]
+    [InlineData("dead", "_service_maintenance:dead", true, false)]
+    [InlineData("../../leave", "service:dead", true, false)]
+    public void Only_a_dead_instance_of_a_service_in_Pods_is_deregistered(
+        string id,
+        string check,
+        bool hasPod,
+        bool isDeregistered
+    )
+    {
+        string server = Shell.Ok("(Get-ConsulPet consul-0 @kube).PodIP").Output[0].ToString();
+        string dead = $$"""
+            { "Node": { "Node": "consul-0" },
+              "Checks": [{ "CheckID": "{{check}}", "ServiceID": "x", "Status": "critical" }],
+              "Service": { "ID": "{{id}}", "Address": "{{server[..server.LastIndexOf('.')]}}.254", "Port": 8080 } }
+            """;
+        const string Live =
+            """{ "Node": { "Node": "n" }, "Service": { "ID": "live", "Address": "10.9.0.1", "Port": 8080 } }""";
+        LeaveMesh();
+        Answer("health/service/web", hasPod ? $"[{Live},{dead}]" : $"[{dead}]");
+        if (!hasPod)
+        {
+            Set.Cluster.Remove("shop", "pods", "web-1");
+        }
+
+        var finding = Shell.Ok("Test-ConsulService web @kube | Where-Object Name -eq Registration").Output.Single();
+
+        Assert.Matches("Warning: .*[Nn]o Pod has", $"{finding}");
+        Assert.Equal(
+            isDeregistered,
+            $"{finding.Properties["Fix"].Value}".Contains("deregister", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public void Misspelled_name_is_not_blamed_on_a_component()
+    {
+        AddSync(isReady: false);
+        Assert.Matches("^Registration: Failed: The catalog has no service 'wbe'. Did you mean", Results("wbe"));
+    }
+
+    [Fact]
+    public void Agent_on_the_node_of_the_Pod_is_explained()
+    {
+        LeaveMesh();
+        Answer("health/.*|catalog/services", "[]");
+        ChangePod(static pod => pod["spec"]!["nodeName"] = "second");
+        foreach (string node in (string[])["first", "second", "third"])
+        {
+            JsonNode agent = JsonNode.Parse(AgentPod)!;
+            agent["metadata"]!["name"] = $"agent-{node}";
+            agent["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{"kind":"DaemonSet","name":"agents"}]""");
+            agent["spec"]!["nodeName"] = node;
+            Set.Cluster.Put("pods", agent.AsObject());
+        }
+
+        Set.Consul.Members.Add(new Fakes.FakeMember("agent-third", "10.9.0.9", "id") { Role = "node" });
+        Assert.Matches("^Registration: Failed: .*1 of 3 Pods.*agent-second runs, but", Results("web"));
+    }
+}
