@@ -77,6 +77,7 @@ public class MeshTests : RecordedMeshTest
         );
         if (isEvicted)
         {
+            Lab.Set.RecreatesPods = false;
             Lab.Set.Cluster.Remove("default", "pods", "consul-2");
         }
 
