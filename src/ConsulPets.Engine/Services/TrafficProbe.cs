@@ -102,19 +102,10 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
         }
 
         ServicePod callerPod = new ServicePodReader(set).Read(caller.Value, null);
-        NetworkPolicy? blockingPolicy = plan
-            .Instances.Select(target =>
-            {
-                ServicePod? targetPod = pods.Found.FirstOrDefault(pod => pod.Address == target.Host);
-                return NetworkPolicy.FindBlocking(policies ?? [], callerPod, targetPod, target.Port);
-            })
-            .FirstOrDefault(static policy => policy is not null);
-        TrafficOrigin origin = traffic.Origin with
-        {
-            BlockingPolicy = blockingPolicy,
-            ArePoliciesUnread = policies is null,
-        };
-        return traffic with { Origin = origin };
+        IEnumerable<(ServicePod?, int)> targets = plan.Instances.Select(target =>
+            (pods.Found.FirstOrDefault(pod => pod.Address == target.Host), target.Port)
+        );
+        return traffic with { Origin = NetworkPolicy.Evaluate(traffic.Origin, policies, callerPod, targets) };
     }
 
     private async Task<ConsulAddressTraffic> ProbeConsulAsync(NamedPod podId, CancellationToken cancellationToken)

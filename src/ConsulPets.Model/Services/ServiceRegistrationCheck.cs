@@ -96,7 +96,8 @@ internal static class ServiceRegistrationCheck
         Denial? denial = view.Denials.FirstOrDefault(static denial =>
             denial is { IsRegistration: true, Permission: null }
         );
-        bool hasEvidence = denial is not null || (spellingHint.Length > 0 && view.Pods.Count == 0);
+        bool isDenied = denial is not null && view.Pods.Any(pod => pod.Address == denial.Sender);
+        bool hasEvidence = isDenied || (spellingHint.Length > 0 && view.Pods.Count == 0);
         if (!hasEvidence && ExplainByPath(view, CheckVerdict.Failed(detail + spellingHint, null)) is { } explained)
         {
             return explained;

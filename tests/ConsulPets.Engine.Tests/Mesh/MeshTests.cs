@@ -361,6 +361,17 @@ public class MeshTests : RecordedMeshTest
         return AssertAsync("Passed", Healthy);
     }
 
+    [Fact]
+    public Task Gateway_that_another_datacenter_manages_is_not_compared()
+    {
+        JsonNode gateway = Resources.First(static resource => $"{resource["kind"]}" == "TerminatingGateway");
+        gateway["status"] = JsonNode.Parse(
+            """{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}"""
+        );
+        Entry(gateway)["Meta"]!["consul.hashicorp.com/source-datacenter"] = "dc2";
+        return AssertAsync("Skipped", "Not checked: whether it applies the same rules");
+    }
+
     [Theory]
     [InlineData(1, "Skipped")]
     [InlineData(1_000_000, "Warning")]

@@ -51,7 +51,13 @@ public sealed class ComponentsTests
     {
         PodState lost = Working with { IsLostAgent = true };
 
-        AssertDeep("^Passed", Agents(Working, lost) with { Explanation = new(lost, [], []) { IsLogUnread = true } });
+        AssertDeep(
+            "^Passed",
+            Agents(Working, lost) with
+            {
+                Explanation = new(lost, [], []) { IsLogUnreachable = true },
+            }
+        );
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public class TrafficRulesTests
             Obstacle = "the image lacks sh",
             BlockingPolicy = new("shop", "deny", Select("web"), [], []),
         },
-        ["unread"] = Caller with { Obstacle = "the image lacks sh", ArePoliciesUnread = true },
+        ["unread"] = Caller with { Obstacle = "the image lacks sh", HasUncheckedPolicies = true },
         ["temporary"] = new(Caller: null),
     };
 
@@ -31,7 +31,7 @@ public class TrafficRulesTests
     [InlineData("temporary", false, "Unreachable", "Warning: .*no route.*NetworkPolicy.*-FromPod")]
     [InlineData("replaced", false, "Connected", "Passed")]
     [InlineData("blocked", false, "Connected", "Unknown: .*NetworkPolicy shop/deny does not allow")]
-    [InlineData("unread", false, "Connected", "Skipped: .*not read")]
+    [InlineData("unread", false, "Connected", "Skipped: .*Not checked")]
     [InlineData("caller", false, "Unknown", "Unknown")]
     [InlineData("temporary", false, "TimedOut", "Warning: .*times out.*-FromPod")]
     [InlineData("temporary", false, "TimedOut Refused", "Failed: .*loopback.*NetworkPolicies.*-FromPod")]
@@ -113,9 +113,23 @@ public class TrafficRulesTests
         ];
 
         Assert.Equal(blocks, NetworkPolicy.FindBlocking(policies, Pod("web"), Pod("db"), 5432) is not null);
+    }
 
-        static ServicePod Pod(string app) =>
-            new(new("shop", app, "uid"), "default", null) { Labels = Select(app).Labels };
+    [Fact]
+    public void Policy_counts_only_if_it_treats_the_caller_differently()
+    {
+        var denyAll = new NetworkPolicy("shop", "deny", new(new Dictionary<string, string>(), []), [], null);
+        var denyCaller = new NetworkPolicy("shop", "deny", Select("web"), null, []);
+
+        Assert.True(Evaluate(denyAll) is { BlockingPolicy: null, HasUncheckedPolicies: false });
+        Assert.NotNull(Evaluate(denyCaller).BlockingPolicy);
+        Assert.True(
+            Evaluate(denyCaller with { Egress = [new(null, null)] })
+                is { BlockingPolicy: null, HasUncheckedPolicies: true }
+        );
+
+        static TrafficOrigin Evaluate(NetworkPolicy policy) =>
+            NetworkPolicy.Evaluate(Origins["replaced"], [policy], Pod("web"), [(Pod("db"), 5432)]);
     }
 
     [Fact]
@@ -157,6 +171,9 @@ public class TrafficRulesTests
         );
         Assert.Equal("10.0.0.1:80 [fd00::1]:80 db:80", string.Join(' ', plan.Targets));
     }
+
+    private static ServicePod Pod(string app) =>
+        new(new("shop", app, "uid"), "default", null) { Labels = Select(app).Labels };
 
     private static LabelSelector Select(string app) => new(new Dictionary<string, string> { ["app"] = app }, []);
 

@@ -54,16 +54,50 @@ public sealed partial class TestConsulServiceTests
         LeaveMesh();
         Answer("health/.*|catalog/services", "[]");
         ChangePod(static pod => pod["spec"]!["nodeName"] = "second");
+        AddTwoLostAgentsOfThree();
+        Assert.Matches("^Registration: Failed: .*1 of 3 Pods.*agent-second runs, but", Results("web"));
+    }
+
+    [Theory]
+    [InlineData(403, "Warning")]
+    [InlineData(500, "Passed")]
+    public void Lost_agent_counts_unless_its_node_does_not_return_its_log(int status, string expected)
+    {
+        AddTwoLostAgentsOfThree();
+        Set.Cluster.Change("default", "pods", "consul-0", static pod =>
+            pod["status"]!["containerStatuses"]![0]!["state"] = JsonNode.Parse(
+                """{"running":{"startedAt":"2020-01-01T00:00:00Z"}}"""
+            )
+        );
+        Server.On("GET", ".*/agent-.*/log", call =>
+            status == 403 ? DenyAsync(call, "get", "pods/log") : call.StatusAsync(status, "InternalError", "no route")
+        );
+        Assert.Matches($"^Components: {expected}", CheckComponents());
+    }
+
+    [Fact]
+    public void Denial_of_another_application_does_not_hide_a_stopped_component()
+    {
+        const string Line =
+            "2020-01-01T00:00:00.000Z [ERROR] Request error: url=/v1/agent/service/register from=10.9.0.77:4711 "
+            + "error=\"Permission denied\"";
+        Server.On("GET", ".*/consul-0/log", static call => call.TextAsync(200, Line));
+        AddSync(isReady: false);
+        Assert.Matches("Registration: Failed: .*sync-1 is not ready", Results("orders"));
+    }
+
+    private void AddTwoLostAgentsOfThree()
+    {
         foreach (string node in (string[])["first", "second", "third"])
         {
             JsonNode agent = JsonNode.Parse(AgentPod)!;
             agent["metadata"]!["name"] = $"agent-{node}";
             agent["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{"kind":"DaemonSet","name":"agents"}]""");
+            agent["metadata"]!["creationTimestamp"] = "2020-01-01T00:00:00Z";
             agent["spec"]!["nodeName"] = node;
             Set.Cluster.Put("pods", agent.AsObject());
         }
 
         Set.Consul.Members.Add(new Fakes.FakeMember("agent-third", "10.9.0.9", "id") { Role = "node" });
-        Assert.Matches("^Registration: Failed: .*1 of 3 Pods.*agent-second runs, but", Results("web"));
     }
 }

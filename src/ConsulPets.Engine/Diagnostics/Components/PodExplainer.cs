@@ -21,14 +21,13 @@ internal sealed class PodExplainer(ClusterConnection cluster)
             async token => await ReadEventsAsync(pod.Namespace, pod.Uid, token),
             cancellationToken
         );
-        var log = cluster.ReadOptionalAsync<IReadOnlyList<LogLine>>(
+        Reading<IReadOnlyList<LogLine>> log = await cluster.ReadEvidenceAsync<IReadOnlyList<LogLine>>(
             async token => await ReadLogAsync(pod, token),
             cancellationToken
         );
-        return PodExplanation.Create(pod, await events ?? [], await log ?? [], set) with
-        {
-            IsLogUnread = await log is null,
-        };
+        log.TryGet(out IReadOnlyList<LogLine>? lines, out _);
+        var explanation = PodExplanation.Create(pod, await events ?? [], lines ?? [], set);
+        return explanation with { IsLogUnreachable = log.Failure is { IsDenied: false } };
     }
 
     /// <summary>Returns the Events of an object. Warnings come first, and the newest of those first.</summary>

@@ -99,7 +99,8 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
     /// agent counts as lost only while the node still returns its log.
     /// </summary>
     public bool IsOnLostNode(PodState pod) =>
-        pod.IsOnUnreadyNode || (pod is { IsLostAgent: true, IsReady: true } && Explanation is { IsLogUnread: true });
+        pod.IsOnUnreadyNode
+        || (pod is { IsLostAgent: true, IsReady: true } && Explanation is { IsLogUnreachable: true });
 }
 
 internal sealed record ComponentPod(PodState State, string Role, bool HasSucceeded)

@@ -14,7 +14,8 @@ internal sealed record PodExplanation(
     private const int MaxQuotations = 2;
     private const int MinQuotedWords = 10;
 
-    public bool IsLogUnread { get; init; }
+    /// <summary>Whether the read of the log has failed, and not for lack of a permission.</summary>
+    public bool IsLogUnreachable { get; init; }
 
     private Suggestion ShowLog =>
         new Suggestion.Show(

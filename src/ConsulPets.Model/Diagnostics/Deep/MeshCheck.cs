@@ -71,7 +71,7 @@ internal static class MeshCheck
         ];
         if (resources.Length == 0)
         {
-            return null;
+            return SkipUncomparedResources(view);
         }
 
         MeshResource first = resources.FirstOrDefault(static resource => resource.HasConflict) ?? resources[0];
@@ -100,6 +100,22 @@ internal static class MeshCheck
             resource.HasConflict
             && EntryConflict.HasOtherOwner(resource, view)
             && resource.Matches(EntryConflict.FindEntry(resource, view));
+    }
+
+    private static CheckVerdict? SkipUncomparedResources(MeshView view)
+    {
+        string[] names =
+        [
+            .. (view.Resources ?? [])
+                .Where(static resource => resource is { IsSynced: false, Kind.HasSameFields: false })
+                .Select(static resource => $"{resource}"),
+        ];
+        return names.Length == 0
+            ? null
+            : CheckVerdict.Skipped(
+                $"Another datacenter manages the entries of these resources: {Phrases.List(names)}. "
+                    + "Not checked: whether it applies the same rules."
+            );
     }
 
     private static CheckVerdict ReportFaults(MeshFaults faults, CheckSubject subject)

@@ -125,9 +125,9 @@ internal static class ConnectionRules
             return CheckVerdict.Unknown($"{detail} But the NetworkPolicy {policy} does not allow that for the caller.");
         }
 
-        if (!canBeSidecar && origin.ArePoliciesUnread)
+        if (!canBeSidecar && origin.HasUncheckedPolicies)
         {
-            return CheckVerdict.Skipped($"{detail} The NetworkPolicies for the caller were not read.");
+            return CheckVerdict.Skipped($"{detail} Not checked: the NetworkPolicies for the caller.");
         }
 
         return canBeSidecar

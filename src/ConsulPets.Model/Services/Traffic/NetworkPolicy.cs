@@ -11,6 +11,11 @@ internal sealed record NetworkPolicy(
     IReadOnlyList<NetworkRule>? Egress
 )
 {
+    private static readonly Dictionary<string, string> SubstituteLabels = new()
+    {
+        ["app.kubernetes.io/managed-by"] = "consulpets",
+    };
+
     /// <summary>Returns a policy that applies to a connection, if no rule of any policy can allow it.</summary>
     /// <param name="target">Null if no known Pod has the address.</param>
     public static NetworkPolicy? FindBlocking(
@@ -38,6 +43,33 @@ internal sealed record NetworkPolicy(
                 .Any(rule => rule.CanAllow(peer, port));
             return canBeAllowed ? null : applicable.FirstOrDefault();
         }
+    }
+
+    /// <summary>Adds what the policies mean for a caller to the short-lived Pod that has replaced it.</summary>
+    /// <param name="policies">Null if they were not read.</param>
+    /// <param name="targets">The Pod and the port of each connection.</param>
+    public static TrafficOrigin Evaluate(
+        TrafficOrigin origin,
+        IReadOnlyList<NetworkPolicy>? policies,
+        ServicePod caller,
+        IEnumerable<(ServicePod? Pod, int Port)> targets
+    )
+    {
+        if (policies is null)
+        {
+            return origin with { HasUncheckedPolicies = true };
+        }
+
+        // If the short-lived Pod connects although a policy blocks it too, something else decides.
+        ServicePod substitute = caller with { Labels = SubstituteLabels };
+        NetworkPolicy? blockingPolicy = targets
+            .Where(target => FindBlocking(policies, substitute, target.Pod, target.Port) is null)
+            .Select(target => FindBlocking(policies, caller, target.Pod, target.Port))
+            .FirstOrDefault(static policy => policy is not null);
+        bool limitsOnlyCaller = policies.Any(policy =>
+            policy.Egress is not null && policy.Selects(caller) && !policy.Selects(substitute)
+        );
+        return origin with { BlockingPolicy = blockingPolicy, HasUncheckedPolicies = limitsOnlyCaller };
     }
 
     public override string ToString() => $"{Namespace}/{Name}";

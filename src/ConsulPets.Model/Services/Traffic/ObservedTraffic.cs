@@ -50,8 +50,8 @@ internal sealed record TrafficOrigin(NamedPod? Caller, string? Obstacle = null)
     /// <summary>A policy that blocks the caller which this Pod has replaced.</summary>
     public NetworkPolicy? BlockingPolicy { get; init; }
 
-    /// <summary>Whether that is not known.</summary>
-    public bool ArePoliciesUnread { get; init; }
+    /// <summary>Whether policies that were not read, or not fully evaluated, can block that caller.</summary>
+    public bool HasUncheckedPolicies { get; init; }
 
     public bool IsTemporary => Caller is null || Obstacle is not null;
 
