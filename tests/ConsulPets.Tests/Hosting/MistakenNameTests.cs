@@ -67,7 +67,7 @@ public sealed class MistakenNameTests : FakeShellTest
         200,
         "hashicorp/consul:2.1.0",
         "agent -server",
-        "is a Deployment, which ConsulPets does not manage. To create"
+        "is a Deployment, which ConsulPets does not manage. Move its data"
     )]
     [InlineData(200, "nginx", "", "has no StatefulSet or DaemonSet 'mesh'")]
     [InlineData(403, "hashicorp/consul:2.1.0", "", "has no StatefulSet or DaemonSet 'mesh'")]
@@ -79,12 +79,9 @@ public sealed class MistakenNameTests : FakeShellTest
     )
     {
         string container = $$"""{"name":"main","image":"{{image}}","args":["{{arguments}}"]}""";
-        Server.On(
-            "GET",
-            ".*/deployments/mesh",
-            status,
-            """{"metadata":{"name":"mesh"},"spec":{"template":{"spec":{"containers":[""" + container + "]}}}}"
-        );
+        string deployment =
+            """{"metadata":{"name":"mesh"},"spec":{"template":{"spec":{"containers":[""" + container + "]}}}}";
+        Server.On("GET", ".*/deployments", status, $$"""{"items":[{{deployment}}]}""");
 
         ShellResult result = Shell.Run("Test-ConsulPetSet mesh @kube");
 
