@@ -10,6 +10,9 @@ internal sealed class LocalPort : IDisposable
     // By default, Consul accepts 200 connections from one address. Its readiness probe comes from the same address as a
     // port-forward, and needs some of them.
     private const int MaxConnections = 150;
+
+    // Consul closes a TLS connection whose first request takes five seconds, as it can if many handshakes compete.
+    private const int MaxHandshakes = 8;
     private const int BufferBytes = 64 * 1024;
 
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
@@ -19,6 +22,7 @@ internal sealed class LocalPort : IDisposable
     private readonly ServerTunnel tunnel;
     private readonly CancellationTokenSource closing = new();
     private readonly SemaphoreSlim freeConnections = new(MaxConnections);
+    private readonly SemaphoreSlim freeHandshakes = new(MaxHandshakes);
 
     private LocalPort(TcpListener listener, ServerTunnel tunnel)
     {
@@ -74,6 +78,7 @@ internal sealed class LocalPort : IDisposable
         listener.Dispose();
         closing.Dispose();
         freeConnections.Dispose();
+        freeHandshakes.Dispose();
     }
 
     // Nothing awaits this task or those of the connections, so an exception ends only its own task.
@@ -118,7 +123,7 @@ internal sealed class LocalPort : IDisposable
     {
         try
         {
-            using Stream server = await tunnel.ConnectAsync(cancellationToken);
+            using Stream server = await ConnectAsync(cancellationToken);
             Task requests = client.CopyToAsync(server, BufferBytes, cancellationToken);
             Task responses = server.CopyToAsync(client, BufferBytes, cancellationToken);
 
@@ -128,10 +133,28 @@ internal sealed class LocalPort : IDisposable
             {
                 tunnel.ForgetServer();
             }
+            else if (responses.IsCompletedSuccessfully)
+            {
+                // Otherwise, the pending read would reset the connection, and the client would lose the response.
+                client.Socket.Shutdown(SocketShutdown.Send);
+            }
         }
         catch (ConsulPetsException exception) when (!PassesTls)
         {
             await RefuseAsync(client, exception, cancellationToken);
+        }
+    }
+
+    private async Task<Stream> ConnectAsync(CancellationToken cancellationToken)
+    {
+        await freeHandshakes.WaitAsync(cancellationToken);
+        try
+        {
+            return await tunnel.ConnectAsync(cancellationToken);
+        }
+        finally
+        {
+            freeHandshakes.Release();
         }
     }
 

@@ -40,6 +40,46 @@ public sealed class LocalPortScenario
         Wait.Until(() => CountConnections(ns) < 10, "the connections to the server stay open");
     }
 
+    // Consul closes a TLS connection whose first request does not arrive within five seconds.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public async Task Burst_of_connections_passes_a_slow_link(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "burst");
+        using Shell creator = ns.OperatorShell();
+        creator.Bootstrap("consul", $"-Replicas 1 -Secure {ShortTimers}");
+        using var link = new SlowLink(ns);
+        using Shell shell = ns.NewShell(link.KubeConfig);
+        using HttpClient client = CreateClient(shell.One(Connect).Text("LocalAddress"));
+        client.DefaultRequestHeaders.ConnectionClose = true;
+
+        string[] leaders = await Task.WhenAll(
+            Enumerable.Range(0, 60).Select(_ => client.GetStringAsync("v1/status/leader"))
+        );
+
+        Assert.All(leaders, static leader => Assert.Contains(":8300", leader, StringComparison.Ordinal));
+        shell.Ok("Disconnect-ConsulPetSet -All");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public async Task Response_that_ends_with_its_connection_arrives_whole(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "closing");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        string value = new('x', 400_000);
+        ns.Api.PutKey("consul-0", "large", value);
+        var address = new Uri(shell.One(Connect).Text("LocalAddress"));
+        using var client = new TcpClient(address.Host, address.Port);
+        using var response = new StreamReader(client.GetStream());
+
+        await client.GetStream().WriteAsync("GET /v1/kv/large?raw HTTP/1.0\r\n\r\n"u8.ToArray());
+
+        Assert.EndsWith(value, await response.ReadToEndAsync().WaitAsync(Wait.Timeout), StringComparison.Ordinal);
+        shell.Ok("Disconnect-ConsulPetSet -All");
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsulCommand = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public void Exported_token_reaches_no_other_set_and_ends_with_the_module(ClusterKind cluster)
