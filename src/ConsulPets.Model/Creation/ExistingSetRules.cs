@@ -50,15 +50,7 @@ internal static class ExistingSetRules
 
         if (hasNoVolume && differences.Any(static difference => VolumeParameters.Contains(difference.Parameter)))
         {
-            return PlanRefusal.Suggest(
-                set,
-                ErrorId.PetSetExists,
-                $"'{set.FullName}' exists, and asks for other volumes. It has never got one, so it has no data.",
-                (
-                    "remove it with its Secrets before you repeat this command",
-                    new Suggestion.Configure($"Remove-ConsulPetSet {set.Name} -PurgeVolumes -Wait")
-                )
-            );
+            return RefuseOtherVolumes(set);
         }
 
         var commands = new List<(string Purpose, Suggestion Command)>();
@@ -147,6 +139,28 @@ internal static class ExistingSetRules
         && IsUnsetOrEqual(desiredSettings.MaxTrailingLogs, liveSettings.MaxTrailingLogs)
         && IsUnsetOrEqual(desiredSettings.MinQuorum, liveSettings.MinQuorum)
         && IsUnsetOrEqual(desiredSettings.ServerStabilizationTime, liveSettings.ServerStabilizationTime);
+
+    private static PlanRefusal RefuseOtherVolumes(ObservedWorkload set)
+    {
+        string message =
+            $"'{set.FullName}' exists, and asks for other volumes. It has never got one, so it has no data.";
+        if (set is not { IsCreatedByModule: true, DeploymentTool: null })
+        {
+            return new PlanRefusal(
+                ErrorId.PetSetExists,
+                message,
+                "Delete the StatefulSet and its empty claims, and choose other volumes in the tool that deploys it."
+            );
+        }
+
+        var removal = new Suggestion.Configure($"Remove-ConsulPetSet {set.Name} -PurgeVolumes -Wait");
+        return PlanRefusal.Suggest(
+            set,
+            ErrorId.PetSetExists,
+            message,
+            ("remove it with its Secrets before you repeat this command", removal)
+        );
+    }
 
     private static bool IsUnsetOrEqual<T>(T? desiredValue, T? liveValue)
         where T : struct => desiredValue is null || Nullable.Equals(desiredValue, liveValue);

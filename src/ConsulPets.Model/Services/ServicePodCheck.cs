@@ -32,6 +32,18 @@ internal static class ServicePodCheck
         );
     }
 
+    /// <summary>Returns whether this link explains the injector if it is stopped, so that no other link does.</summary>
+    public static bool ExplainsInjector(ServiceView view) =>
+        view.Pods.Any(pod =>
+            !pod.IsTerminating && (pod.IsInjected ? WaitsForInjector(view, pod) : pod.WantsInjection == true)
+        );
+
+    private static bool WaitsForInjector(ServiceView view, ServicePod pod) =>
+        view.UnregisteredPods.Contains(pod)
+        && pod.Mesh is { Role: MeshRole.Sidecar }
+        && view.Injectors is [_, ..] injectors
+        && !injectors.Any(static injector => injector.IsReady);
+
     private static CheckVerdict CheckPods(ServiceView view)
     {
         if (view.RequestedPod is { IsTerminating: true } endingPod)
@@ -228,12 +240,11 @@ internal static class ServicePodCheck
             );
         }
 
-        bool needsInjector = isUnregistered && pod.Mesh is { Role: MeshRole.Sidecar };
-        if (needsInjector && view.Injectors is [_, ..] && !view.Injectors.Any(static injector => injector.IsReady))
+        if (WaitsForInjector(view, pod))
         {
             return view.Registrar.Explain(CheckVerdict.Failed($"So nothing registers {pod}.", null, $"{pod}"))
                 ?? CheckVerdict.Failed(
-                    $"The injector {view.Injectors[0].Workload} is not ready, so nothing registers {pod}.",
+                    $"The injector {view.Injectors![0].Workload} is not ready, so nothing registers {pod}.",
                     view.SuggestMeshTest(),
                     $"{pod}"
                 );

@@ -126,7 +126,7 @@ internal static class ServiceRegistrationCheck
 
         if (view.Registrar.Explain(symptom) is { } verdict)
         {
-            return verdict;
+            return ServicePodCheck.ExplainsInjector(view) ? symptom : verdict;
         }
 
         return view.Registrar.DescribeReplacedAgent() is { } cause

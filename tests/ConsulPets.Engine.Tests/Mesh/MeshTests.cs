@@ -352,6 +352,16 @@ public class MeshTests : RecordedMeshTest
     }
 
     [Fact]
+    public async Task Resource_that_is_not_synced_yet_does_not_hide_an_unread_part()
+    {
+        Resources[0]["status"] = JsonNode.Parse(
+            """{"conditions":[{"type":"Synced","status":"False","reason":"ConsulAgentError"}]}"""
+        );
+        Answer(".*/v1/acl/auth-methods", 403, "Permission denied");
+        Assert.Matches("check again. Not checked: login tokens", (await CheckAsync(minutes: 1)).Detail);
+    }
+
+    [Fact]
     public Task Resource_that_another_datacenter_applies_is_no_fault()
     {
         Resources[0]["status"] = JsonNode.Parse(

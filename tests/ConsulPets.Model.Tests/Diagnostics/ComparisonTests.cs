@@ -169,7 +169,7 @@ public sealed class ComparisonTests
     [InlineData(10_000, "consul-1 trails the leader by 586 entries.")]
     [InlineData(
         20,
-        "consul-1 trails the leader by 586 entries. The leader has deleted them, "
+        "consul-1 trails the leader by 586 entries. The leader has deleted some, "
             + "because it keeps only 20 entries before its snapshot."
     )]
     public void Follower_that_hears_the_leader_and_trails_it_is_not_restarted(int kept, string detail)

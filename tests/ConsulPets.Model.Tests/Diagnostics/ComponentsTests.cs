@@ -33,14 +33,14 @@ public sealed class ComponentsTests
     public void Rollout_drain_and_lost_node_warn_nobody()
     {
         AssertDeep(
-            "^Passed These work: injector. A Pod of these starts",
+            "^Passed These work: injector. These have a Pod that is starting",
             Injector(Working, Pod(isReady: false, seconds: 5))
         );
         AssertDeep(
-            "^Passed These work: injector. A Pod of these starts",
+            "^Passed These work: injector. These have a Pod that is starting",
             Injector(Working, Broken with { IsUnschedulable = true })
         );
-        AssertDeep("^Passed .*waits for its node", Agents(Working, Broken with { IsOnUnreadyNode = true }));
+        AssertDeep("^Passed .*waiting for its node", Agents(Working, Broken with { IsOnUnreadyNode = true }));
         AssertDeep("^Passed", Agents(Working, Pod(isReady: false, seconds: 300) with { HasStarted = false }));
         AssertDeep("^Skipped .*check again", Injector(Broken with { IsDeleting = true }, Pod(isReady: false, 5)));
         AssertDeep("^Skipped .*check again", Injector() with { Replicas = 1 });
@@ -52,7 +52,7 @@ public sealed class ComponentsTests
         PodState lost = Working with { IsLostAgent = true };
 
         AssertDeep(
-            "^Passed",
+            "^Skipped .*not a member.*Not checked: whether its node has stopped",
             Agents(Working, lost) with
             {
                 Explanation = new(lost, [], []) { IsLogUnreachable = true },
@@ -109,6 +109,12 @@ public sealed class ComponentsTests
         AssertDeep(Expected, Injector(Broken), Job(Pod(isReady: true, seconds: 5)));
         AssertDeep(Expected, Injector(Broken), Job(Pod(isReady: false, seconds: 9000) with { HasEnded = true }));
     }
+
+    [Theory]
+    [InlineData(600, "^Warning The Job")]
+    [InlineData(200_000, "^Warning The DaemonSet")]
+    public void ACL_Job_explains_one_agent_of_many_only_if_the_Job_is_as_old(int seconds, string expected) =>
+        AssertDeep(expected, Agents(Working, Pod(isReady: false, seconds)), Job(Pod(isReady: true, seconds: 590)));
 
     [Fact]
     public void Gateway_needs_its_namespace_in_the_list_of_the_injector() =>

@@ -54,7 +54,7 @@ public sealed class PodExplanationTests
         string finding = Explain(Pod, $"error /v1/kv?token={Token} {words} refused", $"other {words}");
 
         Assert.DoesNotContain(Token, finding, StringComparison.Ordinal);
-        Assert.Matches("^.{1,700}$", finding);
+        Finding.AssertShort(finding);
         Assert.Matches("refused\"\\.$", Explain(Pod, $"{words} refused"));
     }
 

@@ -88,6 +88,23 @@ public sealed partial class TestConsulServiceTests
     }
 
     [Fact]
+    public void Stopped_injector_is_explained_once()
+    {
+        Answer("health/.*", "[]");
+        AddSync(isReady: false);
+        Set.Cluster.Change("default", "pods", "sync-1", static pod =>
+        {
+            pod["metadata"]!["labels"]!["component"] = "connect-injector";
+            pod["spec"] = JsonNode.Parse(Pod)!["spec"]!.DeepClone();
+        });
+
+        string results = Results("web");
+
+        Assert.Matches("^Pod: Failed: .*0 of 1 Pod working", results);
+        Assert.Matches("Registration: Failed: The catalog has no service 'web'.", results);
+    }
+
+    [Fact]
     public void Injector_that_denies_each_Pod_fails()
     {
         const string Denial = "admission webhook \"injector.consul.hashicorp.com\" denied the request: ACL not found";

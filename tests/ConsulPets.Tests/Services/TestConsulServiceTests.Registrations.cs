@@ -60,7 +60,7 @@ public sealed partial class TestConsulServiceTests
 
     [Theory]
     [InlineData(403, "Warning")]
-    [InlineData(500, "Passed")]
+    [InlineData(500, "Skipped: .*agent-first")]
     public void Lost_agent_counts_unless_its_node_does_not_return_its_log(int status, string expected)
     {
         AddTwoLostAgentsOfThree();

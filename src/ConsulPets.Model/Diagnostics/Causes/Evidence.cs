@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace ConsulPets.Diagnostics;
 
 /// <summary>
@@ -95,7 +97,7 @@ internal sealed record ObservedWarning(string Subject, string Reason, string Mes
         Reason is "Failed" or "FailedMount" or "FailedAttachVolume" or "FailedCreatePodSandBox" or "NetworkNotReady";
 }
 
-internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset Time = default)
+internal sealed partial record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset Time = default)
 {
     /// <summary>The part of Consul that has written it, for example <c>agent.http</c>.</summary>
     public string Component { get; init; } = string.Empty;
@@ -105,8 +107,14 @@ internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset
     /// </summary>
     public string NormalizedText => Normalize(Text);
 
+    /// <summary>Returns the text without the fields at its end, such as <c>error="timeout"</c>.</summary>
+    public string GetMessage() => FieldsPattern().Replace(Text, string.Empty);
+
     public static string Normalize(string text) =>
         string.Concat(text.Where(static character => !char.IsAsciiHexDigit(character)));
+
+    [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
+    private static partial Regex FieldsPattern();
 }
 
 /// <summary>The last lines of a container: of the run that has failed, or else of the last seconds.</summary>

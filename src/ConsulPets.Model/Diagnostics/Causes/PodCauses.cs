@@ -231,7 +231,7 @@ internal static partial class PodCauses
         string removal = set.Workload is { IsCreatedByModule: true, DeploymentTool: null }
             ? "delete the empty set and its Secrets with Remove-ConsulPetSet -PurgeVolumes"
             : "delete the StatefulSet and its empty claims";
-        return $"Repair the driver. Or {removal}, and choose another StorageClass.";
+        return $"Fix the storage driver. Or {removal}, and choose another StorageClass.";
     }
 
     // The controller follows its report with general advice.

@@ -125,7 +125,7 @@ internal static partial class RaftCauses
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"{lag} The leader has deleted them, because it keeps only {trailingLogs} entries "
+                $"{lag} The leader has deleted some, because it keeps only {trailingLogs} entries "
                     + $"before its snapshot."
             );
         }

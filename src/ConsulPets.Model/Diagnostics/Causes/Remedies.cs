@@ -3,6 +3,8 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Remedies that depend on the state. A command is suggested only if it runs now.</summary>
 internal static class Remedies
 {
+    public const string FreeNodeMemory = "Free memory on the node, or raise the memory request.";
+
     // Twice a small limit can still be too little to read the data at the start.
     private const long MinMemoryLimit = 512 << 20;
 
@@ -91,7 +93,7 @@ internal static class Remedies
     {
         if (container.MemoryLimit is not { } containerLimit)
         {
-            return ("Free memory on the node, or raise the memory request.", null);
+            return (FreeNodeMemory, null);
         }
 
         ObservedLimits template = clues.Evidence.Limits;

@@ -61,7 +61,7 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
     {
         if (kill.Limit is null)
         {
-            return "Free memory on the node, or raise the memory request.";
+            return Remedies.FreeNodeMemory;
         }
 
         if (role is not null && ChartValues.TryGetValue(role, out string? values))
@@ -107,7 +107,9 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
             return null;
         }
 
-        bool hasOwnCause = pod.Kill is not null || !pod.HasStarted;
+        // While other Pods have a token, a later Job cannot explain an old fault.
+        bool isOlderThanJob = job.Pods.All(attempt => attempt.Created - pod.Since > ObservedComponent.GracePeriod);
+        bool hasOwnCause = pod.Kill is not null || !pod.HasStarted || (isOlderThanJob && IsRoleWorking(component));
         bool isOverdue = job.Pods.Any(attempt => now - attempt.Created >= ObservedComponent.GracePeriod);
 
         // A Pod that has worked after the last attempt does not need the Job.
@@ -117,6 +119,9 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
 
     private static int GetLinkPosition(ObservedComponent component) =>
         LinkOrder.Contains(component.Role) ? Array.IndexOf(LinkOrder, component.Role) : LinkOrder.Length;
+
+    private bool IsRoleWorking(ObservedComponent component) =>
+        components.Items.Any(other => other.Role == component.Role && other.WorkingCount > 0);
 
     private ComponentHealth GetHealth(ObservedComponent component)
     {
@@ -149,9 +154,7 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
         }
 
         // An agent in a Pod without a workload is one of many if another agent works.
-        bool isOneOfMany =
-            component.Id.Kind == "Pod"
-            && components.Items.Any(other => other.Role == component.Role && other.WorkingCount > 0);
+        bool isOneOfMany = component.Id.Kind == "Pod" && IsRoleWorking(component);
         if (!isOneOfMany)
         {
             return ComponentHealth.Down;

@@ -59,6 +59,17 @@ internal static class ComponentsCheck
             return faults.Describe(starting, CheckVerdict.Skipped(TooEarly)) with { Fix = null };
         }
 
+        PodState? agent = components
+            .Items.SelectMany(static item => item.LivePods.Where(item.IsUnreachableAgent))
+            .FirstOrDefault();
+        if (agent is not null)
+        {
+            return CheckVerdict.Skipped(
+                $"{agent.Describe()} Not checked: whether its node has stopped, because its log cannot be read. "
+                    + "If the node stays ready, the agent has a fault."
+            );
+        }
+
         return injectionFault is null
             ? Summarize(components, faults)
             : CheckVerdict.Skipped("A new Pod gets no sidecar yet, but the injector has just started, so check again.");
@@ -85,7 +96,7 @@ internal static class ComponentsCheck
             List(ComponentHealth.ApplicationFault, "For a Pod of these applications, use Test-ConsulService -Pod"),
             incomplete.Length == 0
                 ? null
-                : $"A Pod of these starts, or waits for its node: {Phrases.List(incomplete)}.",
+                : $"These have a Pod that is starting, or waiting for its node: {Phrases.List(incomplete)}.",
         ];
         ObservedFailure? failure = components.ListFailure ?? components.Injection.Failure;
         string unreadPart = components.ListFailure is null ? "the injection of a sidecar" : "some workloads";

@@ -38,7 +38,7 @@ internal static partial class LogExcerpt
         // A program that has a new error for the same step has overcome the earlier one.
         IEnumerable<LogLine[]> groups = Enumerable
             .Reverse(candidates)
-            .GroupBy(static line => LogLine.Normalize(FieldsPattern().Replace(line.Text, string.Empty)))
+            .GroupBy(static line => LogLine.Normalize(line.GetMessage()))
             .Select(static step => step.Where(line => line.NormalizedText == step.First().NormalizedText).ToArray());
         return
         [
@@ -87,9 +87,6 @@ internal static partial class LogExcerpt
 
     [GeneratedRegex(@"^[Uu]sage( of \S*)?:", RegexOptions.CultureInvariant)]
     private static partial Regex UsagePattern();
-
-    [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
-    private static partial Regex FieldsPattern();
 
     [GeneratedRegex(
         @"(error|exception)\b|\b(warn|warning|fatal|panic|failed|unable|cannot|denied|refused|invalid)\b",

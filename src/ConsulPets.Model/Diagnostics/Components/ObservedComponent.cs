@@ -98,9 +98,12 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
     /// Returns whether the node of a Pod can have stopped. Gossip notices that a minute before Kubernetes does, so an
     /// agent counts as lost only while the node still returns its log.
     /// </summary>
-    public bool IsOnLostNode(PodState pod) =>
-        pod.IsOnUnreadyNode
-        || (pod is { IsLostAgent: true, IsReady: true } && Explanation is { IsLogUnreachable: true });
+    public bool IsOnLostNode(PodState pod) => pod.IsOnUnreadyNode || IsUnreachableAgent(pod);
+
+    /// <summary>Returns whether an agent is not a member, and its node is ready but returns no log.</summary>
+    public bool IsUnreachableAgent(PodState pod) =>
+        pod is { IsLostAgent: true, IsReady: true, IsOnUnreadyNode: false }
+        && Explanation is { IsLogUnreachable: true };
 }
 
 internal sealed record ComponentPod(PodState State, string Role, bool HasSucceeded)

@@ -22,10 +22,10 @@ internal static class MeshCheck
             return unreadVerdict;
         }
 
+        string[] unreadParts = faults is null ? [] : [.. faults.View.UnreadParts.Select(static read => read.Part)];
         if (faults is null || !faults.View.Injectors.Any())
         {
             string? scope = faults is { View.HasAllPods: false } ? "in this namespace " : null;
-            string[] unreadParts = faults is null ? [] : [.. faults.View.UnreadParts.Select(static read => read.Part)];
             return CheckVerdict
                 .Skipped($"No injector of consul-k8s {scope}uses these servers.")
                 .NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
@@ -33,7 +33,7 @@ internal static class MeshCheck
 
         if (CheckResources(faults.View, subject.Observation) is { } unsyncedVerdict)
         {
-            return unsyncedVerdict;
+            return unsyncedVerdict.NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
         }
 
         string[] notes = [.. faults.GetNotes(withResources: false)];
@@ -112,10 +112,9 @@ internal static class MeshCheck
         ];
         return names.Length == 0
             ? null
-            : CheckVerdict.Skipped(
-                $"Another datacenter manages the entries of these resources: {Phrases.List(names)}. "
-                    + "Not checked: whether it applies the same rules."
-            );
+            : CheckVerdict
+                .Skipped($"Another datacenter manages the entries of these resources: {Phrases.List(names)}.")
+                .NameUnread("whether it applies the same rules", isUnread: true);
     }
 
     private static CheckVerdict ReportFaults(MeshFaults faults, CheckSubject subject)

@@ -117,7 +117,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     // differ from line to line.
     private static string GetSignature(LogLine line)
     {
-        string message = FieldsPattern().Replace(line.Text, string.Empty);
+        string message = line.GetMessage();
         string error = ErrorPattern()
             .Match(line.Text)
             .Groups["text"]
@@ -152,9 +152,6 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
 
     [GeneratedRegex(@"\bfrom=(?<address>[0-9a-fA-F.:\[\]]{7,})", RegexOptions.CultureInvariant)]
     private static partial Regex SenderPattern();
-
-    [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
-    private static partial Regex FieldsPattern();
 
     [GeneratedRegex(""" err(or)?=("(?<text>(\\.|[^"\\])*)|(?<text>\S+))""", RegexOptions.CultureInvariant)]
     private static partial Regex ErrorPattern();
