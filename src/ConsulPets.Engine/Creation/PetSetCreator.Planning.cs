@@ -45,6 +45,7 @@ internal sealed partial class PetSetCreator
     {
         string? policyVersion = await FindBudgetVersionAsync(specification, manifest, cancellationToken);
         ExistingSet? existingSet = await FindExistingSetAsync(specification, cancellationToken);
+        var request = new CreationRequest(specification, parameters, manifest, options, policyVersion, existingSet);
 
         IReadOnlyList<ManifestObject> objects = [];
         if (manifest is not null)
@@ -58,69 +59,118 @@ internal sealed partial class PetSetCreator
             );
         }
 
-        PlanRefusal? refusal = null;
-        if (existingSet is not null)
+        if (existingSet is null)
         {
-            PetSetKind kind = manifest?.Specification.Kind ?? parameters.Kind ?? existingSet.Workload.Kind;
-            IReadOnlyList<SettingDifference> differences;
-            if (kind != existingSet.Workload.Kind)
+            await CheckStorageClassAsync(specification, cancellationToken);
+            return await PlanNewSetAsync(request, objects, null, cancellationToken);
+        }
+
+        (IReadOnlyList<SettingDifference> differences, objects) = await CompareAsync(
+            request,
+            existingSet,
+            objects,
+            cancellationToken
+        );
+        PlanRefusal? refusal = ExistingSetRules.CheckDifferences(
+            existingSet.Workload,
+            differences,
+            existingSet.HasNoVolume
+        );
+        if (!existingSet.IsNew || request.ChangesKind)
+        {
+            PodCorrection? correction = existingSet.FindCorrection(differences, manifest);
+            if (refusal is not null && correction is null)
             {
-                differences = [new SettingDifference("Kind")];
-                objects = [];
+                throw refusal.ToException(existingSet.Workload.FullName);
             }
-            else if (manifest is null)
-            {
-                differences = await existingSet.FindDifferencesAsync(parameters, cancellationToken);
-                objects = existingSet.GetMissingObjects(policyVersion);
-            }
-            else
-            {
-                (differences, objects) = await existingSet.CompareAsync(objects, cancellationToken);
-            }
-            IReadOnlyList<string> differingSecrets = await options.SharedSecrets.FindDifferencesAsync(
-                api,
+
+            CreationPlan plan = await PlanMissingObjectsAsync(
                 specification,
+                existingSet.Workload,
+                objects,
+                options,
                 cancellationToken
             );
-            differences =
-            [
-                .. differences,
-                .. differingSecrets.Select(static parameter => new SettingDifference(parameter)),
-            ];
-            refusal = ExistingSetRules.CheckDifferences(existingSet.Workload, differences, existingSet.HasNoVolume);
-            if (!existingSet.IsNew || kind != existingSet.Workload.Kind)
-            {
-                PodCorrection? correction = existingSet.FindCorrection(differences, manifest);
-                if (refusal is not null && correction is null)
-                {
-                    throw refusal.ToException(existingSet.Workload.FullName);
-                }
-
-                CreationPlan plan = await PlanMissingObjectsAsync(
-                    specification,
-                    existingSet.Workload,
-                    objects,
-                    options,
-                    cancellationToken
-                );
-                return correction is null
-                    ? plan
-                    : await correction.AddToAsync(plan, manifest is not null, cancellationToken);
-            }
-
-            if (manifest is null)
-            {
-                specification = await existingSet.MergeSpecificationAsync(parameters, cancellationToken);
-            }
+            return correction is null
+                ? plan
+                : await correction.AddToAsync(plan, manifest is not null, cancellationToken);
         }
-        else if (
+
+        if (manifest is null)
+        {
+            specification = await existingSet.MergeSpecificationAsync(parameters, cancellationToken);
+        }
+
+        return await PlanNewSetAsync(
+            request with
+            {
+                Specification = specification,
+            },
+            objects,
+            refusal,
+            cancellationToken
+        );
+    }
+
+    private async Task CheckStorageClassAsync(PetSetSpecification specification, CancellationToken cancellationToken)
+    {
+        if (
             specification is
             { StorageClass: { Length: > 0 } storageClass, Ephemeral: false, Kind: PetSetKind.StatefulSet }
         )
         {
             await StorageClassCheck.RunAsync(cluster, storageClass, specification.Name, cancellationToken);
         }
+    }
 
+    private async Task<(
+        IReadOnlyList<SettingDifference> Differences,
+        IReadOnlyList<ManifestObject> Changes
+    )> CompareAsync(
+        CreationRequest request,
+        ExistingSet existingSet,
+        IReadOnlyList<ManifestObject> objects,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<SettingDifference> differences;
+        if (request.ChangesKind)
+        {
+            differences = [new SettingDifference("Kind")];
+            objects = [];
+        }
+        else if (request.Manifest is null)
+        {
+            differences = await existingSet.FindDifferencesAsync(request.Parameters, cancellationToken);
+            objects = existingSet.GetMissingObjects(request.PolicyVersion);
+        }
+        else
+        {
+            (differences, objects) = await existingSet.CompareAsync(objects, cancellationToken);
+        }
+
+        IReadOnlyList<string> differingSecrets = await request.Options.SharedSecrets.FindDifferencesAsync(
+            api,
+            request.Specification,
+            cancellationToken
+        );
+        differences =
+        [
+            .. differences,
+            .. differingSecrets.Select(static parameter => new SettingDifference(parameter)),
+        ];
+        return (differences, objects);
+    }
+
+    // Returns the plan for a set that has no data yet. The refusal applies if Kubernetes rejects the changed values.
+    private async Task<CreationPlan> PlanNewSetAsync(
+        CreationRequest request,
+        IReadOnlyList<ManifestObject> objects,
+        PlanRefusal? refusal,
+        CancellationToken cancellationToken
+    )
+    {
+        var (specification, parameters, manifest, options, policyVersion, existingSet) = request;
         bool hasAssignedUser =
             manifest is null && await UserRange.IsAssignedAsync(cluster, specification.Namespace, cancellationToken);
         specification = specification with { HasAssignedUser = hasAssignedUser };
@@ -155,17 +205,10 @@ internal sealed partial class PetSetCreator
             ? PetSetManifest.Build(specification, policyVersion)
             : await ResolveObjectsAsync(manifest, policyVersion, cancellationToken);
         bool deletesData = options.PurgeVolumes && leftoverClaims.Count > 0;
-        IReadOnlyList<string> secrets = await new PetSetSecrets(api).FindAsync(
+        IReadOnlyList<string> secrets = await FindLeftoverSecretsAsync(
             specification,
-            options.CA ?? options.SharedSecrets.CA,
+            options,
             deletesData,
-            cancellationToken
-        );
-        await options.SharedSecrets.CheckAsync(
-            api,
-            specification,
-            deletesData ? [] : secrets,
-            options.CA is not null,
             cancellationToken
         );
         bool takesOver;
@@ -207,6 +250,29 @@ internal sealed partial class PetSetCreator
             Notes = joinNote is null ? [] : [joinNote],
             Rejection = rejection,
         };
+    }
+
+    private async Task<IReadOnlyList<string>> FindLeftoverSecretsAsync(
+        PetSetSpecification specification,
+        CreationOptions options,
+        bool deletesData,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<string> secrets = await new PetSetSecrets(api).FindAsync(
+            specification,
+            options.CA ?? options.SharedSecrets.CA,
+            deletesData,
+            cancellationToken
+        );
+        await options.SharedSecrets.CheckAsync(
+            api,
+            specification,
+            deletesData ? [] : secrets,
+            options.CA is not null,
+            cancellationToken
+        );
+        return secrets;
     }
 
     // An export can move between OpenShift, which assigns the user of a Pod, and other clusters.
@@ -418,5 +484,24 @@ internal sealed partial class PetSetCreator
         }
 
         return objects;
+    }
+
+    private sealed record CreationRequest(
+        PetSetSpecification Specification,
+        SpecifiedSettings Parameters,
+        PreparedManifest? Manifest,
+        CreationOptions Options,
+        string? PolicyVersion,
+        ExistingSet? ExistingSet
+    )
+    {
+        public bool ChangesKind
+        {
+            get
+            {
+                PetSetKind? kind = Manifest?.Specification.Kind ?? Parameters.Kind;
+                return kind is not null && ExistingSet is not null && kind != ExistingSet.Workload.Kind;
+            }
+        }
     }
 }

@@ -72,16 +72,8 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
             targets.Add(new RemovalTarget(KubernetesResource.FromKind(workload.Kind), name, workload.Uid));
         }
 
-        PetSetObservation? observation = null;
-        if (!keepPods && workload is not null)
-        {
-            observation = await cluster.Observer.ObserveAsync(
-                workload,
-                new ConsulReadOptions(ToleratesRefusal: true),
-                cancellationToken
-            );
-            observation = await new NeighborFinder(cluster).AddNeighborsAsync(observation, cancellationToken);
-        }
+        PetSetObservation? observation =
+            keepPods || workload is null ? null : await ObserveWithNeighborsAsync(workload, cancellationToken);
 
         // Other sets can share a Service, a disruption budget, or Secrets with this one.
         TemplateReferences[] otherSets = await ReadOtherSetsAsync(namespaceName, name, cancellationToken);
@@ -89,17 +81,13 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         RemovalScope scope = RemovalRules.GetScope(keepPods, purgeVolumes, observation, sharesSecrets);
         if (scope.Objects)
         {
-            foreach (
-                RemovalTarget target in await FindManagedObjectsAsync(namespaceName, name, otherSets, cancellationToken)
-            )
-            {
-                bool isAlreadyListed = workload is not null && target.Uid == workload.Uid;
-                bool isKeptService = target.Resource == KubernetesResource.Services && !scope.Services;
-                if (!isAlreadyListed && !isKeptService)
-                {
-                    targets.Add(target);
-                }
-            }
+            IReadOnlyList<RemovalTarget> objects = await FindManagedObjectsAsync(
+                namespaceName,
+                name,
+                otherSets,
+                cancellationToken
+            );
+            targets.AddRange(objects.Where(target => IsRemovedWithWorkload(target, workload, scope)));
         }
 
         var volumes = new PetSetClaims(cluster, namespaceName, name);
@@ -110,11 +98,7 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
         string[] claims = [.. existingClaims.Select(KubernetesJson.Name)];
         if (scope.Volumes && workload is not null)
         {
-            // The StatefulSet of a new set may still be creating its claims.
-            IEnumerable<string> expectedClaims = workload.ClaimTemplates.SelectMany(template =>
-                workload.DesiredOrdinals.Select(ordinal => $"{template}-{name}-{ordinal}")
-            );
-            claims = [.. claims.Union(expectedClaims)];
+            claims = [.. claims.Union(GetExpectedClaims(workload, name))];
         }
 
         if (scope.OrphanedPods)
@@ -139,17 +123,66 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
             throw await cluster.Observer.ExplainMissingSetAsync(namespaceName, name, cancellationToken);
         }
 
+        var plan = new RemovalPlan(
+            (namespaceName, name),
+            keepPods,
+            scope.Volumes,
+            targets,
+            claims,
+            Backups: null,
+            steps,
+            Consequence: null
+        )
+        {
+            Workload = workload,
+            Observation = observation,
+        };
+        plan = await AddSideEffectsAsync(plan, scope, existingClaims, cancellationToken);
+        return plan with { LostClaims = await CheckDataLossAsync(plan, cancellationToken) };
+    }
+
+    private async Task<PetSetObservation> ObserveWithNeighborsAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
+    {
+        PetSetObservation observation = await cluster.Observer.ObserveAsync(
+            workload,
+            new ConsulReadOptions(ToleratesRefusal: true),
+            cancellationToken
+        );
+        return await new NeighborFinder(cluster).AddNeighborsAsync(observation, cancellationToken);
+    }
+
+    private static bool IsRemovedWithWorkload(RemovalTarget target, ObservedWorkload? workload, RemovalScope scope)
+    {
+        bool isAlreadyListed = workload is not null && target.Uid == workload.Uid;
+        bool isKeptService = target.Resource == KubernetesResource.Services && !scope.Services;
+        return !isAlreadyListed && !isKeptService;
+    }
+
+    // The StatefulSet of a new set may still be creating its claims.
+    private static IEnumerable<string> GetExpectedClaims(ObservedWorkload workload, string name) =>
+        workload.ClaimTemplates.SelectMany(template =>
+            workload.DesiredOrdinals.Select(ordinal => $"{template}-{name}-{ordinal}")
+        );
+
+    // Adds what the removal means for the backups, for copies of the data, and for other sets.
+    private async Task<RemovalPlan> AddSideEffectsAsync(
+        RemovalPlan plan,
+        RemovalScope scope,
+        JsonElement[] existingClaims,
+        CancellationToken cancellationToken
+    )
+    {
+        (string namespaceName, string name) = plan.Set;
+        PetSetObservation? observation = plan.Observation;
+
         // Without servers, each run would fail. The stored backups can restore a new set.
         var backups = new BackupStopper(cluster, namespaceName, name);
-        RemovalTarget? backupCronJob = null;
-        if (scope.Objects && await backups.FindAsync(cancellationToken) is { IsDisabled: false } schedule)
+        if (scope.Objects && await backups.FindAsync(cancellationToken) is { IsDisabled: false, CronJob: { } cronJob })
         {
-            backupCronJob = schedule.CronJob;
-        }
-
-        if (backupCronJob is not null)
-        {
-            steps.Add(backups.PauseStep);
+            plan = plan with { Backups = cronJob, Steps = [.. plan.Steps, backups.PauseStep] };
         }
 
         string? consequence = observation is null ? null : RemovalRules.DescribeEffectOnNeighbors(observation);
@@ -163,23 +196,12 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
             notes = dependents.Notes;
         }
 
-        var plan = new RemovalPlan(
-            (namespaceName, name),
-            keepPods,
-            scope.Volumes,
-            targets,
-            claims,
-            backupCronJob,
-            steps,
-            consequence
-        )
+        return plan with
         {
-            Workload = workload,
-            Observation = observation,
+            Consequence = consequence,
             Copies = copies,
             Notes = notes,
         };
-        return plan with { LostClaims = await CheckDataLossAsync(plan, cancellationToken) };
     }
 
     // Returns the claims that disappear with their Pods. Throws if the data disappears with them.

@@ -43,11 +43,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
         WaitCondition? condition = null
     )
     {
-        PetSetObservation? observation = null;
-        bool needsPolling = false;
-        var causeWatch = new CauseWatch(cluster) { ExpectsAllPods = true };
-        Cause? rejection = null;
-        (string Problem, Advice Remedy)? leavingServer = null;
+        var check = new ConditionCheck(cluster, workload, evaluate, problem, condition);
         TimeSpan pause = MinPause;
         await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
             .Watch(KubernetesResource.Pods, workload.Selector, null)
@@ -62,48 +58,70 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             },
             PollInterval = () =>
             {
-                TimeSpan currentPause = needsPolling ? pause : TimeSpan.MaxValue;
+                TimeSpan currentPause = check.NeedsPolling ? pause : TimeSpan.MaxValue;
                 pause = TimeSpan.FromTicks(Math.Min(pause.Ticks * 3 / 2, MaxPause.Ticks));
                 return currentPause;
             },
         };
-        await waiter.WaitAsync(TryCheckAsync, CreateTimeoutError, cancellationToken);
-        return observation!;
+        await waiter.WaitAsync(
+            () => check.TryCheckAsync(cancellationToken),
+            reason => check.CreateTimeoutError(reason, timeout),
+            cancellationToken
+        );
+        return check.Observation!;
+    }
 
-        async Task<string?> TryCheckAsync()
+    /// <summary>Checks the set during one wait, and remembers why the wait continues.</summary>
+    private sealed class ConditionCheck(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        Func<PetSetObservation, WaitVerdict> evaluate,
+        string problem,
+        WaitCondition? condition
+    )
+    {
+        private readonly CauseWatch causeWatch = new(cluster) { ExpectsAllPods = true };
+        private Cause? rejection;
+        private (string Problem, Advice Remedy)? leavingServer;
+
+        public PetSetObservation? Observation { get; private set; }
+
+        public bool NeedsPolling { get; private set; }
+
+        public async Task<string?> TryCheckAsync(CancellationToken cancellationToken)
         {
             try
             {
-                return await CheckAsync();
+                return await CheckAsync(cancellationToken);
             }
             catch (ConsulPetsException exception) when (exception.IsTemporary)
             {
-                needsPolling = true;
+                NeedsPolling = true;
                 leavingServer = null;
                 return exception.Message.TrimEnd('.');
             }
         }
 
         // Returns why the wait continues. Null if the condition is met.
-        async Task<string?> CheckAsync()
+        private async Task<string?> CheckAsync(CancellationToken cancellationToken)
         {
             var questions = new ConsulReadOptions(
-                Leader: condition is not null && observation is not null && WaitRules.OnlyGossipCanLag(observation)
+                Leader: condition is not null && Observation is not null && WaitRules.OnlyGossipCanLag(Observation)
             );
-            observation = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
-            WaitVerdict verdict = evaluate(observation);
-            needsPolling =
-                verdict.NeedsPolling || WaitRules.LooksStuck(observation) || WaitRules.LacksPods(observation);
+            Observation = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
+            WaitVerdict verdict = evaluate(Observation);
+            NeedsPolling =
+                verdict.NeedsPolling || WaitRules.LooksStuck(Observation) || WaitRules.LacksPods(Observation);
             if (!verdict.IsMet && condition is { } goal)
             {
-                await ThrowIfWaitCannotSucceedAsync(observation, goal);
+                await ThrowIfWaitCannotSucceedAsync(Observation, goal, cancellationToken);
             }
 
             // The wait continues, because an administrator can raise the quota.
             bool isPodRejected =
-                WaitRules.LacksPods(observation) && causeWatch.LatestCause is { Kind: CauseKind.PodRejected };
+                WaitRules.LacksPods(Observation) && causeWatch.LatestCause is { Kind: CauseKind.PodRejected };
             rejection = isPodRejected ? causeWatch.LatestCause : null;
-            leavingServer = condition is null ? null : WaitRules.FindLeavingServer(observation);
+            leavingServer = condition is null ? null : WaitRules.FindLeavingServer(Observation);
             if (verdict.IsMet)
             {
                 return null;
@@ -112,7 +130,11 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             return rejection?.Detail.TrimEnd('.') ?? leavingServer?.Problem ?? verdict.Missing;
         }
 
-        async Task ThrowIfWaitCannotSucceedAsync(PetSetObservation set, WaitCondition goal)
+        private async Task ThrowIfWaitCannotSucceedAsync(
+            PetSetObservation set,
+            WaitCondition goal,
+            CancellationToken cancellationToken
+        )
         {
             if (WaitRules.FindPermanentAccessError(set) is { } failure)
             {
@@ -130,7 +152,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             }
         }
 
-        ConsulPetsException CreateTimeoutError(string reason)
+        public ConsulPetsException CreateTimeoutError(string reason, TimeSpan timeout)
         {
             string timeoutProblem = FormattableString.Invariant($"{problem} within {timeout.TotalSeconds:0} seconds");
             if (rejection is not null)

@@ -67,23 +67,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
         ObservedPeer previousLeader = transfer.From!;
         ObservedPeer successor = transfer.To!;
         var leaderData = new SuccessorDataCheck(observation, dataComparison!);
-        ConsulPetsException? failure = null;
-        try
-        {
-            await cluster.Agent(observation).TransferLeaderAsync(successor.Id, cancellationToken);
-        }
-        catch (ConsulPetsException exception)
-            when (exception.ErrorId
-                    is ErrorId.ConsulRequestFailed
-                        or ErrorId.ConsulBusy
-                        or ErrorId.PodUnreachable
-                        or ErrorId.NoConsulLeader
-                        or ErrorId.NotConsul
-            )
-        {
-            // Consul can close the connection although the transfer succeeds. Only the new leader proves the result.
-            failure = exception;
-        }
+        ConsulPetsException? failure = await TryTransferAsync(observation, successor, cancellationToken);
 
         ObservedPeer? leader = null;
         var waiter = new ClusterWaiter(cluster.Clock, timeout)
@@ -143,6 +127,32 @@ internal sealed class LeaderMover(ClusterConnection cluster)
                 targetName ?? workload.Name,
                 failure
             );
+    }
+
+    // Returns the error of a request that can still have succeeded. Null if Consul has accepted the request.
+    private async Task<ConsulPetsException?> TryTransferAsync(
+        PetSetObservation observation,
+        ObservedPeer successor,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            await cluster.Agent(observation).TransferLeaderAsync(successor.Id, cancellationToken);
+            return null;
+        }
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId
+                    is ErrorId.ConsulRequestFailed
+                        or ErrorId.ConsulBusy
+                        or ErrorId.PodUnreachable
+                        or ErrorId.NoConsulLeader
+                        or ErrorId.NotConsul
+            )
+        {
+            // Consul can close the connection although the transfer succeeds. Only the new leader proves the result.
+            return exception;
+        }
     }
 
     // It compares only what rollouts compare, and gives up soon, because a transfer can be urgent.

@@ -57,14 +57,7 @@ internal static class LeaderTransferPlanner
         if (FindUnsupportedServer(consul) is { } oldServer)
         {
             string leaderName = FindPod(leader, observation, matcher)?.Name ?? leader.Name;
-            return Refuse(
-                new PlanRefusal(
-                    ErrorId.LeaderTransferUnsupported,
-                    $"'{oldServer.Name}' runs Consul {oldServer.Build}. "
-                        + $"The API can transfer leadership only if all servers run Consul {MinVersion} or later.",
-                    Advice.Run("To make the others elect a new leader", $"Restart-ConsulPet {leaderName} -PetSet {set}")
-                )
-            );
+            return Refuse(RefuseOldServer(oldServer, leaderName, set));
         }
 
         if (consul.Quorum is not { HasQuorum: true } quorum)
@@ -78,27 +71,12 @@ internal static class LeaderTransferPlanner
             : matcher.FindPeer(matcher.FindMember(pod)?.NodeId);
         if (pod is not null && CheckCanLead(pod, successor, observation) is { } problem)
         {
-            return Refuse(
-                new PlanRefusal(
-                    ErrorId.PetCannotBeLeader,
-                    $"'{pod.Name}' cannot become the leader: {problem}.",
-                    Advice.Run(
-                        "Specify another server, or wait until this one is healthy. To wait",
-                        new Suggestion.Wait(WaitCondition.Stable).ToCommand(set)
-                    )
-                )
-            );
+            return Refuse(RefuseUnfitServer(pod, problem, set));
         }
 
         if (successor is null)
         {
-            return Refuse(
-                new PlanRefusal(
-                    ErrorId.NoOtherVoter,
-                    $"'{set}' has no healthy voter except its leader '{leader.Name}'.",
-                    Advice.Run("To check the other servers", $"Get-ConsulPet -PetSet {set}")
-                )
-            );
+            return Refuse(RefuseOnlyVoter(leader, set));
         }
 
         if (dataCheck.CheckSuccessor(successor, isNamed: requestedLeader is not null) is { } dataRefusal)
@@ -109,13 +87,7 @@ internal static class LeaderTransferPlanner
         if (requestedLeader is null && consul.IsNewer(successor.Id, leader.Id))
         {
             string name = FindPod(successor, observation, matcher)?.Name ?? successor.Name;
-            string voters = data is { Gaps.Count: > 0 } ? "healthy voters with the right data" : "healthy voters";
-            string warning =
-                $"'{leader.Name}' remains the leader, because all other {voters} run a newer version than its "
-                + $"Consul {consul.FindVersion(leader.Id)}. "
-                + Advice
-                    .Run($"{NewerLeaderRisk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}")
-                    .Format(observation.Workload.Scope);
+            string warning = ExplainKeptLeader(observation, name, data);
             return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, warning);
         }
 
@@ -155,6 +127,44 @@ internal static class LeaderTransferPlanner
         consul
             .Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
             .FirstOrDefault(static member => ConsulBuild.Parse(member.Build) is { } build && build.Number < MinVersion);
+
+    private static PlanRefusal RefuseOldServer(ObservedMember oldServer, string leaderName, string set) =>
+        new(
+            ErrorId.LeaderTransferUnsupported,
+            $"'{oldServer.Name}' runs Consul {oldServer.Build}. "
+                + $"The API can transfer leadership only if all servers run Consul {MinVersion} or later.",
+            Advice.Run("To make the others elect a new leader", $"Restart-ConsulPet {leaderName} -PetSet {set}")
+        );
+
+    private static PlanRefusal RefuseUnfitServer(ObservedPod pod, string problem, string set) =>
+        new(
+            ErrorId.PetCannotBeLeader,
+            $"'{pod.Name}' cannot become the leader: {problem}.",
+            Advice.Run(
+                "Specify another server, or wait until this one is healthy. To wait",
+                new Suggestion.Wait(WaitCondition.Stable).ToCommand(set)
+            )
+        );
+
+    private static PlanRefusal RefuseOnlyVoter(ObservedPeer leader, string set) =>
+        new(
+            ErrorId.NoOtherVoter,
+            $"'{set}' has no healthy voter except its leader '{leader.Name}'.",
+            Advice.Run("To check the other servers", $"Get-ConsulPet -PetSet {set}")
+        );
+
+    private static string ExplainKeptLeader(PetSetObservation observation, string newerServer, DataComparison? data)
+    {
+        string set = observation.Workload.Name;
+        ObservedConsul consul = observation.Consul!;
+        ObservedPeer leader = consul.Leader!;
+        string voters = data is { Gaps.Count: > 0 } ? "healthy voters with the right data" : "healthy voters";
+        return $"'{leader.Name}' remains the leader, because all other {voters} run a newer version than its "
+            + $"Consul {consul.FindVersion(leader.Id)}. "
+            + Advice
+                .Run($"{NewerLeaderRisk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {newerServer}")
+                .Format(observation.Workload.Scope);
+    }
 
     private static string ExplainChoice(ObservedConsul consul, ObservedPeer successor, DataComparison? data)
     {

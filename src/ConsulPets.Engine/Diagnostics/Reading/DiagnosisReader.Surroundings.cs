@@ -52,28 +52,11 @@ internal sealed partial class DiagnosisReader
         );
         Task<Reading<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(set, cancellationToken);
         Task<UnfinishedRotations> rotations = new RotationReader(cluster, workload).ReadAsync(cancellationToken);
-        bool canReadCatalog =
-            workload.Credentials.Token is not null && set.Consul is { HasLeader: true, FilteredByAcls: false };
-        Task<Reading<IReadOnlyList<CatalogNode>>> catalog = canReadCatalog
-            ? TryReadAsync(() => cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken))
-            : Task.FromResult(new Reading<IReadOnlyList<CatalogNode>>(ObservedFailure.NotApplicable));
-        Task<Reading<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(async () =>
-            workload is { IsCreatedByModule: true, Credentials.GossipKey: not null }
-                ? await new RevisionReader(cluster, workload).ReadSetupsAsync(cancellationToken)
-                : []
-        );
-        var setSource = new SetSource(cluster, workload) { InfersFromFieldOwners = true };
-        Task<Reading<SourceDifferences>> source = ClusterConnection.ReadAsync(
-            token => setSource.CompareAsync(null, null, token),
-            null,
-            cancellationToken
-        );
-        Task<Reading<ObservedWan>> wan = set.Consul?.Datacenter is { } datacenter
-            ? TryReadAsync(() => ReadWanAsync(cluster.Agent(set), datacenter, cancellationToken))
-            : Task.FromResult(new Reading<ObservedWan>(ObservedFailure.NotApplicable));
-        Task<ProbeAccess> probeAccess = workload.IsReadyWhenVoting
-            ? new ProbePreparer(cluster, workload).CheckAccessAsync(set, cancellationToken)
-            : Task.FromResult<ProbeAccess>(default);
+        Task<Reading<IReadOnlyList<CatalogNode>>> catalog = ReadCatalogAsync(cancellationToken);
+        Task<Reading<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(() => ReadSetupsAsync(cancellationToken));
+        Task<Reading<SourceDifferences>> source = CompareWithSourceAsync(cancellationToken);
+        Task<Reading<ObservedWan>> wan = ReadWanAsync(cancellationToken);
+        Task<ProbeAccess> probeAccess = CheckProbeAccessAsync(cancellationToken);
 
         // Each request starts as soon as it can, because the API server can be far away.
         JsonElement workloadJson = await workloadTask;
@@ -121,6 +104,36 @@ internal sealed partial class DiagnosisReader
             MeshCA = await meshCA,
         };
     }
+
+    private Task<Reading<IReadOnlyList<CatalogNode>>> ReadCatalogAsync(CancellationToken cancellationToken)
+    {
+        bool canReadCatalog =
+            workload.Credentials.Token is not null && set.Consul is { HasLeader: true, FilteredByAcls: false };
+        return canReadCatalog
+            ? TryReadAsync(() => cluster.Agent(set).ReadCatalogNodesAsync(cancellationToken))
+            : Task.FromResult(new Reading<IReadOnlyList<CatalogNode>>(ObservedFailure.NotApplicable));
+    }
+
+    private async Task<IReadOnlyList<ServerSetup>> ReadSetupsAsync(CancellationToken cancellationToken) =>
+        workload is { IsCreatedByModule: true, Credentials.GossipKey: not null }
+            ? await new RevisionReader(cluster, workload).ReadSetupsAsync(cancellationToken)
+            : [];
+
+    private Task<Reading<SourceDifferences>> CompareWithSourceAsync(CancellationToken cancellationToken)
+    {
+        var setSource = new SetSource(cluster, workload) { InfersFromFieldOwners = true };
+        return ClusterConnection.ReadAsync(token => setSource.CompareAsync(null, null, token), null, cancellationToken);
+    }
+
+    private Task<ProbeAccess> CheckProbeAccessAsync(CancellationToken cancellationToken) =>
+        workload.IsReadyWhenVoting
+            ? new ProbePreparer(cluster, workload).CheckAccessAsync(set, cancellationToken)
+            : Task.FromResult<ProbeAccess>(default);
+
+    private Task<Reading<ObservedWan>> ReadWanAsync(CancellationToken cancellationToken) =>
+        set.Consul?.Datacenter is { } datacenter
+            ? TryReadAsync(() => ReadWanAsync(cluster.Agent(set), datacenter, cancellationToken))
+            : Task.FromResult(new Reading<ObservedWan>(ObservedFailure.NotApplicable));
 
     private static async Task<ObservedWan> ReadWanAsync(
         ConsulClient agent,

@@ -78,6 +78,37 @@ internal static class VolumeChecks
             );
         }
 
+        return CheckVolumeUse(subject, claims);
+    }
+
+    /// <summary>
+    /// Returns the note for a cluster in its first term, although all servers have restarted. Pods that never ran look
+    /// the same.
+    /// </summary>
+    public static string? DescribePossibleWipe(PetSetObservation set)
+    {
+        DateTimeOffset? newestClaimTime = set.Claims.Max(static claim => claim.Created);
+        bool isFirstTerm = set.Servers.Max(static server => server.Log?.Term) == RaftLog.FirstTerm;
+        if (!isFirstTerm || !set.Pods.All(HasRestarted))
+        {
+            return null;
+        }
+
+        return "The data is younger than the volumes. If Consul ran there before, "
+            + "something empties the data folder at each start.";
+
+        bool HasRestarted(ObservedPod pod)
+        {
+            DateTimeOffset? startTime = pod.Restarts > 0 ? pod.RunningSince : pod.Created;
+            return startTime is not null
+                && newestClaimTime is not null
+                && startTime.Value - newestClaimTime.Value > MaxFirstStartDelay;
+        }
+    }
+
+    private static CheckVerdict CheckVolumeUse(CheckSubject subject, ObservedClaim[] claims)
+    {
+        PetSetObservation observation = subject.Observation;
         string? dataAgeNote = DescribePossibleWipe(observation);
         string[] unusedVolumes =
         [
@@ -107,31 +138,6 @@ internal static class VolumeChecks
         {
             IsNotable = dataAgeNote is not null,
         };
-    }
-
-    /// <summary>
-    /// Returns the note for a cluster in its first term, although all servers have restarted. Pods that never ran look
-    /// the same.
-    /// </summary>
-    public static string? DescribePossibleWipe(PetSetObservation set)
-    {
-        DateTimeOffset? newestClaimTime = set.Claims.Max(static claim => claim.Created);
-        bool isFirstTerm = set.Servers.Max(static server => server.Log?.Term) == RaftLog.FirstTerm;
-        if (!isFirstTerm || !set.Pods.All(HasRestarted))
-        {
-            return null;
-        }
-
-        return "The data is younger than the volumes. If Consul ran there before, "
-            + "something empties the data folder at each start.";
-
-        bool HasRestarted(ObservedPod pod)
-        {
-            DateTimeOffset? startTime = pod.Restarts > 0 ? pod.RunningSince : pod.Created;
-            return startTime is not null
-                && newestClaimTime is not null
-                && startTime.Value - newestClaimTime.Value > MaxFirstStartDelay;
-        }
     }
 
     private static CheckVerdict ReportMissingClaims(CheckSubject subject)

@@ -41,7 +41,7 @@ public sealed partial class UpdateConsulPetSetCommand
         }
 
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, StopToken);
-        string target = $"{namespaceName}/{workload.Name}";
+        string target = workload.FullName;
         string activity = $"Changing the volumes of {target}";
         var updater = new StorageUpdater(WithProgress(cluster, activity), workload, StorageSize, StorageClass);
         (StorageSettings desiredStorage, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(
@@ -62,9 +62,43 @@ public sealed partial class UpdateConsulPetSetCommand
             return;
         }
 
+        var change = new StorageChange(cluster, workload, preparer, rollout, plan, activity);
+        if (!await ConfirmStorageChangeAsync(change, desiredStorage, storage, tool))
+        {
+            return;
+        }
+
+        await this.RunWithEventsAsync(cluster, namespaceName, workload.Name, () => ChangeStorageAsync(change, updater));
+        await new StoredManifest(cluster, workload).RefreshAsync(StopToken);
+        if (plan.BusyRefusal is { } conflict)
+        {
+            await WarnAsync(
+                $"New volumes of {target} still get the previous size. "
+                    + $"Run this command again after the other operation. {conflict.RecommendedAction}"
+            );
+        }
+
+        string result = $"Changed the volumes of {target}.";
+        if (plan.Servers.Count > 0)
+        {
+            result = CatalogRules.AppendLostTokenNote(result, rollout.Observation.Set);
+        }
+
+        await FinishAsync(cluster, workload, result);
+    }
+
+    private async Task<bool> ConfirmStorageChangeAsync(
+        StorageChange change,
+        StorageSettings desiredStorage,
+        StorageObservation storage,
+        ManagingTool? tool
+    )
+    {
+        var (cluster, workload, _, rollout, plan, _) = change;
+
         // A new StatefulSet does not know the previous revision, so any server can get a waiting change.
         RolloutChange pendingChange = plan.BusyRefusal is null ? rollout.Change : RolloutChange.None;
-        pendingChange.CheckIncompleteUpdate(rollout.View)?.Throw(target);
+        pendingChange.CheckIncompleteUpdate(rollout.View)?.Throw(workload.FullName);
         bool changesTemplate = storage.Template is { } template && !template.Meets(desiredStorage);
         string[] writes = changesTemplate ? ["the volume claim template"] : [];
         string[] gitOpsWarnings = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.GitOps);
@@ -89,73 +123,53 @@ public sealed partial class UpdateConsulPetSetCommand
             resetPlan = resetPlan with { Steps = [.. rollout.FirstSteps, .. resetPlan.Steps] };
         }
         string steps = TableText.FormatPlan(
-            target,
+            workload.FullName,
             StorageOutline.GetSteps(workload.Name, desiredStorage, storage, resetPlan, plan.LaterServers)
         );
         string[] risks = [.. pendingChange.GetWarnings(rollout.View), .. rollout.Findings.Risks, .. gitOpsWarnings];
-        if (!await ConfirmAsync(steps, question, [.. pendingChange.Describe(), .. rollout.Findings.Notes], risks))
+        return await ConfirmAsync(steps, question, [.. pendingChange.Describe(), .. rollout.Findings.Notes], risks);
+    }
+
+    private async Task ChangeStorageAsync(StorageChange change, StorageUpdater updater)
+    {
+        VolumeReplacement plan = change.Plan;
+        PreparedRollout confirmedRollout = await change.Rollout.RefreshAsync(StopToken);
+        if (
+            plan.BusyRefusal is null
+            && confirmedRollout.Change.CheckIncompleteUpdate(confirmedRollout.View) is { } newRefusal
+        )
         {
-            return;
+            throw newRefusal.ToException(change.Workload.FullName);
         }
 
-        await this.RunWithEventsAsync(cluster, namespaceName, workload.Name, ChangeAsync);
-        await new StoredManifest(cluster, workload).RefreshAsync(StopToken);
-        if (plan.BusyRefusal is { } conflict)
+        await updater.RunAsync(StepTimeout, StopToken);
+        await ReplaceVolumesAsync(change, plan.FirstReset);
+        if (plan.ChecksAgain)
         {
-            await WarnAsync(
-                $"New volumes of {target} still get the previous size. "
-                    + $"Run this command again after the other operation. {conflict.RecommendedAction}"
+            (StorageSettings settings, StorageObservation currentStorage, _) = await updater.PlanAsync(StopToken);
+            (OperationRequest remainingResets, PlanRefusal? refusal) = plan.PlanRemainingReset(
+                settings,
+                currentStorage
             );
+            await ReplaceVolumesAsync(change, remainingResets);
+            refusal?.Throw(change.Workload.FullName);
         }
+    }
 
-        string result = $"Changed the volumes of {target}.";
-        if (plan.Servers.Count > 0)
+    private async Task ReplaceVolumesAsync(StorageChange change, OperationRequest request)
+    {
+        if (request.NamedServers!.Count > 0)
         {
-            result = CatalogRules.AppendLostTokenNote(result, rollout.Observation.Set);
-        }
-
-        await FinishAsync(cluster, workload, result);
-
-        async Task ChangeAsync()
-        {
-            PreparedRollout confirmedRollout = await rollout.RefreshAsync(StopToken);
-            if (
-                plan.BusyRefusal is null
-                && confirmedRollout.Change.CheckIncompleteUpdate(confirmedRollout.View) is { } newRefusal
-            )
-            {
-                throw newRefusal.ToException(target);
-            }
-
-            await updater.RunAsync(StepTimeout, StopToken);
-            await ReplaceVolumesAsync(plan.FirstReset);
-            if (plan.ChecksAgain)
-            {
-                (StorageSettings settings, StorageObservation currentStorage, _) = await updater.PlanAsync(StopToken);
-                (OperationRequest remainingResets, PlanRefusal? refusal) = plan.PlanRemainingReset(
-                    settings,
-                    currentStorage
-                );
-                await ReplaceVolumesAsync(remainingResets);
-                refusal?.Throw(target);
-            }
-        }
-
-        async Task ReplaceVolumesAsync(OperationRequest request)
-        {
-            if (request.NamedServers!.Count > 0)
-            {
-                // The StatefulSet can have been replaced.
-                ObservedWorkload currentWorkload = await cluster.Observer.GetWorkloadAsync(
-                    namespaceName,
-                    workload.Name,
-                    StopToken
-                );
-                PreparedRollout reset = await preparer.PrepareAsync(currentWorkload, request, null, StopToken);
-                await new OperationProgress(this, activity, reset.Plan)
-                    .CreateRunner(cluster)
-                    .RunAsync(reset, StepTimeout, StopToken);
-            }
+            // The StatefulSet can have been replaced.
+            ObservedWorkload currentWorkload = await change.Cluster.Observer.GetWorkloadAsync(
+                change.Workload.Namespace,
+                change.Workload.Name,
+                StopToken
+            );
+            PreparedRollout reset = await change.Preparer.PrepareAsync(currentWorkload, request, null, StopToken);
+            await new OperationProgress(this, change.Activity, reset.Plan)
+                .CreateRunner(change.Cluster)
+                .RunAsync(reset, StepTimeout, StopToken);
         }
     }
 
@@ -189,4 +203,13 @@ public sealed partial class UpdateConsulPetSetCommand
         LogVerbose($"{target}: written: {StorageStep.CreateStatefulSet} {name}");
         return true;
     }
+
+    private sealed record StorageChange(
+        ClusterConnection Cluster,
+        ObservedWorkload Workload,
+        RolloutPreparer Preparer,
+        PreparedRollout Rollout,
+        VolumeReplacement Plan,
+        string Activity
+    );
 }
