@@ -1,6 +1,7 @@
 using ConsulPets.Diagnostics;
 using ConsulPets.Keys;
 using ConsulPets.Model.Tests.Observing;
+using static ConsulPets.Model.Tests.Diagnostics.GivenProblem;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
@@ -64,10 +65,7 @@ public class ConsulChecksTests
 
     private static readonly Dictionary<string, int> Key = new() { ["old"] = 3 };
 
-    internal static readonly Dictionary<
-        string,
-        (Func<CheckInput, CheckInput> Make, string Check, string Result, string Detail, string? Fix)
-    > Problems = new()
+    private static readonly ProblemTable Problems = new()
     {
         ["unreachable"] = (
             static a => a.WithObservation(static observation => observation.NoConsul("connection refused")),
@@ -273,341 +271,6 @@ public class ConsulChecksTests
             "node:read",
             "Test-ConsulPetSet consul -Token (Read-Host -AsSecureString)"
         ),
-        ["There is no leader"] = (
-            static a => a.WithObservation(static observation => observation.NoLeader()),
-            "Leader",
-            CheckResult.Failed,
-            "There is no leader",
-            "Wait-ConsulPetSet consul -For Stable"
-        ),
-        ["no leader without quorum"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .NoLeader()
-                        .Is("consul-1", ConsulMemberStatus.Failed)
-                        .Is("consul-2", ConsulMemberStatus.Failed)
-                ),
-            "Leader",
-            CheckResult.Failed,
-            "Quorum is lost: 1 of 3 voters are healthy, and 2 are required.",
-            "Wait-ConsulPetSet consul -For Stable"
-        ),
-        ["before the first election"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Consul(static c => c with { Peers = [], Health = null })
-                ),
-            "Leader",
-            CheckResult.Failed,
-            "3 of 3 servers have joined",
-            "Wait-ConsulPetSet consul -For Stable"
-        ),
-        ["Quorum is lost"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .NoLeader()
-                        .Is("consul-1", ConsulMemberStatus.Failed)
-                        .Is("consul-2", ConsulMemberStatus.Failed)
-                ),
-            "Quorum",
-            CheckResult.Failed,
-            "Quorum is lost",
-            null
-        ),
-        ["leader with slow followers"] = (
-            static a =>
-                a.WithObservation(static observation => observation.Unhealthy("consul-1").Unhealthy("consul-2")),
-            "Quorum",
-            CheckResult.Failed,
-            "According to Autopilot, 1 of 3 voters are healthy, and 2 are required. There is still a leader",
-            null
-        ),
-        ["non-voter beside two voters of which one is unhealthy"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Peer("consul-1", static peer => peer with { IsVoter = false }).Unhealthy("consul-2")
-                ),
-            "Voters",
-            CheckResult.Failed,
-            "Not a voter: consul-1",
-            null
-        ),
-        ["no failure tolerated"] = (
-            static a => a.WithObservation(static observation => observation.Unhealthy("consul-2")),
-            "Quorum",
-            CheckResult.Failed,
-            "If one more fails, quorum is lost.",
-            null
-        ),
-        ["no health report"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Consul(static c => c with { Health = null, Problem = "rate limited." })
-                ),
-            "Consul",
-            CheckResult.Unknown,
-            "rate limited",
-            "Test-ConsulPetSet consul"
-        ),
-        ["token without operator:read"] = (
-            static a => a.WithObservation(static observation => observation.Denied()),
-            "Consul",
-            CheckResult.Unknown,
-            "operator:read",
-            "Test-ConsulPetSet consul -Token (Read-Host -AsSecureString)"
-        ),
-        ["unhealthy voter"] = (
-            static a => a.WithObservation(static observation => observation.Unhealthy("consul-2")),
-            "Voters",
-            CheckResult.Failed,
-            "Not healthy: consul-2",
-            "Restart-ConsulPet consul-2 -PetSet consul -Wait"
-        ),
-        ["server that is not a voter"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Peer("consul-1", static peer => peer with { IsVoter = false })
-                ),
-            "Voters",
-            CheckResult.Failed,
-            "Not a voter: consul-1",
-            "Restart-ConsulPet consul-1 -PetSet consul -Wait"
-        ),
-        ["server that has just started"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .Peer("consul-1", static peer => peer with { IsVoter = false })
-                        .Pod("consul-1", static pod => pod with { Created = Given.Now.AddSeconds(-20) })
-                ),
-            "Voters",
-            CheckResult.Warning,
-            "Not a voter yet: consul-1",
-            "Wait-ConsulPetSet consul -For Stable"
-        ),
-        ["missing server"] = (
-            static a => a.WithObservation(static observation => observation.WithoutPod("consul-2")),
-            "Voters",
-            CheckResult.Failed,
-            "2 of 3",
-            null
-        ),
-        ["failed member with a Pod"] = (
-            static a => a.WithObservation(static observation => observation.Is("consul-2", ConsulMemberStatus.Failed)),
-            "Members",
-            CheckResult.Failed,
-            "Failed in gossip: consul-2",
-            "Restart-ConsulPet consul-2 -PetSet consul -Wait"
-        ),
-        ["running server reported as leaving"] = (
-            static a => a.WithObservation(static observation => observation.Is("consul-2", ConsulMemberStatus.Leaving)),
-            "Members",
-            CheckResult.Failed,
-            "consul-2 runs, but consul-0 reports it as leaving",
-            "Restart-ConsulPet consul-2 -PetSet consul -Wait"
-        ),
-        ["running server reported as leaving by the leader"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Consul(static consul => consul with { ReportedAsLeavingByLeader = ["consul-2"] })
-                ),
-            "Members",
-            CheckResult.Failed,
-            "consul-2 runs, but the leader reports it as leaving",
-            "Restart-ConsulPet consul-2 -PetSet consul -Wait"
-        ),
-        ["running server reported as leaving that quorum needs"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Is("consul-2", ConsulMemberStatus.Leaving).Unhealthy("consul-1")
-                ),
-            "Members",
-            CheckResult.Failed,
-            "consul-2 runs, but consul-0 reports it as leaving",
-            "Repair-ConsulQuorum consul"
-        ),
-        ["failed member without a Pod"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7"))
-                        .Plus(Given.Claim("data-consul-7", 7))
-                ),
-            "Members",
-            CheckResult.Failed,
-            "Failed in gossip: consul-7. Without a Pod: consul-7.",
-            "Find-StalePet consul | Remove-StalePet"
-        ),
-        ["failed member of another set"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.244.1.7"))
-                        .Plus(Given.Claim("data-consul-7", 7))
-                ),
-            "Members",
-            CheckResult.Failed,
-            "Failed in gossip: vm-1",
-            "Get-ConsulMember vm-1 -PetSet consul | Format-List"
-        ),
-        ["stale member that left"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Left, address: "10.1.1.7"))
-                ),
-            "Members",
-            CheckResult.Warning,
-            "still listed: consul-7",
-            "Find-StalePet consul | Remove-StalePet"
-        ),
-        ["stale Raft peer"] = (
-            static a => a.WithObservation(static observation => observation.Plus(Given.Peer("(unknown)", id: "ghost"))),
-            "RaftPeers",
-            CheckResult.Failed,
-            "Raft peers without a server: ghost. Voters among them still count toward quorum.",
-            "Find-StalePet consul | Remove-StalePet"
-        ),
-        ["stale Raft peer with a failed member"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7"))
-                        .Plus(Given.Claim("data-consul-7", 7))
-                        .Plus(Given.Peer("consul-7"))
-                ),
-            "RaftPeers",
-            CheckResult.Failed,
-            "without a server: consul-7",
-            null
-        ),
-        ["Raft peer that can be a joining server"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .Member("consul-2", static _ => null)
-                        .Plus(Given.Peer("(unknown)", id: "ghost"))
-                        .Pod("consul-2", static p => p with { Created = Given.Now })
-                ),
-            "RaftPeers",
-            CheckResult.Unknown,
-            "ghost",
-            "Wait-ConsulPetSet consul -For Stable"
-        ),
-        ["duplicate node ID"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .Member("consul-2", SameId)
-                        .Peer("consul-1", static peer => peer with { Address = "10.244.0.49:8300" })
-                ),
-            "NodeIds",
-            CheckResult.Failed,
-            "consul-1 and consul-2 have the same node ID id-of-consul-1. A reset deletes the data of consul-2",
-            "Reset-ConsulPet consul-2 -PetSet consul"
-        ),
-        ["duplicate node ID, with the other server as the copy"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .Member("consul-2", SameId)
-                        .Peer("consul-1", static peer => peer with { Address = "10.244.0.50:8300" })
-                ),
-            "NodeIds",
-            CheckResult.Failed,
-            "consul-1 and consul-2",
-            "Reset-ConsulPet consul-1 -PetSet consul"
-        ),
-        ["duplicate node ID, with an unknown address in Raft"] = (
-            static a => a.WithObservation(static observation => observation.Member("consul-2", SameId)),
-            "NodeIds",
-            CheckResult.Failed,
-            "consul-1 and consul-2",
-            "Get-ConsulMember consul-1, consul-2 -PetSet consul | Format-List"
-        ),
-        ["duplicate node ID of a failed member"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, Given.Id("consul-1"), "10.1.1.7"))
-                ),
-            "NodeIds",
-            CheckResult.Failed,
-            "consul-1 and vm-1",
-            null
-        ),
-        ["duplicate node ID of another set"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation
-                        .Plus(Given.Member("vm-1", ConsulMemberStatus.Alive, Given.Id("consul-1"), "10.1.1.7"))
-                        .Peer("consul-1", static peer => peer with { Address = "10.244.0.49:8300" })
-                ),
-            "NodeIds",
-            CheckResult.Failed,
-            "consul-1 and vm-1",
-            "Get-ConsulMember vm-1 -PetSet consul | Format-List"
-        ),
-        ["different versions"] = (
-            static a =>
-                a.WithObservation(static observation =>
-                    observation.Member("consul-1", static m => m.Tagged("build", "1.9.2:abc"))
-                ),
-            "Versions",
-            CheckResult.Warning,
-            "1.9.2 on consul-1; 1.21.4 on consul-0, consul-2",
-            "Restart-ConsulPet consul-1 -PetSet consul -Wait"
-        ),
-        ["MinQuorum too low"] = (
-            static a => a.MinQuorum(0),
-            "MinQuorum",
-            CheckResult.Warning,
-            "MinQuorum is 0 for 3 servers. Autopilot can remove too many",
-            "Set-ConsulAutopilot consul -MinQuorum 2"
-        ),
-        ["MinQuorum too high"] = (
-            static a => a.MinQuorum(3),
-            "MinQuorum",
-            CheckResult.Warning,
-            "keeps failed servers as voters",
-            "Set-ConsulAutopilot consul -MinQuorum 2"
-        ),
-        ["MinQuorum with two virtual machines"] = (
-            static a =>
-                a.WithObservation(static observation => Given.Healthy(5) with { Workload = observation.Workload })
-                    .MinQuorum(3),
-            "MinQuorum",
-            CheckResult.Passed,
-            "MinQuorum is 3 for 5 servers",
-            null
-        ),
-        ["MinQuorum without CleanupDeadServers"] = (
-            static a => a.MinQuorum(1, cleansUp: false),
-            "MinQuorum",
-            CheckResult.Warning,
-            "no effect while CleanupDeadServers is off",
-            "Set-ConsulAutopilot consul -MinQuorum 2"
-        ),
-        ["Consul without MinQuorum"] = (
-            static a =>
-                a.WithSurroundings(static s =>
-                    s with
-                    {
-                        Autopilot = new(s.Autopilot.Require() with { MinQuorum = 0, HasMinQuorum = false }),
-                    }
-                ),
-            "MinQuorum",
-            CheckResult.Skipped,
-            "has no MinQuorum",
-            null
-        ),
-        ["unreadable MinQuorum"] = (
-            static a => a.WithSurroundings(static s => s with { Autopilot = new(TokenWithout("operator:read")) }),
-            "MinQuorum",
-            CheckResult.Skipped,
-            "operator:read",
-            null
-        ),
         ["more voters than servers"] = (
             static a =>
                 a.WithObservation(static observation =>
@@ -632,14 +295,8 @@ public class ConsulChecksTests
 
     [Theory]
     [MemberData(nameof(ProblemNames))]
-    public void Each_problem_is_reported_with_the_command_that_fixes_it(string problem)
-    {
-        (Func<CheckInput, CheckInput> make, string name, string result, string detail, string? fix) = Problems[problem];
-        ConsulPetSetCheck check = make(CheckInput.Healthy())[name];
-        Assert.True(check.Result == result, $"{check}");
-        Assert.Contains(detail, check.Detail, StringComparison.Ordinal);
-        Assert.Equal(fix, check.Fix);
-    }
+    public void Each_problem_is_reported_with_the_command_that_fixes_it(string problem) =>
+        Problems.AssertReported(problem);
 
     [Fact]
     public void Unreachable_Consul_leaves_only_the_Kubernetes_checks()
@@ -665,27 +322,6 @@ public class ConsulChecksTests
         Assert.DoesNotContain(CheckResult.Warning, results.Values);
         Assert.Equal("Consul", Assert.Single(checks, static check => check.Result == CheckResult.Failed).Name);
         Assert.False(PetSetChecks.IsSuccess(checks));
-    }
-
-    [Fact]
-    public void Checks_that_need_a_leader_are_unknown_without_one()
-    {
-        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
-            .Healthy()
-            .WithObservation(static observation => observation.NoLeader())
-            .WithSurroundings(static s =>
-                s with
-                {
-                    Autopilot = new Reading<AutopilotConfiguration>(
-                        new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
-                    ),
-                }
-            )
-            .Run();
-        Assert.Equal(
-            ["MinQuorum", "Quorum", "RaftPeers", "Voters"],
-            checks.Where(static check => check.Result == CheckResult.Unknown).Select(static check => check.Name).Order()
-        );
     }
 
     [Fact]
@@ -726,18 +362,6 @@ public class ConsulChecksTests
                 .Order()
         );
     }
-
-    [Fact]
-    public void Member_that_left_is_not_a_duplicate() =>
-        Assert.Equal(
-            CheckResult.Passed,
-            CheckInput
-                .Healthy()
-                .WithObservation(static observation =>
-                    observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Left, Given.Id("consul-1"), "10.1.1.7"))
-                )["NodeIds"]
-                .Result
-        );
 
     [Fact]
     public void Failed_checks_are_first_and_skipped_checks_last()
@@ -815,13 +439,4 @@ public class ConsulChecksTests
                 Assert.Equal(CheckResult.Failed, of("RaftPeers").Result);
             }
         });
-
-    private static ObservedMember SameId(ObservedMember member) => member.Tagged("id", Given.Id("consul-1"));
-
-    private static ObservedFailure TokenWithout(string permission) =>
-        new(
-            ErrorId.ConsulPermissionDenied,
-            "Consul refused the token.",
-            $"Specify a token with the permission {permission}: -Token"
-        );
 }

@@ -4,7 +4,7 @@ using ConsulPets.Quorum;
 namespace ConsulPets.Engine.Tests.Quorum;
 
 // Where the copy of the Raft log is recovered, and what runs within the memory limit of the survivor.
-public sealed partial class QuorumRepairerTests
+public sealed class QuorumRepairReplayTests : QuorumRepairTest
 {
     private JsonNode? replayPod;
 
