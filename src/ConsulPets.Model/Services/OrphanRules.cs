@@ -7,11 +7,11 @@ internal static class OrphanRules
 {
     public static CheckVerdict? Check(ServiceView view)
     {
-        bool isFromThisCluster = view.Orphans.Any(static orphan => orphan.IsFromThisCluster);
+        bool isFromThisCluster = view.RequireOrphans().Any(static orphan => orphan.IsFromThisCluster);
         CatalogInstance[] orphans =
         [
-            .. view
-                .Orphans.Where(orphan => orphan.IsFromThisCluster == isFromThisCluster)
+            .. view.RequireOrphans()
+                .Where(orphan => orphan.IsFromThisCluster == isFromThisCluster)
                 .Select(static orphan => orphan.Instance)
                 .OrderBy(GetReportOrder),
         ];
@@ -85,7 +85,7 @@ internal static class OrphanRules
     // Pods, so the fix needs a failed check, and other instances of the service in Pods.
     private static CheckVerdict? CheckServerRegistrations(ServiceView view, CatalogInstance[] orphans)
     {
-        if (!view.Pods.Any(pod => view.Instances.Any(pod.Owns)))
+        if (!view.RequirePods().Any(pod => view.Instances.Any(pod.Owns)))
         {
             return null;
         }

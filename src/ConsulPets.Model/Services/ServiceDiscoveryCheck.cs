@@ -13,29 +13,31 @@ internal static class ServiceDiscoveryCheck
             return ServiceChecks.DescribeOtherNamespace($"'{view.Name}'");
         }
 
-        ServiceRoute? brokenRoute = view.Routes.FirstOrDefault(static route =>
-            route.AllTargets.All(static target => target.HealthyCount == 0)
-        );
+        ServiceRoute? brokenRoute = view.RequireRoutes()
+            .FirstOrDefault(static route => route.AllTargets.All(static target => target.HealthyCount == 0));
         if (brokenRoute is not null)
         {
             return DescribeBrokenRoute(view, brokenRoute.Target);
         }
 
-        if (CheckResourceSync(view, view.RoutingResources) is { } syncFault)
+        if (CheckResourceSync(view, view.RequireRoutingResources()) is { } syncFault)
         {
             return syncFault;
         }
 
-        foreach (RouteTarget target in view.Routes.Select(static route => route.Target))
+        foreach (RouteTarget target in view.RequireRoutes().Select(static route => route.Target))
         {
-            if (target.Peer is not null && CheckPeering(view, target.Peer, view.FindPeeringState(target)) is { } fault)
+            if (
+                target.Peer is not null
+                && CheckPeering(view, target.Peer, view.RequirePeeringState(target)) is { } fault
+            )
             {
                 return fault with { Result = CheckResult.Warning };
             }
         }
 
         List<string> activeTargets = [];
-        foreach (ServiceRoute route in view.Routes)
+        foreach (ServiceRoute route in view.RequireRoutes())
         {
             RouteTarget? healthyTarget = route.AllTargets.FirstOrDefault(static target => target.IsKnownHealthy);
             if (healthyTarget is null)
@@ -99,7 +101,7 @@ internal static class ServiceDiscoveryCheck
         Suggestion showChain = view.SuggestApiCall($"discovery-chain/{Uri.EscapeDataString(view.Name)}");
         return target switch
         {
-            { Peer: { } peer, HasInstances: false } => CheckPeering(view, peer, view.FindPeeringState(target))
+            { Peer: { } peer, HasInstances: false } => CheckPeering(view, peer, view.RequirePeeringState(target))
                 ?? CheckVerdict.Failed(
                     $"{detail} On the peer, register the service, and add it to 'exported-services'.",
                     view.SuggestApiCall("peerings")
@@ -131,10 +133,10 @@ internal static class ServiceDiscoveryCheck
         }
 
         bool hasPassingInstance = view.Instances.Any(static instance => instance.IsPassing);
-        if (!hasPassingInstance && view.Settings is { DnsOmitsWarnings: true })
+        if (!hasPassingInstance && view.RequireSettings() is { DnsOmitsWarnings: true })
         {
             // A service that ACLs hide from DNS can have callers that do not use it.
-            string result = view.IsPublic is false ? CheckResult.Warning : CheckResult.Failed;
+            string result = view.RequireIsPublic() is false ? CheckResult.Warning : CheckResult.Failed;
             return new CheckVerdict(
                 result,
                 "DNS returns no instance, because 'dns_config.only_passing' also omits those with a warning. "
@@ -144,7 +146,7 @@ internal static class ServiceDiscoveryCheck
             );
         }
 
-        if (view.IsPublic == false)
+        if (view.RequireIsPublic() == false)
         {
             return view.IsInMesh
                 ? CheckVerdict.Passed("The mesh finds the service. ACLs hide it from DNS queries without a token.")
@@ -157,7 +159,7 @@ internal static class ServiceDiscoveryCheck
         }
 
         return CheckVerdict.Passed(
-            view.IsPublic is null
+            view.RequireIsPublic() is null
                 ? "The name is valid in DNS."
                 : "The name is valid in DNS, and visible without a token."
         );

@@ -63,7 +63,7 @@ internal sealed partial record ServiceDnsName(string Text, string Service, strin
         );
 
         bool CanServe(CatalogInstance instance) =>
-            instance.IsPassing || (!instance.IsCritical && view.Settings is not { DnsOmitsWarnings: true });
+            instance.IsPassing || (!instance.IsCritical && view.RequireSettings() is not { DnsOmitsWarnings: true });
     }
 
     // The first alternative is the form of RFC 2782, in which '_tcp' stands for any tag.

@@ -16,7 +16,7 @@ internal static class ServiceHealthCheck
         CheckVerdict?[] faults =
         [
             CheckInstances(view, instances, "instance"),
-            CheckInstances(view, [.. view.FilterByRequestedPod(view.Proxies ?? [])], "proxy instance"),
+            CheckInstances(view, [.. view.FilterByRequestedPod(view.RequireProxies() ?? [])], "proxy instance"),
         ];
         bool hasChecks =
             view.Name == "consul"
@@ -26,7 +26,7 @@ internal static class ServiceHealthCheck
             return fault;
         }
 
-        if (view.Proxies is null)
+        if (view.RequireProxies() is null)
         {
             return CheckVerdict.Skipped("No check of an instance fails, but the proxies were not read.");
         }

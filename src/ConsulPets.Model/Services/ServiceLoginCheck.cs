@@ -16,7 +16,7 @@ internal static class ServiceLoginCheck
 
         CheckVerdict?[] faults =
         [
-            .. view.Pods.Where(static pod => !pod.IsTerminating).Select(pod => CheckPod(view, pod)),
+            .. view.RequirePods().Where(static pod => !pod.IsTerminating).Select(pod => CheckPod(view, pod)),
             CheckDenials(view),
         ];
         if (ServiceChecks.FindMostSevere(faults) is { } fault)
@@ -24,14 +24,14 @@ internal static class ServiceLoginCheck
             return fault;
         }
 
-        int count = view.Pods.Count(pod => GetTokens(view, pod).Any());
+        int count = view.RequirePods().Count(pod => GetTokens(view, pod).Any());
         return count > 0
             ? CheckVerdict.Passed($"Consul has a token for {Phrases.Count(count, "Pod")}.")
             : CheckVerdict.Skipped("No login and no denied request was found.");
     }
 
     private static IEnumerable<LoginToken> GetTokens(ServiceView view, ServicePod pod) =>
-        (view.Tokens ?? []).Where(token => pod.Mesh is not null && pod.Mesh.CanHold(token));
+        (view.RequireTokens() ?? []).Where(token => pod.Mesh is not null && pod.Mesh.CanHold(token));
 
     private static CheckVerdict? CheckPod(ServiceView view, ServicePod pod) =>
         pod.Mesh is null ? CheckPodOutsideMesh(view, pod) : CheckMeshPod(view, pod, pod.Mesh);
@@ -40,17 +40,16 @@ internal static class ServiceLoginCheck
     {
         if (
             view.IsSynced
-            || !view.UnregisteredPods.Contains(pod)
-            || view.LoginMethods is not { Names.Count: > 0 } methods
+            || !view.RequireUnregisteredPods().Contains(pod)
+            || view.RequireLoginMethods() is not { Names.Count: > 0 } methods
         )
         {
             return null;
         }
 
         CheckVerdict? fault = CheckBindingRules(view, pod, methods.Names);
-        bool hasDeniedLogin = view.Denials.Any(denial =>
-            denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address
-        );
+        bool hasDeniedLogin = view.RequireDenials()
+            .Any(denial => denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address);
         if (fault is null || pod.HasLoginCommand || hasDeniedLogin)
         {
             return fault;
@@ -58,7 +57,10 @@ internal static class ServiceLoginCheck
 
         // Nothing shows that the Pod logs in. A failed login is still the best explanation for a Pod that the user has
         // named, unless there is an injector or a denial.
-        bool isLikely = view is { RequestedPod: not null, Instances: [], Injectors: [] } && !view.FindDenial().IsCause;
+        bool isLikely =
+            view is { RequestedPod: not null, Instances: [] }
+            && view.RequireInjectors() is []
+            && !view.RequireRelevantDenial().IsCause;
         return fault with
         {
             Result = isLikely ? CheckResult.Failed : CheckResult.Warning,
@@ -71,7 +73,7 @@ internal static class ServiceLoginCheck
         var podView = new MeshView(view.Set.ObservedAt, view.Set.Consul!.Datacenter)
         {
             Pods = [mesh],
-            Tokens = view.Tokens,
+            Tokens = view.RequireTokens(),
         };
         if (!podView.LogsInHere(mesh) || podView.Tokens is null)
         {
@@ -85,7 +87,7 @@ internal static class ServiceLoginCheck
             return ServiceChecks.DescribeOtherNamespace($"The token of {pod}");
         }
 
-        if (view.LoginMethods is { } methods && methods.BrokenNames.Contains(mesh.AuthMethod))
+        if (view.RequireLoginMethods() is { } methods && methods.BrokenNames.Contains(mesh.AuthMethod))
         {
             string detail =
                 $"Pods cannot log in, because the auth method '{mesh.AuthMethod}' is missing or from "
@@ -93,7 +95,7 @@ internal static class ServiceLoginCheck
             return CheckVerdict.Failed(detail, view.SuggestMeshTest(), $"{pod}");
         }
 
-        TokenGrants?[] grants = [.. GetTokens(view, pod).Select(token => view.FindGrants(token.AccessorId))];
+        TokenGrants?[] grants = [.. GetTokens(view, pod).Select(token => view.RequireGrants(token.AccessorId))];
         if (grants.Length > 0)
         {
             bool isForOtherService = grants.All(grant =>
@@ -110,7 +112,7 @@ internal static class ServiceLoginCheck
             return bindingFault;
         }
 
-        MeshView viewWithInjectors = podView with { Pods = [mesh, .. view.Injectors ?? []] };
+        MeshView viewWithInjectors = podView with { Pods = [mesh, .. view.RequireInjectors() ?? []] };
         MeshFaults faults = MeshFaults.Evaluate(podView) with { View = viewWithInjectors };
         return CheckLostToken(pod, faults);
     }
@@ -137,12 +139,12 @@ internal static class ServiceLoginCheck
     private static CheckVerdict? CheckBindingRules(ServiceView view, ServicePod pod, IReadOnlyList<string> methods)
     {
         // A Pod with several services logs in with a ServiceAccount for each.
-        if (view.LoginMethods is null || pod.ConsulNames.Count > 1)
+        if (view.RequireLoginMethods() is not { } loginMethods || pod.ConsulNames.Count > 1)
         {
             return null;
         }
 
-        BindingRule[] rules = [.. view.LoginMethods.Rules.Where(rule => methods.Contains(rule.Method))];
+        BindingRule[] rules = [.. loginMethods.Rules.Where(rule => methods.Contains(rule.Method))];
         BindingRule[] matchingRules = [.. rules.Where(rule => rule.Matches(pod) is true or null)];
         if (matchingRules.Length == 0)
         {
@@ -178,7 +180,7 @@ internal static class ServiceLoginCheck
 
     private static CheckVerdict? CheckDenials(ServiceView view)
     {
-        if (view.FindDenial() is not ({ } denial, bool isCause))
+        if (view.RequireRelevantDenial() is not ({ } denial, bool isCause))
         {
             return null;
         }
@@ -192,8 +194,8 @@ internal static class ServiceLoginCheck
         };
         string[] pods =
         [
-            .. view
-                .Pods.Where(pod => pod.Address is not null && pod.Address == denial.Sender)
+            .. view.RequirePods()
+                .Where(pod => pod.Address is not null && pod.Address == denial.Sender)
                 .Select(static pod => $"{pod}"),
         ];
         string? senderName = pods.FirstOrDefault() ?? denial.Sender;
@@ -215,7 +217,7 @@ internal static class ServiceLoginCheck
             ? $"Give the application its own token with the service identity '{service}'."
             : "Give the application a token whose policy allows this request.";
         string token = $"The token with the accessor ID {denial.Accessor}";
-        TokenGrants? grants = view.FindGrants(denial.Accessor ?? string.Empty);
+        TokenGrants? grants = view.RequireGrants(denial.Accessor ?? string.Empty);
         return (denial, grants) switch
         {
             ({ IsLogin: true }, _) => "Check the name of the auth method, and its binding rules.",

@@ -12,12 +12,12 @@ internal static class ServicePodCheck
     public static CheckVerdict Run(ServiceView view)
     {
         CheckVerdict verdict = CheckPods(view);
-        if (verdict.Result == CheckResult.Failed || view.FindCreationFailure() is not { } failure)
+        if (verdict.Result == CheckResult.Failed || view.RequireCreationFailure() is not { } failure)
         {
             return verdict.NameUnread("whether the Deployment can create Pods", view.AreDeploymentsDenied);
         }
 
-        bool isAnyPodReady = view.Pods.Any(static pod => pod is { IsReady: true, IsTerminating: false });
+        bool isAnyPodReady = view.RequirePods().Any(static pod => pod is { IsReady: true, IsTerminating: false });
         string detail = $"The {failure.Workload} cannot create a Pod: {LogExcerpt.Quote(failure.Message)}";
         if (isAnyPodReady && view.Set.ObservedAt - failure.Since < ObservedComponent.GracePeriod)
         {
@@ -34,14 +34,15 @@ internal static class ServicePodCheck
 
     /// <summary>Returns whether this link explains the injector if it is stopped, so that no other link does.</summary>
     public static bool ExplainsInjector(ServiceView view) =>
-        view.Pods.Any(pod =>
-            !pod.IsTerminating && (pod.IsInjected ? WaitsForInjector(view, pod) : pod.WantsInjection == true)
-        );
+        view.RequirePods()
+            .Any(pod =>
+                !pod.IsTerminating && (pod.IsInjected ? WaitsForInjector(view, pod) : pod.WantsInjection == true)
+            );
 
     private static bool WaitsForInjector(ServiceView view, ServicePod pod) =>
-        view.UnregisteredPods.Contains(pod)
+        view.RequireUnregisteredPods().Contains(pod)
         && pod.Mesh is { Role: MeshRole.Sidecar }
-        && view.Injectors is [_, ..] injectors
+        && view.RequireInjectors() is [_, ..] injectors
         && !injectors.Any(static injector => injector.IsReady);
 
     private static CheckVerdict CheckPods(ServiceView view)
@@ -59,7 +60,7 @@ internal static class ServicePodCheck
             );
         }
 
-        ServicePod[] pods = [.. view.Pods.Where(static pod => !pod.IsTerminating)];
+        ServicePod[] pods = [.. view.RequirePods().Where(static pod => !pod.IsTerminating)];
         if (pods.Length == 0)
         {
             return CheckVerdict.Skipped("No Pod was found. To name one, use -Pod.");
@@ -147,8 +148,8 @@ internal static class ServicePodCheck
             return null;
         }
 
-        bool needsInjection = view.UnregisteredPods.Contains(pod) && (view.IsMissing || view.IsInMesh);
-        if (!needsInjection || view.Injectors is null or [])
+        bool needsInjection = view.RequireUnregisteredPods().Contains(pod) && (view.IsMissing || view.IsInMesh);
+        if (!needsInjection || view.RequireInjectors() is null or [])
         {
             return null;
         }
@@ -164,18 +165,18 @@ internal static class ServicePodCheck
     private static string ExplainMissingSidecar(ServiceView view, ServicePod pod)
     {
         InjectionScope scope = view.GetInjectionScope(pod);
-        if (view.Injectors is null || scope.Exclusion is not null)
+        if (view.RequireInjectors() is not { } injectors || scope.Exclusion is not null)
         {
             return $"{scope.ExplainMissingSidecar()} Then replace the Pod.";
         }
 
-        if (!view.Injectors.Any(static injector => injector.IsReady))
+        if (!injectors.Any(static injector => injector.IsReady))
         {
             return $"No injector is ready in the namespace '{view.Set.Workload.Namespace}'. "
                 + "Start the injector, then replace the Pod.";
         }
 
-        bool wasInjectorRunning = view.Injectors.Any(injector =>
+        bool wasInjectorRunning = injectors.Any(injector =>
             injector.Started is { } startTime && pod.Created is { } creationTime && startTime < creationTime
         );
         return wasInjectorRunning
@@ -190,7 +191,7 @@ internal static class ServicePodCheck
             return nameFault;
         }
 
-        bool isUnregistered = view.UnregisteredPods.Contains(pod);
+        bool isUnregistered = view.RequireUnregisteredPods().Contains(pod);
         if (isUnregistered && pod.UsesOtherServers(view.Set))
         {
             return CreateFailure(
@@ -244,7 +245,7 @@ internal static class ServicePodCheck
         {
             return view.Registrar.Explain(CheckVerdict.Failed($"So nothing registers {pod}.", null, $"{pod}"))
                 ?? CheckVerdict.Failed(
-                    $"The injector {view.Injectors![0].Workload} is not ready, so nothing registers {pod}.",
+                    $"The injector {view.RequireInjectors()![0].Workload} is not ready, so nothing registers {pod}.",
                     view.SuggestMeshTest(),
                     $"{pod}"
                 );

@@ -70,7 +70,7 @@ internal static class ServiceRegistrationCheck
     {
         string? podSuffix = view.RequestedPod is null ? null : $" for {view.RequestedPod}";
         string detail = $"The catalog has no service '{view.Name}'{podSuffix}.";
-        if (view.RequestedPod is null && !view.IsRoutingKnown)
+        if (view.RequestedPod is null && !view.TryRequireRouting())
         {
             return CheckVerdict.Unknown($"{detail} A config entry can send its requests elsewhere.");
         }
@@ -83,7 +83,7 @@ internal static class ServiceRegistrationCheck
             );
         }
 
-        if (view.Pods.Any(static pod => pod.IsInjected))
+        if (view.RequirePods().Any(static pod => pod.IsInjected))
         {
             return ExplainByPath(view, CheckVerdict.Failed(detail, null))
                 ?? CheckVerdict.Failed($"{detail} The injector has not registered its Pods.", view.SuggestMeshTest());
@@ -93,11 +93,10 @@ internal static class ServiceRegistrationCheck
             !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal)
         );
         string spellingHint = Spelling.DidYouMean(view.Name, serviceNames);
-        Denial? denial = view.Denials.FirstOrDefault(static denial =>
-            denial is { IsRegistration: true, Permission: null }
-        );
-        bool isDenied = denial is not null && view.Pods.Any(pod => pod.Address == denial.Sender);
-        bool hasEvidence = isDenied || (spellingHint.Length > 0 && view.Pods.Count == 0);
+        Denial? denial = view.RequireDenials()
+            .FirstOrDefault(static denial => denial is { IsRegistration: true, Permission: null });
+        bool isDenied = denial is not null && view.RequirePods().Any(pod => pod.Address == denial.Sender);
+        bool hasEvidence = isDenied || (spellingHint.Length > 0 && view.RequirePods().Count == 0);
         if (!hasEvidence && ExplainByPath(view, CheckVerdict.Failed(detail + spellingHint, null)) is { } explained)
         {
             return explained;
@@ -145,7 +144,8 @@ internal static class ServiceRegistrationCheck
             return null;
         }
 
-        ServicePod? pod = view.Pods.FirstOrDefault(candidate => !candidate.IsTerminating && candidate.Owns(instance));
+        ServicePod? pod = view.RequirePods()
+            .FirstOrDefault(candidate => !candidate.IsTerminating && candidate.Owns(instance));
         bool hasPodAddress = pod is not null && pod.Address == instance.Address;
         if (instance.SyncOrigin is not null && !hasPodAddress)
         {
@@ -153,7 +153,8 @@ internal static class ServiceRegistrationCheck
             return null;
         }
 
-        bool mayHaveProxy = view.Proxies is null || view.Proxies.Any(proxy => proxy.SidecarOf == instance.Id);
+        bool mayHaveProxy =
+            view.RequireProxies() is not { } proxies || proxies.Any(proxy => proxy.SidecarOf == instance.Id);
         bool isLocal =
             instance.Address is "localhost" or "0.0.0.0"
             || (IPAddress.TryParse(instance.Address, out IPAddress? ip) && IPAddress.IsLoopback(ip));
@@ -236,7 +237,10 @@ internal static class ServiceRegistrationCheck
 
     private static CheckVerdict? CheckUnregisteredPods(ServiceView view)
     {
-        ServicePod[] pods = [.. view.UnregisteredPods.Where(pod => pod.IsReady || view.RequestedPod is not null)];
+        ServicePod[] pods =
+        [
+            .. view.RequireUnregisteredPods().Where(pod => pod.IsReady || view.RequestedPod is not null),
+        ];
         if (pods.Length == 0)
         {
             return null;

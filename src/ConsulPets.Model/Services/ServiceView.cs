@@ -5,8 +5,9 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Services;
 
 /// <summary>
-/// The only access of a link to the readings. If a link asks for a value that could not be read, it gets null or the
-/// part that was read, and can no longer pass.
+/// The only access of a link to the readings. Reading a property has no effect. A link states what it needs by calling
+/// a method with "Require" in its name. If that value could not be read, the link gets null or the part that was read,
+/// and can no longer pass.
 /// </summary>
 internal sealed class ServiceView
 {
@@ -31,82 +32,14 @@ internal sealed class ServiceView
     /// <summary>Whether ACLs are known to hide no instance.</summary>
     public bool IsComplete => service.Catalog.IsComplete;
 
-    public IReadOnlyList<CatalogInstance>? Proxies => evidence.Require(service.Catalog.Proxies);
-
-    /// <summary>Whether a request without a token finds an instance.</summary>
-    public bool? IsPublic => evidence.Require(service.Catalog.PublicIds) is { } ids ? ids.Length > 0 : null;
-
     public ServicePod? RequestedPod => service.Pods.Requested;
-
-    public IReadOnlyList<ServicePod> Pods => RequirePods().Pods.Found;
-
-    public IReadOnlyList<OrphanedInstance> Orphans => RequirePods().Pods.Orphans;
-
-    public IEnumerable<ServicePod> UnregisteredPods
-    {
-        get
-        {
-            bool hasPodWithoutInstance = Pods.Any(pod => !pod.IsTerminating && !Instances.Any(pod.Owns));
-            if (hasPodWithoutInstance && !IsComplete)
-            {
-                evidence.AddFailure(ServiceCatalog.DescribeHidden("instances", Name));
-            }
-
-            return service.UnregisteredPods;
-        }
-    }
-
-    public IReadOnlyList<MeshPod>? Injectors => evidence.RequireOrSkip(readings.Injectors);
-
-    public AccessSettings? Settings => evidence.RequireOrSkip(readings.Settings);
-
-    public LoginMethods? LoginMethods => evidence.Require(readings.Logins.Methods);
-
-    public IReadOnlyList<LoginToken>? Tokens => evidence.Require(readings.Logins.Tokens);
-
-    public IEnumerable<Denial> Denials => RequireLogs().Denials;
-
-    public bool IsPermissive => evidence.Require(service.Routing.Defaults) is { IsPermissive: true };
 
     /// <summary>Null without -From.</summary>
     public SourceView? Source => readings.Access is null ? null : new SourceView(readings.Access, evidence);
 
-    public ObservedTraffic? Traffic => readings.Traffic is { } traffic ? evidence.RequireProbe(traffic.Service) : null;
-
-    public ConsulAddressTraffic? ConsulTraffic =>
-        readings.Traffic?.Consul is { } consul ? evidence.RequireProbe(consul) : null;
-
     /// <summary>The reader role cannot list Deployments, which does not keep a link from passing.</summary>
     public bool AreDeploymentsDenied =>
         readings.CreationFailures.Any(static reading => reading.Failure is { IsDenied: true });
-
-    public IReadOnlyList<ServiceRoute> Routes
-    {
-        get
-        {
-            ServiceRoute[] routes = evidence.Require(service.Routing.Routes) ?? [];
-            foreach (RouteTarget target in routes.SelectMany(static route => route.AllTargets))
-            {
-                if (target.Instances is not null)
-                {
-                    evidence.Require(target.Instances);
-                }
-            }
-
-            return routes;
-        }
-    }
-
-    public IReadOnlyList<MeshResource> RoutingResources =>
-        [
-            .. readings
-                .Resources.Where(static pair => pair.Key != ResourceKind.Intentions)
-                .SelectMany(pair => evidence.RequireOrSkip(pair.Value) ?? []),
-        ];
-
-    /// <summary>Whether all config entries were read that can send requests elsewhere.</summary>
-    public bool IsRoutingKnown =>
-        evidence.Require(service.Routing.Routes) is not null && evidence.Require(service.Routing.Defaults) is not null;
 
     public bool IsInMesh => service.Catalog.IsInMesh(service.Pods);
 
@@ -167,14 +100,77 @@ internal sealed class ServiceView
         return view.evidence.Limit(verdict, view.Set);
     }
 
-    public (Denial? Denial, bool IsCause) FindDenial() => RequireLogs().FindDenial(service);
+    public IReadOnlyList<CatalogInstance>? RequireProxies() => evidence.Require(service.Catalog.Proxies);
 
-    public TokenGrants? FindGrants(string accessorId) =>
+    /// <summary>Returns whether a request without a token finds an instance.</summary>
+    public bool? RequireIsPublic() => evidence.Require(service.Catalog.PublicIds) is { } ids ? ids.Length > 0 : null;
+
+    public IReadOnlyList<ServicePod> RequirePods() => RequirePodSearch().Pods.Found;
+
+    public IReadOnlyList<OrphanedInstance> RequireOrphans() => RequirePodSearch().Pods.Orphans;
+
+    public IEnumerable<ServicePod> RequireUnregisteredPods()
+    {
+        bool hasPodWithoutInstance = RequirePods().Any(pod => !pod.IsTerminating && !Instances.Any(pod.Owns));
+        if (hasPodWithoutInstance && !IsComplete)
+        {
+            evidence.AddFailure(ServiceCatalog.DescribeHidden("instances", Name));
+        }
+
+        return service.UnregisteredPods;
+    }
+
+    public IReadOnlyList<MeshPod>? RequireInjectors() => evidence.RequireOrSkip(readings.Injectors);
+
+    public AccessSettings? RequireSettings() => evidence.RequireOrSkip(readings.Settings);
+
+    public LoginMethods? RequireLoginMethods() => evidence.Require(readings.Logins.Methods);
+
+    public IReadOnlyList<LoginToken>? RequireTokens() => evidence.Require(readings.Logins.Tokens);
+
+    public IEnumerable<Denial> RequireDenials() => RequireLogs().Denials;
+
+    public bool RequireIsPermissive() => evidence.Require(service.Routing.Defaults) is { IsPermissive: true };
+
+    public ObservedTraffic? RequireTraffic() =>
+        readings.Traffic is { } traffic ? evidence.RequireProbe(traffic.Service) : null;
+
+    public ConsulAddressTraffic? RequireConsulTraffic() =>
+        readings.Traffic?.Consul is { } consul ? evidence.RequireProbe(consul) : null;
+
+    public IReadOnlyList<ServiceRoute> RequireRoutes()
+    {
+        ServiceRoute[] routes = evidence.Require(service.Routing.Routes) ?? [];
+        foreach (RouteTarget target in routes.SelectMany(static route => route.AllTargets))
+        {
+            if (target.Instances is not null)
+            {
+                evidence.Require(target.Instances);
+            }
+        }
+
+        return routes;
+    }
+
+    public IReadOnlyList<MeshResource> RequireRoutingResources() =>
+        [
+            .. readings
+                .Resources.Where(static pair => pair.Key != ResourceKind.Intentions)
+                .SelectMany(pair => evidence.RequireOrSkip(pair.Value) ?? []),
+        ];
+
+    /// <summary>Returns whether all config entries were read that can send requests elsewhere.</summary>
+    public bool TryRequireRouting() =>
+        evidence.Require(service.Routing.Routes) is not null && evidence.Require(service.Routing.Defaults) is not null;
+
+    public (Denial? Denial, bool IsCause) RequireRelevantDenial() => RequireLogs().FindDenial(service);
+
+    public TokenGrants? RequireGrants(string accessorId) =>
         readings.Logins.Grants.TryGetValue(accessorId, out Reading<TokenGrants>? grants)
             ? evidence.RequireOrSkip(grants)
             : null;
 
-    public string? FindPeeringState(RouteTarget target) =>
+    public string? RequirePeeringState(RouteTarget target) =>
         target.PeeringState is null ? null : evidence.Require(target.PeeringState);
 
     /// <summary>Returns a finding about a Pod with its cure, Event, and log lines, if they were read.</summary>
@@ -205,7 +201,7 @@ internal sealed class ServiceView
     public IReadOnlyList<string> FindRegisteredNames(ServicePod pod) =>
         pod == service.WaitingPod ? readings.Injection.RegisteredNames : [];
 
-    public CreationFailure? FindCreationFailure() =>
+    public CreationFailure? RequireCreationFailure() =>
         readings
             .CreationFailures.Where(static reading => reading.Failure is not { IsDenied: true })
             .SelectMany(reading => evidence.RequireOrSkip(reading) ?? [])
@@ -231,7 +227,7 @@ internal sealed class ServiceView
 
     public Suggestion SuggestMeshTest() => new Suggestion.Show($"Test-ConsulPetSet {Set.Workload.Name} -Deep");
 
-    private ServiceState RequirePods()
+    private ServiceState RequirePodSearch()
     {
         foreach (ObservedFailure failure in service.Pods.Failures)
         {
@@ -259,20 +255,21 @@ internal sealed class SourceView(SourceAccess access, LinkEvidence evidence)
 
     public string? Peer => access.Source.Id.Peer;
 
-    public IReadOnlyList<CatalogInstance>? Instances =>
-        access.Source is LocalSource source ? evidence.Require(source.Instances) : null;
-
-    public IReadOnlyList<CatalogInstance>? Proxies =>
-        access.Source is LocalSource source ? evidence.Require(source.Proxies) : null;
-
-    public string? PeeringState => access.Source is PeerSource source ? evidence.Require(source.PeeringState) : null;
-
-    public bool? IsExported =>
-        access.Source is PeerSource source ? evidence.Require(source.Consumers)?.Contains(Peer) : null;
-
     public bool HasIntentions => access.Intentions is not null;
 
-    public IReadOnlyDictionary<string, Intention[]>? Intentions =>
+    public IReadOnlyList<CatalogInstance>? RequireInstances() =>
+        access.Source is LocalSource source ? evidence.Require(source.Instances) : null;
+
+    public IReadOnlyList<CatalogInstance>? RequireProxies() =>
+        access.Source is LocalSource source ? evidence.Require(source.Proxies) : null;
+
+    public string? RequirePeeringState() =>
+        access.Source is PeerSource source ? evidence.Require(source.PeeringState) : null;
+
+    public bool? RequireIsExported() =>
+        access.Source is PeerSource source ? evidence.Require(source.Consumers)?.Contains(Peer) : null;
+
+    public IReadOnlyDictionary<string, Intention[]>? RequireIntentions() =>
         access.Intentions is null ? null : evidence.Require(access.Intentions);
 
     public override string ToString() => access.Source.Id.ToString();

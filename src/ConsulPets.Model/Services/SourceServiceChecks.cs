@@ -18,7 +18,7 @@ internal static class SourceServiceChecks
             return namespaceVerdict;
         }
 
-        if (source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] } && view.IsPermissive)
+        if (LacksSidecar(source) && view.RequireIsPermissive())
         {
             return CheckVerdict.Skipped("No intention applies to a connection without mutual TLS.");
         }
@@ -28,15 +28,15 @@ internal static class SourceServiceChecks
             return CheckVerdict.Skipped($"Intentions apply to the name in the mesh, which is '{meshName}'.");
         }
 
-        if (source.Intentions is null)
+        if (source.RequireIntentions() is not { } intentionsByName)
         {
             return CheckVerdict.Unknown("Cannot read the intentions.");
         }
 
-        string[] destinations = ServiceRouting.GetDestinations(view.Name, view.Routes);
+        string[] destinations = ServiceRouting.GetDestinations(view.Name, view.RequireRoutes());
         CheckVerdict[] verdicts =
         [
-            .. destinations.Select(name => CheckDestination(view, source, name, source.Intentions[name])),
+            .. destinations.Select(name => CheckDestination(view, source, name, intentionsByName[name])),
         ];
         CheckVerdict verdict =
             verdicts.Length == 0
@@ -45,7 +45,7 @@ internal static class SourceServiceChecks
         if (
             verdict.Result != CheckResult.Failed
             && !destinations.Contains(view.Name)
-            && source.Intentions.TryGetValue(view.Name, out Intention[]? intentions)
+            && intentionsByName.TryGetValue(view.Name, out Intention[]? intentions)
         )
         {
             verdict = CheckDialedName(view, source, intentions) ?? verdict;
@@ -73,42 +73,45 @@ internal static class SourceServiceChecks
 
         if (source.Peer is { } peer)
         {
-            return ServiceDiscoveryCheck.CheckPeering(view, peer, source.PeeringState) ?? CheckExport(view, source);
+            return ServiceDiscoveryCheck.CheckPeering(view, peer, source.RequirePeeringState())
+                ?? CheckExport(view, source);
+        }
+
+        if (source.RequireInstances() is not { } instances || source.RequireProxies() is not { } proxies)
+        {
+            return CheckVerdict.Unknown($"Cannot read '{source}'.");
         }
 
         Suggestion testSource = view.SuggestServiceTest(source.Name);
-        return source switch
+        return proxies switch
         {
-            { Instances: null } or { Proxies: null } => CheckVerdict.Unknown($"Cannot read '{source}'."),
-            { Instances: [], Proxies: [] } => CheckVerdict.Failed(
-                $"The catalog has no service '{source}'.",
-                testSource
-            ),
-            { Instances: [{ IsGateway: true }, ..] } => CheckVerdict.Skipped(
+            [] when instances is [] => CheckVerdict.Failed($"The catalog has no service '{source}'.", testSource),
+            _ when instances is [{ IsGateway: true }, ..] => CheckVerdict.Skipped(
                 $"'{source}' is a gateway, whose routes this command does not read."
             ),
-            { Proxies: [] } when !view.IsInMesh && !view.IsVirtual => CheckVerdict.Skipped(
-                "Neither service has a proxy."
-            ),
-            { Proxies: [] } when view.IsPermissive => CheckVerdict.Passed(
+            [] when !view.IsInMesh && !view.IsVirtual => CheckVerdict.Skipped("Neither service has a proxy."),
+            [] when view.RequireIsPermissive() => CheckVerdict.Passed(
                 $"'{source}' has no sidecar, but the mutual TLS of '{view.Name}' is permissive."
             ),
-            { Proxies: [] } when view.MeshNames.Source is { } meshName => CheckVerdict.Failed(
+            [] when view.MeshNames.Source is { } meshName => CheckVerdict.Failed(
                 $"'{source}' has no proxy, but its Pod is in the mesh as '{meshName}'. Specify that name with -From.",
                 SuggestCallTest(view, view.Name, meshName)
             ),
-            { Proxies: [] } => CheckVerdict.Failed(
+            [] => CheckVerdict.Failed(
                 $"'{source}' has no sidecar, so it cannot connect through the mesh. Inject its Pods.",
                 testSource
             ),
-            _ => CheckProxies(view, source, source.Proxies),
+            _ => CheckProxies(view, source, proxies),
         };
     }
+
+    private static bool LacksSidecar(SourceView source) =>
+        source.RequireProxies() is [] && source.RequireInstances() is not [{ IsGateway: true }, ..];
 
     // In both cases, the link Upstream fails because of the wrong name.
     private static string? FindIntentionName(ServiceView view, SourceView source)
     {
-        bool hasUpstream = (source.Proxies ?? [])
+        bool hasUpstream = (source.RequireProxies() ?? [])
             .SelectMany(static proxy => proxy.Upstreams)
             .Any(upstream => upstream.Target.Service == view.Name && upstream.Port > 0);
         return hasUpstream && view.IsComplete ? view.MeshNames.Destination : view.MeshNames.Source;
@@ -141,12 +144,16 @@ internal static class SourceServiceChecks
             return null;
         }
 
-        if (view.CanBeInOtherNamespace || view.Routes.Any(static route => route.ActiveTarget.IsInOtherNamespace))
+        if (
+            view.CanBeInOtherNamespace
+            || view.RequireRoutes().Any(static route => route.ActiveTarget.IsInOtherNamespace)
+        )
         {
             return ServiceChecks.DescribeOtherNamespace($"'{view.Name}'");
         }
 
-        return source is { Instances: [], Proxies: [] } ? ServiceChecks.DescribeOtherNamespace($"'{source}'") : null;
+        bool isSourceMissing = source.RequireInstances() is [] && source.RequireProxies() is [];
+        return isSourceMissing ? ServiceChecks.DescribeOtherNamespace($"'{source}'") : null;
     }
 
     // Consul gives a transparent proxy only the upstreams that intentions allow. Any rule for HTTP requests counts as
@@ -173,7 +180,7 @@ internal static class SourceServiceChecks
         );
 
     private static CheckVerdict CheckExport(ServiceView view, SourceView source) =>
-        source.IsExported switch
+        source.RequireIsExported() switch
         {
             null => CheckVerdict.Unknown("Cannot read the exported services."),
             true => CheckVerdict.Passed($"'{view.Name}' is exported to the peer '{source.Peer}'."),
@@ -191,7 +198,7 @@ internal static class SourceServiceChecks
     )
     {
         int port = proxies.Max(GetFirstUpstreamPort);
-        if (view is { Proxies: [], IsVirtual: false, IsComplete: true })
+        if (view.RequireProxies() is [] && view is { IsVirtual: false, IsComplete: true })
         {
             CheckVerdict fault = DescribeMissingProxy(view, source);
             return port > 0 ? fault : fault with { Result = CheckResult.Warning };
@@ -241,9 +248,7 @@ internal static class SourceServiceChecks
     {
         Intention? rule = FindRule(source, intentions);
         bool? allowsByDefault = view.AllowsByDefault;
-        bool isOutsideMesh =
-            source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] }
-            && view is { IsInMesh: false, IsVirtual: false };
+        bool isOutsideMesh = LacksSidecar(source) && view is { IsInMesh: false, IsVirtual: false };
         if (rule is null)
         {
             if (isOutsideMesh)

@@ -18,14 +18,14 @@ internal static class ServiceTrafficCheck
     {
         List<CheckVerdict> verdicts = [];
         List<TrafficOrigin> origins = [];
-        ConsulAddressTraffic? consul = view.ConsulTraffic;
+        ConsulAddressTraffic? consul = view.RequireConsulTraffic();
         if (consul is { Address: not null })
         {
             verdicts.Add(ConnectionRules.CheckConsulAddress(consul));
             origins.Add(consul.Traffic.Origin);
         }
 
-        if (view.Traffic is { Results.Count: > 0 } traffic)
+        if (view.RequireTraffic() is { Results.Count: > 0 } traffic)
         {
             verdicts.AddRange(CheckService(view, plan, traffic));
             origins.Add(traffic.Origin);
@@ -75,17 +75,17 @@ internal static class ServiceTrafficCheck
 
     private static CheckVerdict[] CheckService(ServiceView view, TrafficPlan plan, ObservedTraffic traffic)
     {
-        bool hasSidecars = view.Pods.Any(static pod => pod.HasSidecar);
-        bool canBeInMesh = view.Proxies is null || view.IsInMesh;
+        bool hasSidecars = view.RequirePods().Any(static pod => pod.HasSidecar);
+        bool canBeInMesh = view.RequireProxies() is null || view.IsInMesh;
         var expectation = new DnsExpectation([.. view.Instances.Select(static instance => instance.Address)])
         {
             IsComplete = view.IsComplete,
-            IsHidden = view.IsPublic is false,
+            IsHidden = view.RequireIsPublic() is false,
             IsOptional = canBeInMesh,
-            IsDomainKnown = view.Settings is not null,
+            IsDomainKnown = view.RequireSettings() is not null,
             IsRequired = view.DnsName is not null,
         };
-        string[] deadAddresses = [.. view.Orphans.Select(static orphan => orphan.Instance.Address)];
+        string[] deadAddresses = [.. view.RequireOrphans().Select(static orphan => orphan.Instance.Address)];
         return
         [
             DnsAnswerRules.Check(plan, traffic, expectation),
