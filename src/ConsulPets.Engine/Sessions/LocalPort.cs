@@ -10,9 +10,6 @@ internal sealed class LocalPort : IDisposable
     // By default, Consul accepts 200 connections from one address. Its readiness probe comes from the same address as a
     // port-forward, and needs some of them.
     private const int MaxConnections = 150;
-
-    // Consul closes a TLS connection whose first request takes five seconds, as it can if many handshakes compete.
-    private const int MaxHandshakes = 8;
     private const int BufferBytes = 64 * 1024;
 
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
@@ -22,7 +19,6 @@ internal sealed class LocalPort : IDisposable
     private readonly ServerTunnel tunnel;
     private readonly CancellationTokenSource closing = new();
     private readonly SemaphoreSlim freeConnections = new(MaxConnections);
-    private readonly SemaphoreSlim freeHandshakes = new(MaxHandshakes);
 
     private LocalPort(TcpListener listener, ServerTunnel tunnel)
     {
@@ -78,7 +74,6 @@ internal sealed class LocalPort : IDisposable
         listener.Dispose();
         closing.Dispose();
         freeConnections.Dispose();
-        freeHandshakes.Dispose();
     }
 
     // Nothing awaits this task or those of the connections, so an exception ends only its own task.
@@ -123,7 +118,7 @@ internal sealed class LocalPort : IDisposable
     {
         try
         {
-            using Stream server = await ConnectAsync(cancellationToken);
+            using Stream server = await tunnel.ConnectAsync(cancellationToken);
             Task requests = client.CopyToAsync(server, BufferBytes, cancellationToken);
             Task responses = server.CopyToAsync(client, BufferBytes, cancellationToken);
 
@@ -142,19 +137,6 @@ internal sealed class LocalPort : IDisposable
         catch (ConsulPetsException exception) when (!PassesTls)
         {
             await RefuseAsync(client, exception, cancellationToken);
-        }
-    }
-
-    private async Task<Stream> ConnectAsync(CancellationToken cancellationToken)
-    {
-        await freeHandshakes.WaitAsync(cancellationToken);
-        try
-        {
-            return await tunnel.ConnectAsync(cancellationToken);
-        }
-        finally
-        {
-            freeHandshakes.Release();
         }
     }
 

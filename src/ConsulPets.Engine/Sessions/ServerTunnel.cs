@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -5,14 +6,19 @@ using System.Security.Authentication;
 namespace ConsulPets.Engine.Sessions;
 
 /// <summary>Opens connections to the API of a healthy server, without a token or a client certificate.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Disposing the semaphore could strand those who wait for it.")]
 internal sealed class ServerTunnel(PetSetSession session, bool skipVerification, TimeProvider clock)
 {
+    // Consul closes a TLS connection whose first request takes five seconds, as it can if many handshakes compete.
+    private const int MaxHandshakes = 8;
+
     // A server is marked about a second before it stops.
     private static readonly TimeSpan ChoiceLifetime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
+    private readonly SemaphoreSlim freeHandshakes = new(MaxHandshakes);
     private readonly object gate = new();
     private Task<Server>? choice;
 
@@ -56,7 +62,7 @@ internal sealed class ServerTunnel(PetSetSession session, bool skipVerification,
         {
             try
             {
-                return await OpenAsync(await GetServerAsync(cancellationToken), cancellationToken);
+                return await OpenInTurnAsync(RetryTimeout - clock.GetElapsedTime(startedAt), cancellationToken);
             }
             catch (ConsulPetsException exception)
             {
@@ -81,6 +87,28 @@ internal sealed class ServerTunnel(PetSetSession session, bool skipVerification,
             {
                 choice = null;
             }
+        }
+    }
+
+    private async Task<Stream> OpenInTurnAsync(TimeSpan timeLeft, CancellationToken cancellationToken)
+    {
+        if (!await freeHandshakes.WaitAsync(timeLeft > RetryPause ? timeLeft : RetryPause, cancellationToken))
+        {
+            throw new ConsulPetsException(
+                ErrorId.PodUnreachable,
+                $"Cannot connect to a server of '{session.PetSet}' in time, because earlier connections still wait.",
+                Advice.Run("To check the servers", $"Test-ConsulPetSet {session.PetSet}"),
+                session.PetSet
+            );
+        }
+
+        try
+        {
+            return await OpenAsync(await GetServerAsync(cancellationToken), cancellationToken);
+        }
+        finally
+        {
+            freeHandshakes.Release();
         }
     }
 

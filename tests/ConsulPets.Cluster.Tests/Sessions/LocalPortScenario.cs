@@ -60,6 +60,26 @@ public sealed class LocalPortScenario
         shell.Ok("Disconnect-ConsulPetSet -All");
     }
 
+    // Each connection waits for 30 seconds. If they waited in turns, the last one would need many minutes.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public async Task Connections_wait_together_while_no_server_runs(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "outage");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        using HttpClient client = CreateClient(shell.One(Connect).Text("LocalAddress"));
+        shell.Ok("Suspend-ConsulPetSet consul @kube");
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+
+        HttpResponseMessage[] responses = await Task.WhenAll(
+            Enumerable.Range(0, 100).Select(_ => client.GetAsync("v1/status/leader", limit.Token))
+        );
+
+        Assert.All(responses, static response => Assert.Equal(HttpStatusCode.BadGateway, response.StatusCode));
+        shell.Ok("Disconnect-ConsulPetSet -All");
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public async Task Response_that_ends_with_its_connection_arrives_whole(ClusterKind cluster)
