@@ -32,19 +32,6 @@ internal static class ServicePodCheck
         );
     }
 
-    /// <summary>Returns whether this link explains the injector if it is stopped, so that no other link does.</summary>
-    public static bool ExplainsInjector(ServiceView view) =>
-        view.RequirePods()
-            .Any(pod =>
-                !pod.IsTerminating && (pod.IsInjected ? WaitsForInjector(view, pod) : pod.WantsInjection == true)
-            );
-
-    private static bool WaitsForInjector(ServiceView view, ServicePod pod) =>
-        view.RequireUnregisteredPods().Contains(pod)
-        && pod.Mesh is { Role: MeshRole.Sidecar }
-        && view.RequireInjectors() is [_, ..] injectors
-        && !injectors.Any(static injector => injector.IsReady);
-
     private static CheckVerdict CheckPods(ServiceView view)
     {
         if (view.RequestedPod is { IsTerminating: true } endingPod)
@@ -253,6 +240,12 @@ internal static class ServicePodCheck
 
         return null;
     }
+
+    private static bool WaitsForInjector(ServiceView view, ServicePod pod) =>
+        view.RequireUnregisteredPods().Contains(pod)
+        && pod.Mesh is { Role: MeshRole.Sidecar }
+        && view.RequireInjectors() is [_, ..] injectors
+        && !injectors.Any(static injector => injector.IsReady);
 
     private static CheckVerdict? CheckRunning(ServicePod pod, bool isAnyPodReady)
     {

@@ -24,7 +24,7 @@ internal sealed class ServiceRegistrar(ServiceState service, ObservedComponents 
         }
 
         var faults = new ComponentFaults(components, service.Set.ObservedAt);
-        return faults.Describe(component, symptom, FindBrokenAgent(component));
+        return faults.Describe(component, symptom with { ExplainsRegistrar = true }, FindBrokenAgent(component));
     }
 
     /// <summary>

@@ -93,15 +93,20 @@ internal static class ServiceRegistrationCheck
             !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal)
         );
         string spellingHint = Spelling.DidYouMean(view.Name, serviceNames);
-        Denial? denial = view.RequireDenials()
-            .FirstOrDefault(static denial => denial is { IsRegistration: true, Permission: null });
-        bool isDenied = denial is not null && view.RequirePods().Any(pod => pod.Address == denial.Sender);
-        bool hasEvidence = isDenied || (spellingHint.Length > 0 && view.RequirePods().Count == 0);
+        Denial[] denials =
+        [
+            .. view.RequireDenials().Where(static denial => denial is { IsRegistration: true, Permission: null }),
+        ];
+        Denial? ownDenial = denials.FirstOrDefault(denial =>
+            denial.Sender is not null && view.RequirePods().Any(pod => pod.Address == denial.Sender)
+        );
+        bool hasEvidence = ownDenial is not null || (spellingHint.Length > 0 && view.RequirePods().Count == 0);
         if (!hasEvidence && ExplainByPath(view, CheckVerdict.Failed(detail + spellingHint, null)) is { } explained)
         {
             return explained;
         }
 
+        Denial? denial = ownDenial ?? denials.FirstOrDefault();
         string advice = denial is not null
             ? $" Consul has denied a registration from {denial.Sender}, without logging its name. "
                 + "Check that the application's token has service:write."
@@ -125,7 +130,7 @@ internal static class ServiceRegistrationCheck
 
         if (view.Registrar.Explain(symptom) is { } verdict)
         {
-            return ServicePodCheck.ExplainsInjector(view) ? symptom : verdict;
+            return ServicePodCheck.Run(view).ExplainsRegistrar ? symptom : verdict;
         }
 
         return view.Registrar.DescribeReplacedAgent() is { } cause

@@ -133,6 +133,17 @@ public class TrafficRulesTests
     }
 
     [Fact]
+    public void Egress_rule_for_only_the_short_lived_Pod_proves_nothing_about_the_caller()
+    {
+        var labels = new Dictionary<string, string> { ["app.kubernetes.io/managed-by"] = "consulpets" };
+        var policy = new NetworkPolicy("shop", "probes", new(labels, []), null, [new(null, null)]);
+
+        TrafficOrigin origin = NetworkPolicy.Evaluate(Origins["replaced"], [policy], Pod("web"), [(Pod("db"), 5432)]);
+
+        Assert.True(origin.HasUncheckedPolicies);
+    }
+
+    [Fact]
     public void Dns_is_not_blamed_without_evidence()
     {
         AssertVerdict("Skipped", CheckDns(",,,10.96.0.1", Catalog with { IsOptional = true }));

@@ -90,18 +90,21 @@ public sealed partial class TestConsulServiceTests
     [Fact]
     public void Stopped_injector_is_explained_once()
     {
-        Answer("health/.*", "[]");
-        AddSync(isReady: false);
-        Set.Cluster.Change("default", "pods", "sync-1", static pod =>
-        {
-            pod["metadata"]!["labels"]!["component"] = "connect-injector";
-            pod["spec"] = JsonNode.Parse(Pod)!["spec"]!.DeepClone();
-        });
+        StopInjector();
 
         string results = Results("web");
 
         Assert.Matches("^Pod: Failed: .*0 of 1 Pod working", results);
         Assert.Matches("Registration: Failed: The catalog has no service 'web'.", results);
+    }
+
+    [Fact]
+    public void Other_fault_of_the_Pod_does_not_hide_a_stopped_injector()
+    {
+        StopInjector();
+        Set.Cluster.Remove("shop", "services", "web");
+
+        Assert.Matches("no Kubernetes Service selects it.*Registration: Failed: .*0 of 1 Pod working", Results("web"));
     }
 
     [Fact]
@@ -190,6 +193,17 @@ public sealed partial class TestConsulServiceTests
             """
         );
         Assert.Matches(expected, CheckComponents());
+    }
+
+    private void StopInjector()
+    {
+        Answer("health/.*", "[]");
+        AddSync(isReady: false);
+        Set.Cluster.Change("default", "pods", "sync-1", static pod =>
+        {
+            pod["metadata"]!["labels"]!["component"] = "connect-injector";
+            pod["spec"] = JsonNode.Parse(Pod)!["spec"]!.DeepClone();
+        });
     }
 
     private void AddWorkingInjector(string arguments = "")

@@ -86,6 +86,21 @@ public sealed partial class TestConsulServiceTests
         Assert.Matches("Registration: Failed: .*sync-1 is not ready", Results("orders"));
     }
 
+    [Fact]
+    public void Later_denial_of_another_application_does_not_hide_that_of_the_Pod()
+    {
+        const string Line =
+            "2020-01-01T00:00:00.000Z [ERROR] Request error: url=/v1/agent/service/register from=SENDER:4711 "
+            + "error=\"Permission denied\"\n";
+        string log =
+            Line.Replace("SENDER", "10.9.0.1") + Line.Replace("SENDER", "10.9.0.77").Replace(":00.000Z", ":09.000Z");
+        Server.On("GET", ".*/consul-0/log", call => call.TextAsync(200, log));
+        LeaveMesh();
+        Answer("health/.*|catalog/services", "[]");
+        AddSync(isReady: false);
+        Assert.Matches("Registration: Failed: .*denied a registration from 10.9.0.1,", Results("web"));
+    }
+
     private void AddTwoLostAgentsOfThree()
     {
         foreach (string node in (string[])["first", "second", "third"])

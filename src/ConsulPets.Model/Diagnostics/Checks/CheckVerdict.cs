@@ -20,6 +20,9 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     /// </summary>
     public bool IsMinor { get; init; }
 
+    /// <summary>Whether it explains the stopped component that should register a service.</summary>
+    public bool ExplainsRegistrar { get; init; }
+
     public IReadOnlyList<LogQuote> Logs { get; init; } = [];
 
     private bool NamesUnreadPart { get; init; }

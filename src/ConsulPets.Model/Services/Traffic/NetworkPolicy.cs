@@ -66,10 +66,10 @@ internal sealed record NetworkPolicy(
             .Where(target => FindBlocking(policies, substitute, target.Pod, target.Port) is null)
             .Select(target => FindBlocking(policies, caller, target.Pod, target.Port))
             .FirstOrDefault(static policy => policy is not null);
-        bool limitsOnlyCaller = policies.Any(policy =>
-            policy.Egress is not null && policy.Selects(caller) && !policy.Selects(substitute)
+        bool hasOtherEgressRules = policies.Any(policy =>
+            policy.Egress is not null && policy.Selects(caller) != policy.Selects(substitute)
         );
-        return origin with { BlockingPolicy = blockingPolicy, HasUncheckedPolicies = limitsOnlyCaller };
+        return origin with { BlockingPolicy = blockingPolicy, HasUncheckedPolicies = hasOtherEgressRules };
     }
 
     public override string ToString() => $"{Namespace}/{Name}";
