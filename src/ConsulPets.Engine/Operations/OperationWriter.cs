@@ -227,9 +227,6 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                 }
 
                 return true;
-            case OperationStepKind.RestartInPlace:
-                PodSocket.Preconnect(cluster.Api.Connection, cancellationToken);
-                return true;
             case OperationStepKind.AcceptVolumes:
                 await AcceptVolumesAsync(step, observation, cancellationToken);
                 return true;

@@ -28,9 +28,6 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private string? specifiedNamespace;
     private (string? Namespace, string? Context, string? KubeConfig) commandLineLocation;
 
-    /// <summary>Creates the cmdlet.</summary>
-    protected ClusterCmdlet() => WarmUp.Start();
-
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [Alias("ns")]
     [ArgumentCompleter(typeof(NamespaceCompleter))]

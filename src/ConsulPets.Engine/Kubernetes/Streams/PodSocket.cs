@@ -51,22 +51,6 @@ internal static class PodSocket
         }
     }
 
-    /// <summary>
-    /// Opens a connection in the background, which saves the next socket two round trips. A socket needs HTTP/1.1, so
-    /// it cannot share the connection of other requests. If this fails, the socket opens its own connection.
-    /// </summary>
-    public static void Preconnect(KubernetesConnection connection, CancellationToken cancellationToken)
-    {
-        _ = RequestVersionAsync();
-
-        async Task RequestVersionAsync()
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Get, "version") { Version = HttpVersion.Version11 };
-            using HttpResponseMessage response = await connection.SendAsync(request, UpgradeTimeout, cancellationToken);
-            await response.Content.CopyToAsync(Stream.Null, cancellationToken);
-        }
-    }
-
     // ClientWebSocket would discard the Status object that says why the API server refused the upgrade.
     private sealed class UpgradeHandler(KubernetesConnection connection, KubernetesCall call) : HttpMessageHandler
     {
