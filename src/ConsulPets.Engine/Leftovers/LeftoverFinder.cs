@@ -73,7 +73,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
             );
         }
 
-        return [.. leftovers.Where(ShouldList).Select(static leftover => leftover.CreateItem)];
+        return [.. leftovers.Where(ShouldList).Select(static leftover => leftover.Item)];
     }
 
     private bool ShouldList(Leftover leftover) => leftover.IsFromThisCluster || isOnlyCluster;

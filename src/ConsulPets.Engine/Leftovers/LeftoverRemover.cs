@@ -189,9 +189,7 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
 
     private static bool IsStillDead(ObservedMember member, PetSetObservation observation, Inventory inventory) =>
         member.Status == ConsulMemberStatus.Left
-        || LeftoverRules
-            .FindStaleClients(observation, inventory)
-            .Any(leftover => leftover.CreateItem.Name == member.Name);
+        || LeftoverRules.FindStaleClients(observation, inventory).Any(leftover => leftover.Item.Name == member.Name);
 
     private static bool IsSameInstance(ServiceInstance instance, StalePet item) =>
         instance.Id == item.Name && instance.Pod?.FullName == item.Pod;

@@ -4,7 +4,7 @@ namespace ConsulPets.Leftovers;
 /// <param name="IsFromThisCluster">
 /// Whether it is known to come from this cluster. Otherwise, its Pod can run in another one.
 /// </param>
-internal sealed record Leftover(StalePet CreateItem, bool IsFromThisCluster);
+internal sealed record Leftover(StalePet Item, bool IsFromThisCluster);
 
 /// <summary>
 /// Finds what dead Pods have left in Consul: service instances, nodes, login tokens, and client agents.
@@ -58,16 +58,16 @@ internal static class LeftoverRules
     )
     {
         string evidence = FormattableString.Invariant($"2 observations, {interval.TotalSeconds:0} s apart");
-        HashSet<StalePet> earlierItems = [.. firstResults.Select(static leftover => leftover.CreateItem)];
+        HashSet<StalePet> earlierItems = [.. firstResults.Select(static leftover => leftover.Item)];
 
         // A node can only be removed after its services, which is the order of the kinds.
         return
         [
             .. secondResults
-                .Where(leftover => earlierItems.Contains(leftover.CreateItem))
-                .OrderBy(static leftover => GetRemovalOrder(leftover.CreateItem))
-                .ThenBy(static leftover => leftover.CreateItem.Name, StringComparer.Ordinal)
-                .Select(leftover => leftover with { CreateItem = leftover.CreateItem with { Evidence = evidence } }),
+                .Where(leftover => earlierItems.Contains(leftover.Item))
+                .OrderBy(static leftover => GetRemovalOrder(leftover.Item))
+                .ThenBy(static leftover => leftover.Item.Name, StringComparer.Ordinal)
+                .Select(leftover => leftover with { Item = leftover.Item with { Evidence = evidence } }),
         ];
     }
 

@@ -32,11 +32,8 @@ public class LeftoverRulesTests
         Leftover[] found = Find(
             new ConsulEntries([Node("node-1", Instance("web", named))], [new("accessor", TimeSpan.FromHours(1), named)])
         );
-        Assert.Equal(
-            reason is null ? [] : [reason, reason],
-            found.Select(static leftover => leftover.CreateItem.Reason)
-        );
-        Assert.All(found, leftover => Assert.Equal((true, pod), (leftover.IsFromThisCluster, leftover.CreateItem.Pod)));
+        Assert.Equal(reason is null ? [] : [reason, reason], found.Select(static leftover => leftover.Item.Reason));
+        Assert.All(found, leftover => Assert.Equal((true, pod), (leftover.IsFromThisCluster, leftover.Item.Pod)));
     }
 
     [Theory]
@@ -63,15 +60,13 @@ public class LeftoverRulesTests
         Assert.Equal(
             [("Service", "web", false), ("Node", "east-1-virtual", false)],
             Find(Node("east-1", Instance("web", Dead())))
-                .Select(static leftover =>
-                    (leftover.CreateItem.Kind, leftover.CreateItem.Name, leftover.IsFromThisCluster)
-                )
+                .Select(static leftover => (leftover.Item.Kind, leftover.Item.Name, leftover.IsFromThisCluster))
         );
 
     [Fact]
     public void An_instance_and_its_sidecar_are_one_item()
     {
-        StalePet item = Assert.Single(Find(Node("node-1", Sidecar("web", Dead()), Instance("web", Dead())))).CreateItem;
+        StalePet item = Assert.Single(Find(Node("node-1", Sidecar("web", Dead()), Instance("web", Dead())))).Item;
         Assert.Equal(("web", "node-1-virtual"), (item.Name, item.Node));
         Assert.EndsWith("sidecar included", item.Reason, StringComparison.Ordinal);
     }
@@ -188,7 +183,7 @@ public class LeftoverRulesTests
         ServiceInstance[] both = [Instance("same", Dead()), Instance("changed", Dead())];
         Leftover[] first = Find(Node("node-1", [.. both, Instance("first", Dead())]));
         Leftover[] second = Find(Node("node-1", both[0], both[1] with { Index = 8 }, Instance("second", Dead())));
-        StalePet item = Assert.Single(LeftoverRules.Confirm(first, second, TimeSpan.FromSeconds(5))).CreateItem;
+        StalePet item = Assert.Single(LeftoverRules.Confirm(first, second, TimeSpan.FromSeconds(5))).Item;
         Assert.Equal(("same", "2 observations, 5 s apart"), (item.Name, item.Evidence));
     }
 
@@ -198,9 +193,44 @@ public class LeftoverRulesTests
         Leftover[] found = Find(Node("node-1", Instance("web", Dead()), Instance("api", Dead())));
         Assert.Equal(
             ["api", "web"],
-            LeftoverRules
-                .Confirm(found, found, TimeSpan.FromSeconds(5))
-                .Select(static leftover => leftover.CreateItem.Name)
+            LeftoverRules.Confirm(found, found, TimeSpan.FromSeconds(5)).Select(static leftover => leftover.Item.Name)
+        );
+    }
+
+    [Fact]
+    public void Instances_are_confirmed_before_their_node_and_the_node_before_a_token()
+    {
+        Leftover[] found = Find(
+            new ConsulEntries([Node("gone", Instance("web", Dead()))], [new("accessor", TimeSpan.FromHours(1), Dead())])
+        );
+
+        IReadOnlyList<Leftover> confirmed = LeftoverRules.Confirm(found, found, TimeSpan.FromSeconds(5));
+
+        Assert.Equal(
+            [StalePetKind.Service, StalePetKind.Node, StalePetKind.Token],
+            confirmed.Select(static leftover => leftover.Item.Kind)
+        );
+    }
+
+    [Fact]
+    public void Pod_that_has_ended_is_dead()
+    {
+        Inventory cluster = Cluster with { EndedPodUids = new HashSet<string> { "now" } };
+
+        Assert.Equal(
+            "the Pod shop/web-0 has ended",
+            LeftoverRules.FindStaleReason(new("shop", "web-0", "now"), cluster)
+        );
+    }
+
+    [Fact]
+    public void Client_is_listed_only_on_request_and_is_from_this_cluster_only_in_a_known_Pod_network()
+    {
+        PetSetObservation set = Given.Healthy().Plus(Client("gone", "10.244.1.9"));
+
+        Assert.Empty(LeftoverRules.Find(set, new([], []), Cluster, [StalePetKind.Service]));
+        Assert.False(
+            Assert.Single(LeftoverRules.FindStaleClients(set, Cluster with { PodNetworks = [] })).IsFromThisCluster
         );
     }
 
@@ -224,7 +254,7 @@ public class LeftoverRulesTests
     ) => Given.Member(name, status, address: address).Tagged("role", "node");
 
     private static IEnumerable<string> Names(params VirtualNode[] nodes) =>
-        Find(nodes).Select(static leftover => leftover.CreateItem.Name);
+        Find(nodes).Select(static leftover => leftover.Item.Name);
 
     private static Leftover[] Find(params VirtualNode[] nodes) => Find(new ConsulEntries(nodes, []));
 

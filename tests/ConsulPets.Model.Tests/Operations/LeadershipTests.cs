@@ -86,6 +86,26 @@ public class LeadershipTests
     public void Update_continues_if_leadership_cannot_return() =>
         Assert.Equal("replace consul-1", Text(Next(Given.Healthy().LedBy("consul-2"), 2, canTransfer: false)));
 
+    [Theory]
+    [InlineData("1.21.0", "1.21.0-ubi", "1.21.4", true)]
+    [InlineData("1.21", "1.21-ubi", "1.21.4", false)]
+    [InlineData("1.21.4", "1.21.4", "1.21.5", false)]
+    public void Version_stays_only_if_the_full_tags_and_the_builds_agree(
+        string tag,
+        string newTag,
+        string build,
+        bool stays
+    )
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(workload => workload with { Image = $"hashicorp/consul:{newTag}" })
+            .Member("consul-2", member => member.Tagged("build", $"{build}:abcdef"));
+        set = set with { Pods = [.. set.Pods.Select(pod => pod with { Image = $"hashicorp/consul:{tag}" })] };
+
+        Assert.Equal(stays, Leadership.KeepsVersion(set.View()));
+    }
+
     [Fact]
     public void Reported_version_decides_if_the_images_have_the_same_name()
     {
