@@ -37,15 +37,15 @@ projects() {
 
 # Results count only for the same Consul, and for the same variables that change what a case does.
 open_results() {
-  local consul=${CONSULPETS_TEST_CONSUL_IMAGE:-} variable
-  [ -n "$consul" ] || consul=$(. tests/cluster/lib/all.sh && find_consul_binary && echo "${consul_version:?}")
-  folder=$(realpath -m "${CONSULPETS_TEST_RESULTS:-TestResults}/consul-${consul##*:}")
+  local consul variable
+  consul=$(. tests/cluster/lib/all.sh && find_consul_binary && echo "${consul_version:?}")
+  folder=$(realpath -m "${CONSULPETS_TEST_RESULTS:-TestResults}/consul-$consul")
   for variable in CONSULPETS_TEST_{MATRIX,SETS,STORMS}; do folder+=${!variable:+-${variable##*_}-${!variable}}; done
   mkdir -p "$folder"
   touch "$folder/results.tsv"
   printf 'Pester\tPester\tPester\n' >"$folder/Pester.cases"
   CONSULPETS_RECORD_COMMIT=$(git describe --always --dirty --exclude '*')
-  export CONSULPETS_RECORD_COMMIT CONSULPETS_RECORD_CONSUL=${consul##*:} CONSULPETS_RECORD_FOLDER=$folder CONSULPETS_RECORD_NAMESPACES=$folder/namespaces.$$
+  export CONSULPETS_RECORD_COMMIT CONSULPETS_RECORD_CONSUL=$consul CONSULPETS_RECORD_FOLDER=$folder CONSULPETS_RECORD_NAMESPACES=$folder/namespaces.$$
 }
 
 # Prints the feature, the last result, its commit, the ID, and the name of each chosen case.

@@ -16,6 +16,9 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
     /// <summary>Null if the run is not recorded.</summary>
     public static string? Folder => ReadVariable("FOLDER");
 
+    /// <summary>The version that each result names. Null if the run is not recorded.</summary>
+    public static string? ConsulVersion => ReadVariable("CONSUL");
+
     /// <summary>
     /// True if the script asks for the list of cases. A theory must not be skipped then, because xUnit would list it
     /// without its rows.
@@ -67,7 +70,7 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
             Append(
                 resultsPath,
                 Invariant(
-                    $"{test.UniqueID}\t{result}\t{finishedCase.ExecutionTime:0.0}\t{ReadVariable("CONSUL")}\t{ReadVariable("COMMIT")}\t{test.DisplayName}"
+                    $"{test.UniqueID}\t{result}\t{finishedCase.ExecutionTime:0.0}\t{ConsulVersion}\t{ReadVariable("COMMIT")}\t{test.DisplayName}"
                 )
             );
         }

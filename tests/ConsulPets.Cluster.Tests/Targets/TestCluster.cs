@@ -112,19 +112,23 @@ public sealed partial class TestCluster
         Environment.GetEnvironmentVariable(variable)?.Split(',') is [var from, var to] ? (from, to) : null;
 
     // An image that the nodes have needs no registry.
+    // A recorded result names a version of Consul, so no other version may run.
     private string FindImage()
     {
-        if (Environment.GetEnvironmentVariable("CONSULPETS_TEST_CONSUL_IMAGE") is { Length: > 0 } name)
-        {
-            return name;
-        }
-
-        Match match = ConsulWithVersion().Match(ApiFor("default").Get("/api/v1/nodes").GetRawText());
-        return match.Success
-            ? match.Groups[1].Value
-            : throw new InvalidOperationException(
-                "the nodes have no image hashicorp/consul: set CONSULPETS_TEST_CONSUL_IMAGE"
+        string? name = Environment.GetEnvironmentVariable("CONSULPETS_TEST_CONSUL_IMAGE");
+        IEnumerable<string> images = string.IsNullOrEmpty(name) ? ListImages() : [name];
+        string? version = ResultFiles.ConsulVersion;
+        return images.FirstOrDefault(image => version is null || image.Split(':')[^1].Split('-')[0] == version)
+            ?? throw new InvalidOperationException(
+                $"the nodes have no image hashicorp/consul:{version ?? "*"}: restart the cluster, or set "
+                    + "CONSULPETS_TEST_CONSUL_IMAGE and CONSULPETS_CONSUL_VERSION to the same version"
             );
+    }
+
+    private IEnumerable<string> ListImages()
+    {
+        string nodes = ApiFor("default").Get("/api/v1/nodes").GetRawText();
+        return ConsulWithVersion().Matches(nodes).Select(static match => match.Groups[1].Value);
     }
 
     [GeneratedRegex("docker\\.io/(hashicorp/consul:[0-9]+\\.[0-9]+\\.[0-9]+)\"", RegexOptions.CultureInvariant)]
