@@ -1,4 +1,5 @@
-# Builds and imports the module, and runs the tests that need no Consul servers. .ci/run runs all checks on Linux.
+# Checks the format, and runs the test command of the README on Linux. On each system, it also runs all tests that need
+# no Consul servers. .ci/run adds the scenarios on Kubernetes.
 name: CI
 
 on:
@@ -11,6 +12,23 @@ permissions:
   contents: read
 
 jobs:
+  quick:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - name: Check the format
+        run: dotnet tool restore && dotnet csharpier check .
+      - name: Run the test command of the README
+        run: DOTNET_TieredPGO=0 dotnet build ConsulPets.sln -c Release && dotnet test ConsulPets.sln -c Release --no-build -m:4
+      - name: Test gates and streams in PowerShell 7.4
+        run: tests/hosts/oldest-engine.sh
+
   test:
     strategy:
       fail-fast: false
