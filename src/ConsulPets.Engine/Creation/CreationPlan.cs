@@ -1,4 +1,6 @@
+using ConsulPets.Creation;
 using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Creation;
@@ -11,6 +13,25 @@ internal sealed record CreationOptions(bool AdoptVolumes, bool PurgeVolumes, boo
 
     /// <summary>Whether the plan is only shown. Then no Pod reads the volumes.</summary>
     public bool IsPreview { get; init; }
+}
+
+internal sealed record CreationRequest(
+    PetSetSpecification Specification,
+    SpecifiedSettings Parameters,
+    PreparedManifest? Manifest,
+    CreationOptions Options,
+    string? PolicyVersion,
+    ExistingSet? ExistingSet
+)
+{
+    public bool ChangesKind
+    {
+        get
+        {
+            PetSetKind? kind = Manifest?.Specification.Kind ?? Parameters.Kind;
+            return kind is not null && ExistingSet is not null && kind != ExistingSet.Workload.Kind;
+        }
+    }
 }
 
 /// <param name="RunningSet">

@@ -1,0 +1,128 @@
+using ConsulPets.Creation;
+using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Manifests;
+using ConsulPets.Manifests;
+
+namespace ConsulPets.Engine.Creation;
+
+/// <summary>Plans the creation of a set that has no data yet.</summary>
+internal sealed class NewSetPlanner(ClusterConnection cluster)
+{
+    /// <summary>The refusal applies if Kubernetes rejects the changed values.</summary>
+    public async Task<CreationPlan> PlanAsync(
+        CreationRequest request,
+        IReadOnlyList<ManifestObject> objects,
+        PlanRefusal? refusal,
+        CancellationToken cancellationToken
+    )
+    {
+        var (specification, parameters, manifest, options, policyVersion, existingSet) = request;
+        bool hasAssignedUser =
+            manifest is null && await UserRange.IsAssignedAsync(cluster, specification.Namespace, cancellationToken);
+        specification = specification with { HasAssignedUser = hasAssignedUser };
+        IReadOnlyList<string> claimTemplates = manifest?.ClaimTemplates ?? [PetSetVolumes.DataVolume];
+        var volumes = new LeftoverVolumes(cluster, specification);
+        IReadOnlyList<string> leftoverClaims = [];
+        IReadOnlyList<string> deletingClaims = [];
+        if (existingSet is null || options.AdoptVolumes)
+        {
+            (leftoverClaims, deletingClaims) = await volumes.FindAsync(claimTemplates, options, cancellationToken);
+        }
+        IReadOnlyList<string> risks = [];
+        if (options.AdoptVolumes && leftoverClaims.Count > 0)
+        {
+            // A creation that continues has its image already.
+            string? specifiedImage =
+                manifest is null && existingSet is null ? parameters.Template.Image : specification.Image;
+            Func<string, IReadOnlyList<ManifestObject>> buildObjects = image =>
+                manifest is null ? PetSetManifest.Build(specification with { Image = image }, policyVersion) : objects;
+            (string chosenImage, risks) = await volumes.ChooseImageAsync(
+                claimTemplates,
+                leftoverClaims,
+                specifiedImage,
+                buildObjects,
+                options,
+                cancellationToken
+            );
+            specification = specification with { Image = chosenImage };
+        }
+
+        objects = manifest is null
+            ? PetSetManifest.Build(specification, policyVersion)
+            : await new CreationResolver(cluster).ResolveObjectsAsync(manifest, policyVersion, cancellationToken);
+        bool deletesData = options.PurgeVolumes && leftoverClaims.Count > 0;
+        IReadOnlyList<string> secrets = await FindLeftoverSecretsAsync(
+            specification,
+            options,
+            deletesData,
+            cancellationToken
+        );
+        bool takesOver;
+        try
+        {
+            takesOver = await new CreationDryRun(cluster).RunWithTakeoverAsync(
+                objects,
+                specification.Namespace,
+                options,
+                cancellationToken
+            );
+        }
+        catch (ConsulPetsException exception)
+            when (refusal is not null && exception.ErrorId == ErrorId.KubernetesInvalid)
+        {
+            // Kubernetes cannot change the volumes.
+            throw refusal.ToException($"{specification.Namespace}/{specification.Name}");
+        }
+
+        IReadOnlyList<ConsulPetStep> steps = CreationOutline.DescribeSteps(
+            specification,
+            objects,
+            leftoverClaims,
+            options.PurgeVolumes,
+            deletingClaims,
+            secrets
+        );
+        string? joinNote = NewServerConfiguration.FindJoinNote(specification);
+        var admission = new AdmissionDryRun(cluster, specification, existingSet?.Workload, manifest is not null);
+        string? rejection = await admission.CheckAsync(objects[^1].Json, objects, cancellationToken);
+        return new CreationPlan(
+            specification,
+            null,
+            objects,
+            IsChanged: refusal is not null,
+            takesOver,
+            leftoverClaims,
+            deletingClaims,
+            secrets,
+            steps
+        )
+        {
+            Risks = risks,
+            Notes = joinNote is null ? [] : [joinNote],
+            Rejection = rejection,
+        };
+    }
+
+    private async Task<IReadOnlyList<string>> FindLeftoverSecretsAsync(
+        PetSetSpecification specification,
+        CreationOptions options,
+        bool deletesData,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<string> secrets = await new PetSetSecrets(cluster.Api).FindAsync(
+            specification,
+            options.CA ?? options.SharedSecrets.CA,
+            deletesData,
+            cancellationToken
+        );
+        await options.SharedSecrets.CheckAsync(
+            cluster.Api,
+            specification,
+            deletesData ? [] : secrets,
+            options.CA is not null,
+            cancellationToken
+        );
+        return secrets;
+    }
+}
