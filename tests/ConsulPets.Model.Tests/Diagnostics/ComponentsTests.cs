@@ -33,14 +33,14 @@ public sealed class ComponentsTests
     public void Rollout_drain_and_lost_node_warn_nobody()
     {
         AssertDeep(
-            "^Passed These work: injector. These have a Pod that is starting",
+            "^Passed These work: injector. These have a Pod that is not ready yet",
             Injector(Working, Pod(isReady: false, seconds: 5))
         );
         AssertDeep(
-            "^Passed These work: injector. These have a Pod that is starting",
+            "^Passed These work: injector. These have a Pod that is not ready yet",
             Injector(Working, Broken with { IsUnschedulable = true })
         );
-        AssertDeep("^Passed .*waiting for its node", Agents(Working, Broken with { IsOnUnreadyNode = true }));
+        AssertDeep("^Passed .*not ready yet", Agents(Working, Broken with { IsOnUnreadyNode = true }));
         AssertDeep("^Passed", Agents(Working, Pod(isReady: false, seconds: 300) with { HasStarted = false }));
         AssertDeep("^Skipped .*check again", Injector(Broken with { IsDeleting = true }, Pod(isReady: false, 5)));
         AssertDeep("^Skipped .*check again", Injector() with { Replicas = 1 });

@@ -94,9 +94,7 @@ internal static class ComponentsCheck
             List(ComponentHealth.ScaledToZero, "These are scaled to zero"),
             List(ComponentHealth.Incomplete, "These Jobs have not completed, but no part waits for them"),
             List(ComponentHealth.ApplicationFault, "For a Pod of these applications, use Test-ConsulService -Pod"),
-            incomplete.Length == 0
-                ? null
-                : $"These have a Pod that is starting, or waiting for its node: {Phrases.List(incomplete)}.",
+            incomplete.Length == 0 ? null : $"These have a Pod that is not ready yet: {Phrases.List(incomplete)}.",
         ];
         ObservedFailure? failure = components.ListFailure ?? components.Injection.Failure;
         string unreadPart = components.ListFailure is null ? "the injection of a sidecar" : "some workloads";
