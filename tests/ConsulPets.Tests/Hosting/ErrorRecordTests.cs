@@ -363,7 +363,7 @@ public sealed class ErrorRecordTests : FakeShellTest
         Assert.Equal(category, error.CategoryInfo.Category);
         Assert.NotNull(error.TargetObject);
         Assert.NotEmpty(error.ErrorDetails.RecommendedAction);
-        Assert.Matches("[.:)\"]$", error.Exception.Message.TrimEnd());
+        Assert.Matches("[.:)\"]$", error.ErrorDetails.Message.Split(" Recommendation: ")[0].TrimEnd());
         Assert.DoesNotContain("status code", error.ErrorDetails.Message, StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotContain("Exception", error.ErrorDetails.Message, StringComparison.Ordinal);
         Assert.Empty(Server.Writes);

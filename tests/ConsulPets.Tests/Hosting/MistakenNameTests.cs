@@ -67,7 +67,7 @@ public sealed class MistakenNameTests : FakeShellTest
         200,
         "hashicorp/consul:2.1.0",
         "agent -server",
-        "is a Deployment, which ConsulPets does not manage.* Move its data"
+        "is a Deployment, which ConsulPets does not manage\\. (Recommendation: )?Move its data"
     )]
     [InlineData(200, "nginx", "", "has no StatefulSet or DaemonSet 'mesh'")]
     [InlineData(403, "hashicorp/consul:2.1.0", "", "has no StatefulSet or DaemonSet 'mesh'")]
