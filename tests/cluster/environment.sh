@@ -17,6 +17,7 @@ if [ "${CONSULPETS_TEST_TIER:-}" != ci ]; then
   CONSULPETS_TEST_PATRONI=${CONSULPETS_TEST_PATRONI:-$(tests/cluster/patroni.sh)}
   CONSULPETS_TEST_COREDNS=${CONSULPETS_TEST_COREDNS:-$(tests/cluster/coredns.sh)}
   export CONSULPETS_TEST_ARGOCD CONSULPETS_TEST_OLD_IMAGES CONSULPETS_TEST_PROMETHEUS CONSULPETS_TEST_VAULT CONSULPETS_TEST_PATRONI CONSULPETS_TEST_COREDNS
+  tests/cluster/default-image.sh
   (. tests/cluster/lib/all.sh && install_packages chromium chromium-driver) >&2
   # Without access to the official releases, one scenario is skipped.
   CONSULPETS_TEST_MODERN_IMAGES=${CONSULPETS_TEST_MODERN_IMAGES:-$(tests/cluster/old-consul.sh 1.22.7 2.1.0 || true)}

@@ -1,6 +1,6 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The nodes need the default image of the module, which reads the data if no image is recorded.</summary>
+/// <summary>The nodes need the image that <c>tests/cluster/default-image.sh</c> adds.</summary>
 public sealed class AdoptedVersionScenario
 {
     [Scenario(ClusterKind.Real)]
