@@ -22,6 +22,16 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
     }
 
     [Fact]
+    public void Lists_of_a_state_have_a_Length_like_arrays()
+    {
+        ShellResult result = Shell.Ok(
+            "Watch-ConsulPetSet consul @kube -For Stable | ForEach-Object { \"$($_.Servers.Length)\" }"
+        );
+
+        Assert.Equal("3", $"{Assert.Single(result.Output)}");
+    }
+
+    [Fact]
     public async Task Only_changes_are_written_and_failed_requests_do_not_end_the_command()
     {
         Shell.Host.Clock = TimeProvider.System;
