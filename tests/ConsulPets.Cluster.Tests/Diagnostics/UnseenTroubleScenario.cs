@@ -75,7 +75,7 @@ public sealed class SlowFollowerScenario
         PSObject finding = set.WaitForCause("FallsBehind", "follower-never-catches-up");
 
         Assert.Matches(
-            $@"^{follower} trails the leader by \d+ entries. The leader has deleted the missing entries",
+            $@"^{follower} trails the leader by \d+ entries. The leader has deleted some",
             finding.Text("Detail")
         );
         set.RunIptables(follower, "-F INPUT");
