@@ -46,11 +46,7 @@ public sealed record ConsulPetSetState : ClusterObject
     public required string Certificate { get; init; }
 
     /// <summary>The servers, including those without a Pod.</summary>
-    public IReadOnlyList<ConsulPetState> Servers
-    {
-        get;
-        init => field = value as ResultList<ConsulPetState> ?? new(value);
-    } = new ResultList<ConsulPetState>(null);
+    public IReadOnlyList<ConsulPetState> Servers { get; init; } = [];
 
     /// <summary>The latest events, oldest first.</summary>
     public IReadOnlyList<ConsulPetSetEvent> Events
@@ -60,11 +56,7 @@ public sealed record ConsulPetSetState : ClusterObject
     } = new ResultList<ConsulPetSetEvent>(null);
 
     /// <summary>The events that the previous state did not have.</summary>
-    public IReadOnlyList<ConsulPetSetEvent> NewEvents
-    {
-        get;
-        init => field = value as ResultList<ConsulPetSetEvent> ?? new(value);
-    } = new ResultList<ConsulPetSetEvent>(null);
+    public IReadOnlyList<ConsulPetSetEvent> NewEvents { get; init; } = [];
 
     /// <inheritdoc/>
     public override string ToString() => Name;

@@ -58,10 +58,13 @@ public sealed class HabitTests : FakeShellTest
     [Fact]
     public void No_CSV_cell_is_the_name_of_a_type()
     {
+        // Released scripts get arrays for these, and the text of an array cannot change.
+        string[] arrays = ["ConsulPetSetState.Servers", "ConsulPetSetState.NewEvents"];
         PropertyInfo[] collections =
         [
             .. ResultTypes
                 .SelectMany(static type => type.GetProperties())
+                .Where(property => !arrays.Contains($"{property.DeclaringType!.Name}.{property.Name}"))
                 .Where(static property => property.PropertyType.IsInterface || property.PropertyType.IsArray),
         ];
 
@@ -78,6 +81,10 @@ public sealed class HabitTests : FakeShellTest
         Assert.Matches(@"consul-0 \(leader\); consul-1(?s:.*)role=consul; (?s:.*)""kind"":""StatefulSet""", cells);
         Assert.DoesNotContain("System.", cells, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void List_in_a_result_has_a_Length_like_an_array() =>
+        Assert.Equal("3", $"{Assert.Single(Shell.Ok("(Get-ConsulAutopilot @kube).Servers.Length").Output)}");
 
     [Fact]
     public void Each_table_of_objects_from_a_cluster_is_grouped_by_context()

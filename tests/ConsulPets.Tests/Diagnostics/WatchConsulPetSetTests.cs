@@ -22,13 +22,16 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
     }
 
     [Fact]
-    public void Lists_of_a_state_have_a_Length_like_arrays()
+    public void Servers_and_new_events_of_a_state_are_arrays()
     {
         ShellResult result = Shell.Ok(
-            "Watch-ConsulPetSet consul @kube -For Stable | ForEach-Object { \"$($_.Servers.Length)\" }"
+            """
+            $state = Watch-ConsulPetSet consul @kube -For Stable
+            "$($state.Servers.Length) $($state.Servers -is [array]) $($state.NewEvents -is [array])"
+            """
         );
 
-        Assert.Equal("3", $"{Assert.Single(result.Output)}");
+        Assert.Equal("3 True True", $"{Assert.Single(result.Output)}");
     }
 
     [Fact]
