@@ -1,5 +1,6 @@
 using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Quorum;
 using ConsulPets.Reports;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
@@ -224,11 +225,10 @@ public sealed class ColdStartTests
             .Leaderless(3, Alone("consul-0"), Alone("consul-1"), Alone("consul-2"))
             .Consul(static consul => consul with { Peers = [] });
 
-        Assert.Equal(
-            connects,
-            ConsulPets.Quorum.QuorumRepairPlanner.Decide(new() { Set = set }).Step
-                == ConsulPets.Quorum.QuorumRepairStep.JoinServers
-        );
+        Decision<QuorumRepairStep> decision = QuorumRepairPlanner.Decide(new() { Set = set });
+
+        Assert.Equal(connects, decision.Step == QuorumRepairStep.JoinServers);
+        Assert.Equal(connects ? ["consul-1", "consul-2"] : null, decision.OtherServers);
     }
 
     [Theory]

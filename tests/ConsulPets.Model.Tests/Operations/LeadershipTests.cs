@@ -68,6 +68,24 @@ public class LeadershipTests
         string step
     ) => Assert.Equal(step, Text(Next(Given.Healthy().LedBy($"consul-{leader}"), pending, tag, kind)));
 
+    // The template has 1.21.4. Only consul-2 has the whole change.
+    [Theory]
+    [InlineData("1.21.4", "consul-1")]
+    [InlineData("1.22.0", "consul-2")]
+    public void Oldest_version_leads_if_the_remaining_servers_differ(string tag, string leader)
+    {
+        OperationView view = GivenRollout
+            .FirstUpdated.Pod("consul-0", static pod => pod with { Image = "hashicorp/consul:1.20.6" })
+            .Pod("consul-1", pod => pod with { Image = $"hashicorp/consul:{tag}" })
+            .LedBy(leader)
+            .View()
+            .Observed(static observation => observation with { CanTransferLeadership = true });
+
+        Blocker? blocker = Leadership.CheckOlderVersionLeads(view, view.Pod("consul-1"));
+
+        Assert.Equal("consul-0", Assert.IsType<Blocker.WrongLeader>(blocker).Successor.Name);
+    }
+
     [Fact]
     public void Leadership_returns_in_a_DaemonSet() =>
         Assert.Equal(

@@ -67,6 +67,22 @@ public sealed class HealthGatesTests
         Assert.Null(HealthGates.CheckVotersAreStable(removal));
     }
 
+    [Fact]
+    public void Removal_excuses_the_server_of_the_Pod_and_not_an_earlier_member_with_its_name()
+    {
+        OperationView view = Given
+            .Healthy()
+            .Unhealthy("consul-2")
+            .Pod("consul-2", static pod => pod with { AgentNodeId = Given.Id("consul-2") })
+            .Member("consul-2", static member => member with { Name = "renamed" })
+            .Plus(Given.Member("consul-2", ConsulMemberStatus.Failed, id: "earlier", address: "10.244.9.9"))
+            .View(Shrink);
+
+        var removal = new PlannedServerChange(view, ServerChange.Remove, view.LastPod);
+
+        Assert.Equal(Given.Id("consul-2"), removal.ExcludedId);
+    }
+
     [Theory]
     [InlineData(10, null)]
     [InlineData(9, "for 9 of 10 s")]
