@@ -18,7 +18,13 @@ internal static class AgentHttpClient
     /// <summary>Returns a client whose connections stay open for the life of the process.</summary>
     public static HttpClient GetOrCreate(ConsulAddress address) => ClientsByAddress.GetOrAdd(address, static address =>
         {
-            var handler = new SocketsHttpHandler { ConnectTimeout = Deadline.GetRealTimeout(ConnectTimeout) };
+            var handler = new SocketsHttpHandler
+            {
+                ConnectTimeout = Deadline.GetRealTimeout(ConnectTimeout),
+
+                // As in the consul command, the proxy of the environment does not apply to this computer.
+                UseProxy = !address.Server.IsLoopback,
+            };
             if (address.UnixSocket is { } path)
             {
                 handler.ConnectCallback = (_, cancellationToken) => ConnectToUnixSocketAsync(path, cancellationToken);

@@ -33,8 +33,15 @@ internal sealed class ExportedVariables : IDisposable
     /// <summary>Sets the variables.</summary>
     /// <param name="tls">The files for clients that speak TLS themselves. Null for a plain address.</param>
     /// <param name="owner">The runspace that exports them.</param>
+    /// <param name="omitsPassword">Whether the servers must not receive CONSUL_HTTP_AUTH.</param>
     /// <exception cref="ConsulPetsException">EnvironmentInUse.</exception>
-    public ExportedVariables(string address, string? token, ConsulTls? tls, Guid owner = default)
+    public ExportedVariables(
+        string address,
+        string? token,
+        ConsulTls? tls,
+        Guid owner = default,
+        bool omitsPassword = false
+    )
     {
         this.owner = owner;
         values = CompetingVariables.ToDictionary(static name => name, static string? (_) => null);
@@ -42,6 +49,11 @@ internal sealed class ExportedVariables : IDisposable
         values["CONSUL_HTTP_TOKEN"] = string.IsNullOrEmpty(token) ? null : token;
         bool isOnlyForAddress = !string.IsNullOrEmpty(token) && !IsTokenOfUser(token);
         values[MarkerVariable] = isOnlyForAddress ? $"{Hash(token!)} {address}" : null;
+        if (omitsPassword)
+        {
+            values["CONSUL_HTTP_AUTH"] = null;
+        }
+
         if (tls is not null)
         {
             values["CONSUL_CACERT"] = tls.CAFile;

@@ -157,7 +157,7 @@ internal sealed class PetSetSession : IDisposable
             await File.WriteAllTextAsync(tls.CAFile, certificates, cancellationToken);
         }
 
-        resources.Push(new ExportedVariables(Port.Address, token, tls, Owner));
+        resources.Push(new ExportedVariables(Port.Address, token, tls, Owner, request.OmitsPassword));
     }
 
     /// <summary>Returns the session's settings for TLS, with the set's CA if the user specified none.</summary>

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
 using ConsulPets.Fakes;
@@ -84,6 +85,51 @@ public sealed class EnvironmentTokenTests : FakeShellTest
             isSent,
             agent.Requests.Any(request => request.Headers.GetValueOrDefault("authorization") == password)
         );
+    }
+
+    [Theory]
+    [InlineData("-A", "")]
+    [InlineData("-Namespace team", "me:sesame")]
+    public async Task Other_programs_get_the_password_only_for_a_named_namespace(string arguments, string password)
+    {
+        await using FakeApiServer agent = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
+        var other = new FakePetSet(Server, 1, "other", "team");
+        agent.On("GET", "/v1/(?<path>.+)", call => other.Consul.AnswerAsync("other-0", call["path"], call));
+        _ = new FakePortForward(Server, agent.Address);
+        using var variables = new EnvironmentVariables(("CONSUL_HTTP_AUTH", "me:sesame"));
+
+        ShellResult result = Shell.Ok(
+            $"""
+            $session = Get-ConsulPetSet {arguments} @kube | Connect-ConsulPetSet -SetEnvironment
+            "$env:CONSUL_HTTP_AUTH"
+            $session | Disconnect-ConsulPetSet
+            "$env:CONSUL_HTTP_AUTH"
+            """
+        );
+
+        Assert.Equal([password, "me:sesame"], result.Output.Select(static line => $"{line}"));
+    }
+
+    [Fact]
+    public async Task Token_for_an_address_of_this_computer_bypasses_the_proxy()
+    {
+        var plain = new FakeApiServerOptions { PlainHttp = true };
+        await using FakeApiServer agent = await FakeApiServer.StartAsync(plain);
+        await using FakeApiServer proxy = await FakeApiServer.StartAsync(plain);
+        agent.On("GET", "/v1/(?<path>.+)", call => Set.Consul.AnswerAsync("consul-0", call["path"], call));
+        IWebProxy originalProxy = HttpClient.DefaultProxy;
+        HttpClient.DefaultProxy = new WebProxy(proxy.Address);
+        try
+        {
+            Shell.Run($"Get-ConsulMember -Address {agent.Address}");
+        }
+        finally
+        {
+            HttpClient.DefaultProxy = originalProxy;
+        }
+
+        Assert.Empty(proxy.Requests);
+        Assert.NotEmpty(agent.Requests);
     }
 
     [Theory]
