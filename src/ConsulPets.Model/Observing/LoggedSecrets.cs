@@ -81,7 +81,7 @@ internal static partial class LoggedSecrets
                 | [:=]\[ ((Bearer|Basic|Token)\ )? (?<value>[^\[\]\n]{1,4096}) \]         # headers of Go and Java
                 | > (?<value>(?>[^<\n]{1,4096})) </                                       # XML
                 | ":\ ? (?<value>\d{4,})
-                | (= | \]?\ ?=>\ ? | :(?<!/[\w.-]{1,64}:)(?!v?\d{1,5}\b|latest\b|/)) {{{Bare}}}
+                | (= | \]?\ ?=>\ ? | :(?<!image\ \\?"[\w./:-]{1,256})(?!v?\d{1,5}\b|latest\b|/)) {{{Bare}}}
             )
             """,
         Options

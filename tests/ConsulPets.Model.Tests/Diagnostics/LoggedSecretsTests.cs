@@ -46,6 +46,9 @@ public sealed class LoggedSecretsTests
     [InlineData("https://hooks.slack.com/services/<T0/B0/sesame>")]
     [InlineData("-----BEGIN RSA PRIVATE KEY-----< sesame>")]
     [InlineData("postgres://app:<123/Zq8x>@db/x")]
+    [InlineData("config/db/password:<CorrectHorse>")]
+    [InlineData("shop.example.com/db/auth:<Zq8xK2mw>")]
+    [InlineData("xfreerdp /password:<CorrectHorse>")]
     public void Marked_secret_is_hidden_and_the_rest_stays(string line)
     {
         var marks = new System.Text.RegularExpressions.Regex("<(.*?)>");
