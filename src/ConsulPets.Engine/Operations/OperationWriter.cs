@@ -15,7 +15,8 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
 {
     private readonly LogCompactor compactor = new(cluster);
     private ClientServices? services;
-    private bool areVolumesRecorded;
+    private bool areAgentsRecorded;
+    private bool areImagesRecorded;
 
     /// <summary>Null to change the version without a snapshot.</summary>
     public UpgradeSaver? Saver { get; init; }
@@ -289,25 +290,23 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
         CancellationToken cancellationToken
     )
     {
-        if (areVolumesRecorded)
-        {
-            return;
-        }
-
         // A repair cannot be foreseen, and has no other proof for a claim that the user has supplied.
-        if (step.State?.Kind == OperationKind.Suspend || set.Claims.Any(static claim => claim.IsSupplied))
+        bool needsAgents =
+            step.State?.Kind == OperationKind.Suspend || set.Claims.Any(static claim => claim.IsSupplied);
+        if (needsAgents && !areAgentsRecorded)
         {
             await AgentRecorder.RecordAsync(cluster, set, cancellationToken);
+            areAgentsRecorded = true;
         }
 
         ObservedWorkload workload = set.Workload;
-        if (template is not null || workload.Replicas == 0)
+        if (!areImagesRecorded && (template is not null || workload.Replicas == 0))
         {
             var volumes = new VolumeImages(cluster, workload.Namespace, workload.Name);
             await volumes.RecordAsync(workload.ClaimTemplates, template?.Image ?? workload.Image, cancellationToken);
         }
 
-        areVolumesRecorded = true;
+        areImagesRecorded = true;
     }
 
     private Task<bool> PatchAsync(

@@ -55,6 +55,30 @@ public class OperationWriterTests : FakeClusterTest
         Assert.Empty(Lab.Server.Writes);
     }
 
+    // For example, the first step restores a selector that a killed update has left.
+    [Fact]
+    public async Task Suspension_records_the_agents_also_after_a_step_without_a_state()
+    {
+        var observer = new OperationObserver(Lab.Cluster, OperationKind.Suspend);
+        (OperationObservation observation, string version) = await observer.ObserveAsync(
+            await Lab.WorkloadAsync(),
+            Token
+        );
+        var writer = new OperationWriter(Lab.Cluster);
+        var first = new OperationStep(OperationStepKind.RestoreSelector, "consul", "why");
+        var second = new OperationStep(OperationStepKind.AnnotateOperation, "consul", "why")
+        {
+            State = State with { Kind = OperationKind.Suspend },
+        };
+
+        await writer.BeginAsync(first, observation, version, Token);
+        await writer.BeginAsync(second, observation, version, Token);
+
+        Assert.Contains(Lab.Server.Writes, static write =>
+            write.Path.EndsWith("/persistentvolumeclaims/data-consul-0", StringComparison.Ordinal)
+        );
+    }
+
     [Fact]
     public async Task Turn_is_recorded_before_its_Pod_is_touched()
     {
