@@ -5,6 +5,8 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>Finds the ACL tokens that a restore of all data ends. A failed read never fails the restore.</summary>
 internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation set)
 {
+    private const string GlobalTokensNote = "The primary datacenter keeps the global tokens.";
+
     // Servers create the management token of their configuration again, with another accessor ID.
     private string? recreatedAccessor;
 
@@ -19,6 +21,11 @@ internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation s
         if (string.IsNullOrEmpty(callerAccessor))
         {
             return null;
+        }
+
+        if (await IsSecondaryAsync(cancellationToken))
+        {
+            return "The restore ends each local ACL token that the snapshot lacks. " + GlobalTokensNote;
         }
 
         recreatedAccessor = await cluster.ReadOptionalAsync(FindRecreatedAccessorAsync, cancellationToken);
@@ -55,18 +62,42 @@ internal sealed class EndedTokens(ClusterConnection cluster, PetSetObservation s
         CancellationToken cancellationToken
     )
     {
-        if (previous is null && request.Snapshot.Count(SnapshotRecordType.Token) > 0)
+        bool hasTokens = previous is null ? request.Snapshot.Count(SnapshotRecordType.Token) > 0 : previous.Tokens > 0;
+        if (!hasTokens)
+        {
+            return null;
+        }
+
+        if (await IsSecondaryAsync(cancellationToken))
+        {
+            return "The restore has ended each local ACL token that the snapshot lacks. " + GlobalTokensNote;
+        }
+
+        if (previous is null)
         {
             return "The restore has ended each ACL token that the snapshot lacks. "
                 + "To list these tokens, pass the previous data and the snapshot to Compare-ConsulSnapshot.";
         }
 
-        if (previous is not { Tokens: > 0 } || await ReadFileAsync(previous.Path, cancellationToken) is not { } tokens)
+        if (await ReadFileAsync(previous.Path, cancellationToken) is not { } tokens)
         {
             return null;
         }
 
         return Describe(tokens, await ReadFileAsync(request.Path, cancellationToken), hasEnded: true);
+    }
+
+    private async Task<bool> IsSecondaryAsync(CancellationToken cancellationToken)
+    {
+        string? otherPrimary = await cluster.ReadOptionalAsync(
+            async deadline =>
+            {
+                (string? own, string? primary) = await cluster.Agent(set).ReadDatacentersAsync(deadline);
+                return primary == own ? null : primary;
+            },
+            cancellationToken
+        );
+        return otherPrimary is not null;
     }
 
     private async Task<string?> FindRecreatedAccessorAsync(CancellationToken cancellationToken)

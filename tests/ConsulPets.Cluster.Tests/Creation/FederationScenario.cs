@@ -40,6 +40,11 @@ public sealed class FederationScenario
         AssertError("CAIsShared", "Update-ConsulCA east -TrustOnly");
         AssertError("CAIsShared", "Update-ConsulCA west");
 
+        shell.Set("folder", ns.Folder);
+        shell.Set("saved", shell.One("Save-ConsulSnapshot west $folder"));
+        string restored = shell.Show("$saved | Restore-ConsulSnapshot -PreviousPath $folder -SkipTest");
+        Assert.Contains("has ended each local ACL token", restored, StringComparison.Ordinal);
+
         shell.Ok(blocks[2]);
         Assert.Equal("forwarded", ns.Consul("west-0", "kv", "get", "story"));
         Wait.Until(() => Datacenters("east").SequenceEqual(both), "the datacenters do not reconnect");

@@ -49,6 +49,23 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     }
 
     [Theory]
+    [InlineData("dc1", "ends each ACL token")]
+    [InlineData("east", "ends each local ACL token")]
+    public void Restore_ends_global_tokens_only_in_the_primary_datacenter(string primary, string note)
+    {
+        Set.Consul.Settings["PrimaryDatacenter"] = primary;
+        Server.On("GET", ".*/v1/acl/token/self", 200, """{"AccessorID":"caller"}""");
+        Server.On("GET", ".*/v1/acl/tokens", 200, """[{"AccessorID":"caller"}]""");
+
+        string plan = Shell.Show(
+            "[ConsulPets.ConsulBackup]@{ Name = 'old.snap'; PetSet = 'consul'; Namespace = 'default' } | "
+                + "Restore-ConsulSnapshot @kube -WhatIf"
+        );
+
+        Assert.Contains(note, plan, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("$backup | Out-Host")]
     [InlineData("$backup | Restore-ConsulSnapshot @kube -WhatIf")]
     public void Uploaded_backup_shows_the_namespace_that_it_came_from(string command)
