@@ -33,7 +33,26 @@ public sealed class SpreadRulesTests
         Assert.True(IsKeptOut("aabb", "", honorsTaints: true, volumeAffinity: null));
     }
 
-    private static bool IsKeptOut(string servers, string lostZone, bool honorsTaints, LabelSelector[]? volumeAffinity)
+    [Fact]
+    public void Refusal_names_the_role_only_if_it_assumes_the_zone_of_the_volume()
+    {
+        Assert.Matches("operator.yaml", Check("aabb", "", honorsTaints: true, volumeAffinity: null)!.Advice.ToString());
+        Assert.DoesNotMatch("operator.yaml", Check("aabb", "c", honorsTaints: false, [])!.Advice.ToString());
+    }
+
+    private static bool IsKeptOut(
+        string servers,
+        string lostZone,
+        bool honorsTaints,
+        LabelSelector[]? volumeAffinity
+    ) => Check(servers, lostZone, honorsTaints, volumeAffinity) is not null;
+
+    private static PlanRefusal? Check(
+        string servers,
+        string lostZone,
+        bool honorsTaints,
+        LabelSelector[]? volumeAffinity
+    )
     {
         var rule = new SpreadingRule(SpreadingForm.Even, PlacementRules.ZoneLabel) { MinDomains = 3, MaxSkew = 1 };
         var spread = new EnforcedSpread(rule, new LabelSelector(NoLabels, []), HonorsAffinity: true, honorsTaints);
@@ -51,6 +70,6 @@ public sealed class SpreadRulesTests
             [.. nodes],
             [.. servers.Select(static (zone, index) => new PlacedPod($"consul-{index}", $"{zone}", NoLabels))]
         );
-        return rules.Check(Given.Pod("consul-0") with { Node = servers[..1] }, volumeAffinity) is not null;
+        return rules.Check(Given.Pod("consul-0") with { Node = servers[..1] }, volumeAffinity);
     }
 }

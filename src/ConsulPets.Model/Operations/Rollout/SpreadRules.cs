@@ -74,7 +74,11 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
         }
 
         string? zone = PlacementRules.FindZone(pod.Node, Nodes);
-        string assumption = volumeAffinity is null && zone is not null ? $" if its volume is tied to {zone}" : "";
+        bool assumesZone = volumeAffinity is null && zone is not null;
+        string assumption = assumesZone ? $" if its volume is tied to {zone}" : "";
+        string roleAdvice = assumesZone
+            ? " To let the command read the volume, apply module/rights/operator.yaml."
+            : "";
         List<ObservedNode> candidates =
         [
             .. from node in Nodes
@@ -95,6 +99,7 @@ internal sealed record SpreadRules(OperationView View, IReadOnlyList<ObservedNod
                         + $"excludes each node that the server can use{assumption}.",
                     "Bring the missing nodes back, or add others. If all servers are ready, you can also change "
                         + "-TopologySpread with Update-ConsulPetSet, or use -Force so that an autoscaler adds a node."
+                        + roleAdvice
                 );
             }
         }
