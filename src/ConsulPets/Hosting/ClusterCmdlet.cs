@@ -53,7 +53,9 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     [SecureText]
     public SecureString? Token { get; set; }
 
+    // The alias keeps an abbreviation that -Server and -SetEnvironment would make ambiguous.
     [Parameter]
+    [Alias("Se")]
     [ValidateGateArgument]
     public ConsulSession? Session { get; set; }
 
