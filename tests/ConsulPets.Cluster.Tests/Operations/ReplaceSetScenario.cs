@@ -21,7 +21,7 @@ public sealed class ReplaceSetScenario
         );
         shell.Bootstrap("blue", isSecured ? "-Secure" : string.Empty);
         string[] blocks = RunbookScenario.Blocks("replace-set.md");
-        Assert.Equal(5, blocks.Length);
+        Assert.Equal(7, blocks.Length);
         using var writer = new SteadyWriter(ns, "green-0", "green-1", "green-2", "blue-0", "blue-1", "blue-2");
 
         shell.Ok(blocks[isSecured ? 1 : 0]);
@@ -39,7 +39,7 @@ public sealed class ReplaceSetScenario
             Assert.Equal(ns.GossipKey("blue"), ns.GossipKey("green"));
         }
 
-        Array.ForEach(blocks[2..], block => shell.Ok(block));
+        Array.ForEach(blocks[2..5], block => shell.Ok(block));
         Assert.DoesNotContain(
             ns.Api.Names("statefulsets", "services", "secrets", "persistentvolumeclaims"),
             static name => name.Contains("blue", StringComparison.Ordinal)
