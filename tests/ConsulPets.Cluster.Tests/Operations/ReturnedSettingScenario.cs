@@ -4,7 +4,8 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class ReturnedSettingScenario
 {
-    [Scenario(ClusterKind.Sandbox)]
+    // The sandbox does not run the start guard. Without it, a changing mesh leads to new Pods.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Continued_update_keeps_what_the_user_has_set_in_Autopilot_after_Ctrl_C(ClusterKind cluster)
     {
         const string Update = "Update-ConsulPetSet consul @kube -Image $other";
