@@ -17,7 +17,7 @@ $ConfirmPreference = 'None'
 $module = "$PSScriptRoot/../../ConsulPets.psd1"
 Import-Module $module
 Add-Type -Path "$PSScriptRoot/../ConsulPets.TestKit/bin/Release/net10.0/ConsulPets.TestKit.dll"
-$set = @{ PetSet = 'consul'; KubeConfig = $KubeConfig; Namespace = "bench-$(Get-Random)" }
+$set = @{ KubeConfig = $KubeConfig; Namespace = "bench-$(Get-Random)" }
 $kubectl = '--kubeconfig', $KubeConfig, '--namespace', $set.Namespace
 $folder = [IO.Directory]::CreateTempSubdirectory('consulpets-').FullName
 
@@ -31,7 +31,7 @@ function Compare-Time([string] $Name, [scriptblock] $Ours, [scriptblock] $Other,
 
 # Both ports lead to the server that the session has chosen.
 function Use-Port([scriptblock] $Action) {
-    $session = Connect-ConsulPetSet @set -LocalPort 0
+    $session = Connect-ConsulPetSet consul @set -LocalPort 0
     $log = "$folder/forward.log"
     $forward = Start-Process kubectl ($kubectl + 'port-forward', $session.Pet, ':8500') -RedirectStandardOutput $log -RedirectStandardError "$log.2" -PassThru
     try {
@@ -46,7 +46,7 @@ function Use-Port([scriptblock] $Action) {
 
 $null = kubectl @kubectl create namespace $set.Namespace
 try {
-    $null = New-ConsulPetSet @set -Image $Image -Resources $Resources -Wait 6>$null
+    $null = New-ConsulPetSet consul @set -Image $Image -Resources $Resources -Wait 6>$null
     $data = [ConsulPets.TestKit.ProductionData]::new((kubectl @kubectl get service consul-client --output 'jsonpath={.spec.clusterIP}'))
     $null = Invoke-ConsulApi kv/color @set -Method Put -Body blue
     switch ($Only) {
@@ -62,7 +62,7 @@ try {
             Use-Port {
                 param($port, $forwarded)
                 $PSNativeCommandUseErrorActionPreference = $false
-                $restart = Start-ThreadJob { Import-Module $using:module; Restart-ConsulPetSet @using:set -Confirm:$false }
+                $restart = Start-ThreadJob { Import-Module $using:module; Restart-ConsulPetSet consul @using:set -Confirm:$false }
                 $rounds = while ($restart.State -in 'NotStarted', 'Running') {
                     @{ Ours = "$(consul kv get $port color 2>&1)"; Other = "$(consul kv get $forwarded color 2>&1)" }
                     Start-Sleep -Milliseconds 100
