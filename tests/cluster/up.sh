@@ -7,17 +7,19 @@ set -euo pipefail
 
 usage() {
   cat >&2 <<'END'
-usage: up.sh [--nodes N] [--kube-bin FOLDER] [--consul FILE] [--kubeconfig FILE]
-  --nodes N           the number of nodes, 1 to 9 (default: 3)
-  --kube-bin FOLDER   use the Kubernetes programs in this folder, version 1.20 or later
-  --consul FILE       use this Consul program in the images
-  --kubeconfig FILE   use this existing cluster
+usage: up.sh [--nodes N] [--kube-bin FOLDER] [--feature-gates LIST] [--consul FILE] [--kubeconfig FILE]
+  --nodes N              the number of nodes, 1 to 9 (default: 3)
+  --kube-bin FOLDER      use the Kubernetes programs in this folder, version 1.20 or later
+  --feature-gates LIST   set feature gates of Kubernetes, such as MaxUnavailableStatefulSet=true
+  --consul FILE          use this Consul program in the images
+  --kubeconfig FILE      use this existing cluster
 END
   exit 2
 }
 
 node_count=3
 kube_bin_option=""
+feature_gates="${CONSULPETS_FEATURE_GATES:-}"
 consul_option=""
 kubeconfig_option="${CONSULPETS_TEST_KUBECONFIG:-}"
 
@@ -27,6 +29,7 @@ read_options() {
     case "$1" in
       --nodes) node_count="$2" ;;
       --kube-bin) kube_bin_option="$2" ;;
+      --feature-gates) feature_gates="$2" ;;
       --consul) consul_option="$2" ;;
       --kubeconfig) kubeconfig_option="$2" ;;
       *) usage ;;
@@ -34,6 +37,7 @@ read_options() {
     shift 2
   done
   [[ "$node_count" =~ ^[1-9]$ ]] || usage
+  [[ "$feature_gates" =~ ^([A-Za-z0-9]+=(true|false)(,|$))*$ ]] || usage
 }
 
 use_existing_cluster() {

@@ -5,6 +5,7 @@ parameters_record="$state_directory/parameters"
 
 cluster_parameters() {
   printf 'nodes=%s\nkubernetes=%s\nconsul=%s\nfiles=%s\n' "$node_count" "$kubernetes_binaries" "$consul_binary" "${CONSULPETS_CONSUL_FILES:-}"
+  printf 'gates=%s\n' "$feature_gates"
 }
 
 # recorded_parameter NAME: prints a parameter of the running cluster, if there is one.

@@ -30,7 +30,7 @@ start_api_server() {
     --kubelet-client-key "$pki_directory/api-server-at-kubelet.key"
     # The DNS of the machine does not know the names of the nodes.
     --kubelet-preferred-address-types InternalIP
-    --allow-privileged=true
+    --allow-privileged=true --feature-gates "$feature_gates"
     # Pods of a lost node are deleted after seconds instead of five minutes.
     --default-not-ready-toleration-seconds 15 --default-unreachable-toleration-seconds 15
   )
@@ -55,7 +55,7 @@ start_controller_manager() {
     --bind-address 127.0.0.1 --use-service-account-credentials=true
     --service-account-private-key-file "$pki_directory/service-account.key" --root-ca-file "$pki_directory/ca.crt"
     --cluster-signing-cert-file "$pki_directory/ca.crt" --cluster-signing-key-file "$pki_directory/ca.key"
-    --enable-hostpath-provisioner=true
+    --enable-hostpath-provisioner=true --feature-gates "$feature_gates"
     # Tests wait for these controllers, so they check often and are not throttled.
     --node-monitor-period 2s --node-monitor-grace-period 16s --pvclaimbinder-sync-period 2s
     --namespace-sync-period 20s --kube-api-qps 200 --kube-api-burst 400
@@ -75,6 +75,7 @@ start_scheduler() {
   local program="$kubernetes_binaries/kube-scheduler"
   local options=(
     --kubeconfig "$state_directory/scheduler.kubeconfig" --leader-elect=false --bind-address 127.0.0.1
+    --feature-gates "$feature_gates"
   )
   if accepts_option "$program" --port=0; then options+=(--port=0); fi
   start_process scheduler "$program" "${options[@]}"

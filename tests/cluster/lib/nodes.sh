@@ -165,6 +165,7 @@ start_kubelet() {
     --config "$directory/kubelet.yaml" --kubeconfig "$directory/kubelet.kubeconfig"
     --root-dir "$directory/kubelet" --cert-dir "$directory/kubelet/pki"
     --hostname-override "$(node_name "$node")" --node-ip "$(node_address "$node")"
+    --feature-gates "$feature_gates"
   )
   # Old versions need these options, and new ones refuse them.
   local option
