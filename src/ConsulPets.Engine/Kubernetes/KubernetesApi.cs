@@ -180,8 +180,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
                 ("dryRun", dryRun ? "All" : null)
             );
 
-        // Every version accepts JSON here, because JSON is YAML.
-        using var content = new StringContent(manifest.ToJsonString(), Encoding.UTF8, "application/apply-patch+yaml");
+        using var content = new StringContent(YamlJson.Write(manifest), Encoding.UTF8, "application/apply-patch+yaml");
         using HttpResponseMessage response = await SendAsync(HttpMethod.Patch, path, content, cancellationToken);
         return await ReadAsync(
             new KubernetesCall("patch", resource.QualifiedName, namespaceName, name),
