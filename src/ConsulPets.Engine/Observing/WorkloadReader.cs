@@ -61,6 +61,7 @@ internal static class WorkloadReader
             ChoosesNodeId = DataWipeDetector.ChoosesNodeId(podSpec),
             WaitsOnlyForVote = workload.Count("spec", "minReadySeconds") == MinReadySeconds,
             IsOnDelete = PlacementReader.ParseUpdateStrategy(workload).IsOnDelete,
+            StrategyRisk = PlacementReader.ParseUpdateStrategy(workload).Risk,
             StartsInOrder = isStatefulSet && workload.Text("spec", "podManagementPolicy") == "OrderedReady",
             ServiceName = workload.TextOrNull("spec", "serviceName"),
             ClaimTemplates = [.. workload.Items("spec", "volumeClaimTemplates").Select(static claim => claim.Name())],

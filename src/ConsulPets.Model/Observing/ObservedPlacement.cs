@@ -10,6 +10,16 @@ internal sealed record ObservedUpdate(string Strategy, string? CurrentRevision)
     public const string OnDeletePatch = """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}""";
 
     public bool IsOnDelete => Strategy == "OnDelete";
+
+    /// <summary>A sentence that says why the strategy endangers the servers. Null if it does not.</summary>
+    public string? Risk =>
+        Strategy switch
+        {
+            "RollingUpdate" or "OnDelete" => null,
+            "Recreate" => "With the update strategy Recreate, Kubernetes deletes all servers at once "
+                + "when the Pod template changes.",
+            _ => $"ConsulPets does not know which servers Kubernetes stops with the update strategy '{Strategy}'.",
+        };
 }
 
 /// <param name="Selector">Null if it selects no Pods.</param>

@@ -99,6 +99,9 @@ internal sealed record ObservedWorkload
     /// <summary>Whether the update strategy is OnDelete.</summary>
     public bool IsOnDelete { get; init; }
 
+    /// <inheritdoc cref="ObservedUpdate.Risk"/>
+    public string? StrategyRisk { get; init; }
+
     /// <summary>The headless Service.</summary>
     public string? ServiceName { get; init; }
 

@@ -7,6 +7,16 @@ internal static class UpdateChecks
     public static CheckVerdict CheckUpdate(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
+        if (workload.StrategyRisk is { } risk)
+        {
+            return CheckVerdict.Warning(
+                $"{risk} Set the strategy to OnDelete or RollingUpdate, also in the source of the set.",
+                new Suggestion.Configure(
+                    $"kubectl patch {subject.KubectlName} --type=merge --patch {ObservedUpdate.OnDeletePatch}"
+                )
+            );
+        }
+
         if (!workload.ControllerIsCurrent)
         {
             return CheckVerdict.Warning("Kubernetes has not processed the latest change yet.", subject.SuggestWait());
