@@ -225,13 +225,11 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             && !set.View.WasStartGuarded(stoppedPod!)
         )
         {
-            methodNotes.Add(
-                (
-                    step.Target,
-                    "if a server misses a write while it starts, it restarts a second time to catch up. "
-                        + "The other servers keep that write"
-                )
-            );
+            string note = set.View.IsOnlyServer
+                ? "the only server can lose a write of the service mesh from the moment before it stops"
+                : "if a server misses a write while it starts, it restarts a second time to catch up. "
+                    + "The other servers keep that write";
+            methodNotes.Add((step.Target, note));
         }
 
         if (operation is not { InPlace: true, TemplateHash: not null })
@@ -258,6 +256,15 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         else if (stoppedPod is not null && InPlaceRules.FindObstacle(set.View, stoppedPod) is { } obstacle)
         {
             methodNotes.Add((step.Target, $"with a new Pod, because {obstacle}"));
+        }
+
+        if (stoppedPod is not null && InPlaceRules.DependsOnMesh(set.View, stoppedPod, step))
+        {
+            const string Note =
+                "the method can differ in the next run. Without the start guard, a server that has "
+                + "'leave_on_terminate' gets a new Pod if the service mesh is changing when the command starts, "
+                + "and otherwise restarts in place, which is faster";
+            methodNotes.Add((step.Target, Note));
         }
     }
 

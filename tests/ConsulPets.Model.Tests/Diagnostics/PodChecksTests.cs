@@ -133,6 +133,20 @@ public class PodChecksTests
             "consul-1 restarted 4 times",
             "Get-ConsulPetLog consul -Pet consul-1 -Previous -Tail 50"
         ),
+        ["Pod that commands have restarted"] = (
+            static a => a.WithObservation(static l => l.Pod("consul-1", static p => RestartedInPlace(p, crashes: 0))),
+            "Pods",
+            CheckResult.Passed,
+            "3 of 3 Pods are ready",
+            null
+        ),
+        ["Pod with many restarts after a command"] = (
+            static a => a.WithObservation(static l => l.Pod("consul-1", static p => RestartedInPlace(p, crashes: 5))),
+            "Pods",
+            CheckResult.Warning,
+            "consul-1 restarted 5 times",
+            "Get-ConsulPetLog consul -Pet consul-1 -Previous -Tail 50"
+        ),
         ["Pod without its image"] = (
             static a => a.WithObservation(static l => l.Pod("consul-2", static p => Pulling(p, "consul:none"))),
             "Pods",
@@ -314,6 +328,13 @@ public class PodChecksTests
             checks.Where(static check => check.Fix is not null).Select(static check => (check.Name, check.Fix!))
         );
     }
+
+    private static ObservedPod RestartedInPlace(ObservedPod pod, int crashes) =>
+        pod with
+        {
+            Restarts = 4 + crashes,
+            LastInPlaceRestart = new("run", Given.Now.AddHours(-1), "previous", null, Restarts: 3),
+        };
 
     private static ObservedPod RefusesData(ObservedPod pod) =>
         pod with

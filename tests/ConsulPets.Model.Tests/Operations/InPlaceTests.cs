@@ -60,6 +60,39 @@ public class InPlaceTests
     }
 
     [Theory]
+    [InlineData(3, false, "with a restart inside the Pod", true)]
+    [InlineData(3, true, "with a new Pod", true)]
+    [InlineData(1, false, "with a restart inside the Pod", false)]
+    public void Plan_says_if_the_method_depends_on_the_mesh(int size, bool isChanging, string method, bool depends)
+    {
+        string notes = DescribeMethodsWithMesh(size, isChanging);
+
+        Assert.Contains(method, notes, StringComparison.Ordinal);
+        Assert.Equal(depends, notes.Contains("the method can differ", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(1, false)]
+    public void Plan_names_other_servers_only_if_there_are_any(int size, bool hasOthers) =>
+        Assert.Equal(hasOthers, DescribeMethodsWithMesh(size).Contains("other servers", StringComparison.Ordinal));
+
+    private static string DescribeMethodsWithMesh(int size, bool isChanging = false)
+    {
+        OperationObservation observation = Observation(Given.Healthy(size)) with
+        {
+            DataComparison = new()
+            {
+                ComparedServers = Names,
+                HasMeshData = true,
+                MeshIsChanging = isChanging,
+            },
+            LeavesOnTerminate = isChanging ? true : null,
+        };
+        return string.Join('\n', OperationPreview.CreatePlan(Update, observation).UpdateMethods);
+    }
+
+    [Theory]
     [InlineData("first", "old", true, false)]
     [InlineData("second", "old", true, false)]
     [InlineData("second", "new", false, false)]

@@ -67,7 +67,7 @@ internal static class PodChecks
         if (restartingPod is not null)
         {
             return CheckVerdict.Warning(
-                $"{restartingPod.Name} restarted {restartingPod.Restarts} times.{dataRiskNote}",
+                $"{restartingPod.Name} restarted {CountUnplannedRestarts(restartingPod)} times.{dataRiskNote}",
                 SuggestLogs(workload, restartingPod),
                 restartingPod.Name
             );
@@ -82,13 +82,14 @@ internal static class PodChecks
     private static bool RestartsTooOften(ObservedPod pod, DateTimeOffset now)
     {
         double ageInDays = Math.Max(1, (now - pod.Created).TotalDays);
-        return pod.Restarts > ToleratedRestartsPerDay * ageInDays;
+        return CountUnplannedRestarts(pod) > ToleratedRestartsPerDay * ageInDays;
     }
 
-    private static bool HasUnplannedRestart(ObservedPod pod)
+    // Like a new Pod, a restart in place starts the count again.
+    private static int CountUnplannedRestarts(ObservedPod pod)
     {
         int expectedRestarts = pod.LastInPlaceRestart is { } plannedRestart ? plannedRestart.Restarts + 1 : 0;
-        return pod.Restarts > expectedRestarts;
+        return pod.Restarts - expectedRestarts;
     }
 
     // A command compares the servers that it restarts in place. After a crash, nothing has done that.
@@ -98,7 +99,7 @@ internal static class PodChecks
         string[] servers =
         [
             .. from pod in subject.Observation.Pods
-            where HasUnplannedRestart(pod)
+            where CountUnplannedRestarts(pod) > 0
             where !subject.Observation.Servers.Any(server => server.Pod == pod.Name && server.Start.IsGuarded)
             select pod.Name,
         ];

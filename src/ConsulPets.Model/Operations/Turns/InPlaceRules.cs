@@ -28,6 +28,24 @@ internal static class InPlaceRules
         return view.IsOnlyServer ? null : FindClusterObstacle(view, pod, willTransfer);
     }
 
+    /// <summary>Returns whether a server would stop in another way if the mesh started or stopped changing.</summary>
+    public static bool DependsOnMesh(OperationView view, ObservedPod pod, OperationStep stop)
+    {
+        if (view.Observation.DataComparison is not { HasMeshData: true } data)
+        {
+            return false;
+        }
+
+        // The setting is read only while the mesh is changing.
+        OperationObservation otherObservation = view.Observation with
+        {
+            DataComparison = data with { MeshIsChanging = !data.MeshIsChanging },
+            LeavesOnTerminate = view.Observation.LeavesOnTerminate ?? true,
+        };
+        bool wouldRestartInPlace = FindObstacle(new OperationView(view.Operation, otherObservation), pod) is null;
+        return wouldRestartInPlace != (stop.Kind == OperationStepKind.RestartInPlace);
+    }
+
     private static string? FindServerObstacle(OperationView view, ObservedPod pod)
     {
         if (!pod.Running)
