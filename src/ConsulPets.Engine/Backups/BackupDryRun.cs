@@ -103,7 +103,7 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
                     Requested =
                         excess.Requested
                         - (serverCount * QuotaExcess.GetContainerUse(excess.Name, Servers?.After ?? default)),
-                    Used = excess.Used + GetQuotaGrowth(excess.Name) - helperPods.Sum(excess.GetPodUse),
+                    Used = excess.Used + GetQuotaGrowth(excess.Name) - excess.GetUse(helperPods),
                 };
         }
     }

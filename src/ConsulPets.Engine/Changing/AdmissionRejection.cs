@@ -19,30 +19,32 @@ internal sealed record QuotaExcess(string Name, decimal Requested, decimal Used,
     public static decimal GetContainerUse(string name, JsonElement container) =>
         Quantity.Parse(container.TextOrNull("resources", ParseName(name).Field, ParseName(name).Resource)) ?? 0;
 
-    /// <summary>Returns what the quota counts for a Pod (kubernetes, pkg/quota/v1/evaluator/core/pods.go).</summary>
-    public decimal GetPodUse(JsonElement pod)
+    public decimal GetUse(IEnumerable<JsonElement> pods) => pods.Sum(pod => GetPodUse(Name, pod));
+
+    /// <summary>Returns what a quota counts for a Pod (kubernetes, pkg/quota/v1/evaluator/core/pods.go).</summary>
+    public static decimal GetPodUse(string name, JsonElement pod)
     {
-        if (Name is "pods" or "count/pods")
+        if (name is "pods" or "count/pods")
         {
             return 1;
         }
 
         // Sidecars run together with the containers. Other init containers run one at a time, before the containers.
-        decimal runningUse = pod.Items("spec", "containers").Sum(container => GetContainerUse(Name, container));
+        decimal runningUse = pod.Items("spec", "containers").Sum(container => GetContainerUse(name, container));
         decimal maxInitUse = 0;
         foreach (JsonElement container in pod.Items("spec", "initContainers"))
         {
             if (container.Text("restartPolicy") == "Always")
             {
-                runningUse += GetContainerUse(Name, container);
+                runningUse += GetContainerUse(name, container);
             }
             else
             {
-                maxInitUse = Math.Max(maxInitUse, GetContainerUse(Name, container));
+                maxInitUse = Math.Max(maxInitUse, GetContainerUse(name, container));
             }
         }
 
-        decimal overhead = Quantity.Parse(pod.TextOrNull("spec", "overhead", ParseName(Name).Resource)) ?? 0;
+        decimal overhead = Quantity.Parse(pod.TextOrNull("spec", "overhead", ParseName(name).Resource)) ?? 0;
         return Math.Max(runningUse, maxInitUse) + overhead;
     }
 }

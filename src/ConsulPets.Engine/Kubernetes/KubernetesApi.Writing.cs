@@ -8,6 +8,8 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <content>Writes that fail if the object has changed since it was read.</content>
 internal sealed partial class KubernetesApi
 {
+    private const string StrategicMergePatch = "application/strategic-merge-patch+json";
+
     /// <returns>False if the object exists already.</returns>
     public async Task<bool> TryCreateAsync(
         KubernetesResource resource,
@@ -122,7 +124,7 @@ internal sealed partial class KubernetesApi
             HttpMethod.Patch,
             KubernetesResource.Pods.Path(namespaceName, name),
             patch,
-            "application/strategic-merge-patch+json",
+            StrategicMergePatch,
             new KubernetesCall("patch", KubernetesResource.Pods.QualifiedName, namespaceName, name),
             cancellationToken,
             dryRun
@@ -138,17 +140,25 @@ internal sealed partial class KubernetesApi
         JsonObject patch,
         bool dryRun,
         CancellationToken cancellationToken
-    ) =>
-        await TryWriteAsync(
+    )
+    {
+        string path = $"{KubernetesResource.Pods.Path(namespaceName, name)}/resize";
+        string query = BuildQuery(("fieldManager", FieldManager), ("dryRun", dryRun ? "All" : null));
+        using var content = new StringContent(patch.ToJsonString(), Encoding.UTF8, StrategicMergePatch);
+        using HttpResponseMessage response = await SendAsync(
             HttpMethod.Patch,
-            $"{KubernetesResource.Pods.Path(namespaceName, name)}/resize",
-            patch,
-            "application/strategic-merge-patch+json",
-            new KubernetesCall("patch", "pods/resize", namespaceName, name),
-            cancellationToken,
-            dryRun
-        )
-            is not null;
+            path + query,
+            content,
+            cancellationToken
+        );
+        if (response.StatusCode == HttpStatusCode.NotFound)
+        {
+            return false;
+        }
+
+        await ReadAsync(new KubernetesCall("patch", "pods/resize", namespaceName, name), response, cancellationToken);
+        return true;
+    }
 
     /// <summary>Sends a merge patch as a dry run, which runs admission and defaults and stores nothing.</summary>
     public async Task<JsonElement> DryRunMergeAsync(

@@ -48,6 +48,25 @@ internal static class KubernetesErrors
         JsonElement? status = Parse(body);
         string text = body.Length is > 0 and < 300 ? body.Trim() : $"the API server returned status {(int)code}";
         string message = StatusText.Shorten(status?.TextOrNull("message") ?? text);
+        StatusCause[] causes =
+        [
+            .. from cause in status?.Items("details", "causes") ?? []
+            where cause.Text("reason").Length > 0
+            select new StatusCause(cause.Text("reason"), cause.Text("field")),
+        ];
+        ConsulPetsException error = CreateError(connection, call, code, status, message);
+        error.Request = new RefusedRequest(call.Verb, call.Resource, (int)code, message, causes);
+        return error;
+    }
+
+    private static ConsulPetsException CreateError(
+        KubernetesConnection connection,
+        KubernetesCall call,
+        HttpStatusCode code,
+        JsonElement? status,
+        string message
+    )
+    {
         switch (code)
         {
             case HttpStatusCode.Unauthorized:

@@ -145,6 +145,10 @@ internal static class PlacementReader
     public static LabelSelector ParseSelector(JsonElement selector) =>
         new(selector.Map("matchLabels"), [.. selector.Items("matchExpressions").Select(ParseRequirement)]);
 
+    /// <summary>Returns the terms that tie a PersistentVolume to nodes.</summary>
+    public static LabelSelector[] ParseVolumeAffinity(JsonElement volume) =>
+        [.. volume.Items("spec", "nodeAffinity", "required", "nodeSelectorTerms").Select(ParseNodeTerm)];
+
     public static LabelSelector ParseNodeTerm(JsonElement term) =>
         new(
             new Dictionary<string, string>(),

@@ -261,9 +261,14 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                 _ => await writer.RestartAsync(observation.State!, step, CanStopServer, cancellationToken),
             };
         }
-        catch (ConsulPetsException)
+        catch (ConsulPetsException exception)
         {
             InPlace.Forget(pod);
+            if (PodRefusals.Classify(exception) is RefusalKind.NodeTooSmall or RefusalKind.Unknown)
+            {
+                throw exception.WithErrorId(ErrorId.ChangeRejected);
+            }
+
             throw;
         }
     }

@@ -236,7 +236,7 @@ internal sealed class StartPrerequisiteReader(
                 excess.Requested,
                 excess.Used,
                 excess.Limit,
-                serverPods.Sum(excess.GetPodUse)
+                excess.GetUse(serverPods)
             )),
         ];
     }

@@ -57,5 +57,13 @@ public sealed class ConsulPetsException(
     /// <summary>The admission webhook that the API server could not call. Null for all other errors.</summary>
     internal string? FailedWebhook { get; init; }
 
+    /// <summary>The request with the answer of the API server. Null for all other errors.</summary>
+    internal RefusedRequest? Request { get; set; }
+
+    /// <summary>The exit code of a command in a Pod. Null if it is unknown, and for all other errors.</summary>
+    internal int? ExitCode { get; init; }
+
     internal Advice Advice { get; } = recommendedAction;
+
+    internal ConsulPetsException WithErrorId(ErrorId otherId) => new(otherId, Message, Advice, Target, this);
 }

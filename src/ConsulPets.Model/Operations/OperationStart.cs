@@ -8,7 +8,13 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class OperationStart
 {
-    public static OperationDecision Decide(OperationView view) =>
+    public static OperationDecision Decide(OperationView view)
+    {
+        OperationDecision decision = DecideByKind(view);
+        return decision.Step is null ? decision : RefuseIfAny(FailedSteps.CheckStart(view)) ?? decision;
+    }
+
+    private static OperationDecision DecideByKind(OperationView view) =>
         view.Operation.Kind switch
         {
             OperationKind.Restart or OperationKind.Reset => view.Operation.NamedServers is { Count: > 0 } servers
@@ -55,7 +61,7 @@ internal static class OperationStart
             view.Operation.Kind == OperationKind.Undo
             || view.Pods.Any(OperationView.IsStuck)
             || UpdateWithoutRestart.CanUpdateAllServers(view);
-        OperationDecision? refusal = CheckNotSuspended(view) ?? CheckCanaryExists(view);
+        OperationDecision? refusal = CheckNotSuspended(view) ?? CheckCanaryExists(view) ?? CheckStrategy(view);
         if (refusal is null && !isTemplateWritten && !isRepair)
         {
             refusal = CheckConsulIsKnown(view);
@@ -255,6 +261,25 @@ internal static class OperationStart
 
     private static OperationDecision? CheckNotSuspended(OperationView view) =>
         RefuseIfAny(ResizeRefusals.CheckNotSuspended(view));
+
+    // The rollout would replace the strategy without saying so, and a tool that applies the set can restore it halfway.
+    private static OperationDecision? CheckStrategy(OperationView view)
+    {
+        if (view.Workload.StrategyRisk is not { } risk)
+        {
+            return null;
+        }
+
+        string workload = $"{view.Workload.Kind}/{view.Workload.Name}".ToLowerInvariant();
+        return OperationDecision.Refuse(
+            ErrorId.UpdateStrategyUnsafe,
+            $"Cannot update '{view.Workload.Name}' safely. {risk}",
+            Advice.Run(
+                "Set the update strategy to OnDelete or RollingUpdate, also in the source of the set. For OnDelete",
+                $"kubectl patch {workload} --type=merge --patch {ObservedUpdate.OnDeletePatch}"
+            )
+        );
+    }
 
     // A server of a StatefulSet can be missing for a moment and still be a valid canary.
     private static OperationDecision? CheckCanaryExists(OperationView view)

@@ -178,7 +178,7 @@ internal static partial class Validation
         {
             foreach ((string resource, string quantity) in json.GetStringMap("resources", section))
             {
-                if (!QuantityPattern().IsMatch(quantity))
+                if (!Quantities.IsValid(quantity))
                 {
                     yield return CreateInvalidProblem(
                         $"{path}.resources.{section}[{resource}]",
@@ -219,10 +219,4 @@ internal static partial class Validation
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
     private static partial Regex LabelValuePattern();
-
-    [GeneratedRegex(
-        @"^[+-]?[0-9]*\.?[0-9]+([numkMGTPE]|[KMGTPE]i|[eE][+-]?[0-9]+)?\z",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
-    )]
-    private static partial Regex QuantityPattern();
 }

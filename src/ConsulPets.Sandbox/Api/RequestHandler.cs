@@ -24,6 +24,7 @@ internal sealed class RequestHandler : IDisposable
     private readonly ObjectReader reader;
     private readonly ObjectWriter writer;
     private readonly Evictions evictions;
+    private readonly PodResizes resizes;
     private readonly PodStreams streams;
 
     public RequestHandler(
@@ -40,6 +41,7 @@ internal sealed class RequestHandler : IDisposable
         reader = new ObjectReader(settings.Registry);
         writer = new ObjectWriter(settings.Registry);
         evictions = new Evictions(settings.Registry);
+        resizes = new PodResizes(settings.Registry);
         streams = new PodStreams(settings.Registry, settings.Runtime, forwarder);
     }
 
@@ -142,6 +144,7 @@ internal sealed class RequestHandler : IDisposable
             ("", "delete") => writer.DeleteAsync(call),
             ("scale", _) when call.Kind == ResourceKinds.StatefulSets => writer.ScaleAsync(call),
             ("eviction", "create") when call.Kind == ResourceKinds.Pods => evictions.CreateAsync(call),
+            ("resize", "patch") when call.Kind == ResourceKinds.Pods => resizes.PatchAsync(call),
             ("log" or "exec" or "portforward" or "proxy", _) when call.Kind == ResourceKinds.Pods =>
                 streams.AnswerAsync(call),
             ("" or "status" or "eviction", _) => throw ApiException.MethodNotAllowed(),

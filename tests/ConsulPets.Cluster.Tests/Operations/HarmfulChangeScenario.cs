@@ -29,15 +29,15 @@ public sealed class HarmfulChangeScenario
         Assert.Equal(before, Untouched(ns));
         AssertOneChanged(versions, Generations(ns));
 
-        // A command starts with the first server that responds, which can be another one this time.
+        // From Kubernetes 1.36 on, admission refuses the dry run. Before, the kubelet refuses the first resize.
         versions = Generations(ns);
         AssertFails(
             "ChangeRejected",
-            "capacity",
+            "didn't have enough",
             shell.Run($"{Update} {Limited.Replace("'100m'", "900", StringComparison.Ordinal)}")
         );
         Assert.Equal(before, Untouched(ns));
-        AssertOneChanged(versions, Generations(ns));
+        Assert.InRange(versions.Zip(Generations(ns)).Count(static pair => pair.First != pair.Second), 0, 1);
         shell.Ok("Assert-ConsulPetSet consul @kube");
     }
 
@@ -221,7 +221,7 @@ public sealed class HarmfulChangeScenario
         Upgrade("900");
         ShellResult result = shell.Run(Roll);
 
-        AssertFails("ChangeRejected", "capacity", result);
+        AssertFails("ChangeRejected", "didn't have enough", result);
         Assert.Contains(
             "upgrade the Helm release",
             Assert.Single(result.Errors).ErrorDetails.RecommendedAction,

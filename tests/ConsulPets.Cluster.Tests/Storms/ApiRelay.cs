@@ -21,6 +21,9 @@ internal enum ApiFailure
 
     /// <summary>The request takes effect, but the connection breaks.</summary>
     LostResponse,
+
+    /// <summary>The API server does not get the request, and the response has a cause of a future version.</summary>
+    UnknownRefusal,
 }
 
 internal sealed record ApiRequest(string Method, string Path, string Query, string Body)
@@ -114,6 +117,15 @@ internal sealed class ApiRelay : IDisposable
             body
         );
         ApiFailure failure = ChooseFailure(request);
+        if (failure == ApiFailure.UnknownRefusal)
+        {
+            context.Response.StatusCode = 403;
+            await context.Response.WriteAsync(
+                """{"kind":"Status","message":"a future rule","details":{"causes":[{"reason":"FutureCause"}]}}"""
+            );
+            return;
+        }
+
         if (failure != ApiFailure.Refused)
         {
             var transformer = new ResponseTransformer(OnRequest(request), forwardsResponse: failure == ApiFailure.None);

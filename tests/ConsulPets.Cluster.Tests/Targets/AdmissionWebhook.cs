@@ -74,6 +74,8 @@ internal sealed class AdmissionWebhook : IDisposable
     /// <summary>Imitates <c>sideEffects: Unknown</c>, which Kubernetes accepts only before version 1.22.</summary>
     public bool RejectsDryRuns { get; init; }
 
+    public bool DeniesUpdates { get; init; }
+
     public void Dispose()
     {
         ns.Api.Delete("mutatingwebhookconfigurations", name);
@@ -104,6 +106,10 @@ internal sealed class AdmissionWebhook : IDisposable
         {
             response["allowed"] = false;
             response["status"] = new JsonObject { ["code"] = 400, ["message"] = "does not support dry run" };
+        }
+        else if (DeniesUpdates)
+        {
+            response["allowed"] = false;
         }
         else
         {

@@ -6,22 +6,19 @@ namespace ConsulPets.Engine.Tests.Operations;
 public sealed class PodResourceWriterTests : FakeClusterTest
 {
     [Theory]
-    [InlineData("8Gi", ErrorId.PodCommandFailed)]
-    [InlineData("9Gi", ErrorId.ChangeRejected)]
-    public async Task Resize_is_rejected_if_no_other_node_is_large_enough(string memory, ErrorId expectedError)
+    [InlineData("PodResizePending", "Deferred", ErrorId.PodCommandFailed)]
+    [InlineData("PodResizePending", "Infeasible", ErrorId.ChangeRejected)]
+    [InlineData("PodResizeInProgress", "Error", ErrorId.ChangeRejected)]
+    public async Task Reason_of_the_kubelet_decides_about_a_new_Pod(string type, string reason, ErrorId expectedError)
     {
-        const string Nodes = """{"items":[{"metadata":{"name":"other"},"status":{"allocatable":{"memory":"8Gi"}}}]}""";
-        const string Conditions = """[{"type":"PodResizePending","message":"Node didn't have enough capacity"}]""";
+        string conditions = $$"""[{"type":"{{type}}","reason":"{{reason}}","message":"words of a future kubelet"}]""";
         PetSetObservation set = await Lab.ObserveAsync();
-        Lab.Server.On("GET", "/api/v1/nodes", 200, Nodes);
-        Lab.Set.Cluster.Change("default", "pods", set.Pods[0].Name, static pod =>
-            pod["status"]!["conditions"] = JsonNode.Parse(Conditions)
+        Lab.Set.Cluster.Change("default", "pods", set.Pods[0].Name, pod =>
+            pod["status"]!["conditions"] = JsonNode.Parse(conditions)
         );
-        var requests = new JsonObject { ["memory"] = memory };
-        var container = new JsonObject { ["resources"] = new JsonObject { ["requests"] = requests } };
         var writer = new PodResourceWriter(Lab.Cluster, set.Workload, set.Pods[0]);
 
-        ConsulPetsException? refusal = await writer.WaitAsync(container, static _ => Task.CompletedTask, Token);
+        ConsulPetsException? refusal = await writer.WaitAsync(static _ => Task.CompletedTask, Token);
 
         Assert.Equal(expectedError, refusal?.ErrorId);
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
@@ -92,25 +93,29 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         if (result is null || result.RootElement.Text("status") != "Success")
         {
             string errorOutput = Encoding.UTF8.GetString(errors.ToArray()).Trim();
-            throw CreateError(DescribeFailure(result?.RootElement, errorOutput));
+            int? exitCode = FindExitCode(result?.RootElement);
+            throw CreateError(DescribeFailure(result?.RootElement, exitCode, errorOutput), exitCode: exitCode);
         }
     }
 
-    // With an exit code, the message of the status only repeats the command, which can be a whole script.
-    private static string DescribeFailure(JsonElement? status, string errors)
+    private static int? FindExitCode(JsonElement? status)
     {
-        string? code = status
+        string? text = status
             ?.Items("details", "causes")
             .FirstOrDefault(static cause => cause.Text("reason") == "ExitCode")
             .TextOrNull("message");
-        return code switch
+        return int.TryParse(text, CultureInfo.InvariantCulture, out int exitCode) ? exitCode : null;
+    }
+
+    // With an exit code, the message of the status only repeats the command, which can be a whole script.
+    private static string DescribeFailure(JsonElement? status, int? exitCode, string errors) =>
+        exitCode switch
         {
-            "137" => "it was killed (exit code 137), because the container stopped or ran out of memory",
+            137 => "it was killed (exit code 137), because the container stopped or ran out of memory",
             _ when errors.Length > 0 => errors,
             null => StatusText.Shorten(status?.TextOrNull("message") ?? "the connection was lost"),
-            _ => $"exit code {code}",
+            _ => FormattableString.Invariant($"exit code {exitCode}"),
         };
-    }
 
     private static async Task SendAsync(
         ClientWebSocket socket,
@@ -196,7 +201,7 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         }
     }
 
-    private ConsulPetsException CreateError(string problem, Exception? cause = null) =>
+    private ConsulPetsException CreateError(string problem, Exception? cause = null, int? exitCode = null) =>
         new(
             ErrorId.PodCommandFailed,
             $"A command in Pod '{pod}' failed: {problem.TrimEnd('.')}.",
@@ -206,5 +211,6 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         )
         {
             RemoteMessage = Phrases.EndWithPeriod(problem),
+            ExitCode = exitCode,
         };
 }

@@ -20,6 +20,9 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     );
     private readonly ConcurrentDictionary<string, long> failureTimesByUid = new(StringComparer.Ordinal);
 
+    // The Pods that have to move to a larger node, which another new Pod can take first.
+    private readonly ConcurrentQueue<ObservedPod> movingPods = new();
+
     /// <inheritdoc cref="OperationRequest.OutdatedSettings"/>
     public IReadOnlyList<string> OutdatedSettings { get; set; } = [];
 
@@ -32,6 +35,14 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         CancellationToken cancellationToken
     )
     {
+        if (pods.Any(ShouldRead))
+        {
+            while (movingPods.TryDequeue(out ObservedPod? movingPod))
+            {
+                Forget(movingPod);
+            }
+        }
+
         ObservedPod[] unreadPods = [.. pods.Where(ShouldRead)];
         if (unreadPods.Length > 0)
         {
@@ -88,17 +99,28 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             PodChange change = await DetermineChangeAsync(workload, pod, sources, cancellationToken);
             changesByUid[pod.Uid] = (pod, change);
         }
-        catch (ConsulPetsException exception) when (FailedSteps.IsObstacle(exception.ErrorId))
+        catch (ConsulPetsException exception)
+            when (PodRefusals.Classify(exception) is RefusalKind.NodeTooSmall or RefusalKind.Unknown)
+        {
+            changesByUid[pod.Uid] = (pod, new PodChange(new ServerUpdate([]) { Rejection = exception.Message }));
+        }
+        catch (ConsulPetsException exception)
+            when (PodRefusals.Classify(exception) is not null || FailedSteps.IsObstacle(exception.ErrorId))
         {
             var update = new ServerUpdate([]) { PodObstacle = FailedSteps.FormatReason(exception.Message) };
             changesByUid[pod.Uid] = (pod, new PodChange(update));
         }
-        catch (ConsulPetsException exception) when (!exception.EndsCommand)
+        catch (ConsulPetsException exception) when (IsAboutServer(exception))
         {
             failureTimesByUid[pod.Uid] = cluster.Clock.GetTimestamp();
             cluster.OnDetail?.Invoke($"{pod.Name}: {exception.Message}");
         }
     }
+
+    // A server that does not respond gets a new Pod, so a failure of the API server must not count as that.
+    private static bool IsAboutServer(ConsulPetsException exception) =>
+        !exception.EndsCommand
+        && exception.Request is null or { Resource: "pods/exec" or "pods/proxy" or "pods/portforward" };
 
     private async Task<Sources> ReadSourcesAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
@@ -152,6 +174,22 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         }
 
         PodChange change = Compare(workload, podJson, sources);
+        if (change.Update.Requires(UpdateMethod.Resources))
+        {
+            JsonElement newPod = sources.DryRunPod ?? template!.Template;
+            NodeRoom room = await new NodeRoomReader(cluster, workload, pod).ReadAsync(newPod, cancellationToken);
+            if (room == NodeRoom.OtherNode)
+            {
+                movingPods.Enqueue(pod);
+            }
+
+            var resourceWriter = new PodResourceWriter(cluster, workload, pod);
+            if (await resourceWriter.DryRunAsync(change, room, cancellationToken) is { } refusedUpdate)
+            {
+                return change with { Update = refusedUpdate };
+            }
+        }
+
         if (change.Update.Method == UpdateMethod.NewPod)
         {
             return change;

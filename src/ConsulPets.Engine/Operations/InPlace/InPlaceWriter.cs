@@ -60,13 +60,8 @@ internal sealed class InPlaceWriter(
             }
         }
 
-        bool canSetResources =
-            !change.Update.Requires(UpdateMethod.Resources)
-            || await resourceWriter.WriteAsync(change.Resources, dryRun: true, cancellationToken);
         string output = await command;
-        string? restartObstacle = output.Length > 0 ? output : null;
-        string? podObstacle = canSetResources ? null : "the cluster cannot resize a running Pod";
-        return (restartObstacle, podObstacle);
+        return (output.Length > 0 ? output : null, null);
     }
 
     /// <summary>Gives the Pod its new resources and files, and waits until it has them.</summary>
@@ -111,7 +106,7 @@ internal sealed class InPlaceWriter(
                 arguments.Add(digest);
             }
 
-            await RunScriptAsync([.. arguments], null, cancellationToken);
+            await WaitForFilesAsync([.. arguments], cancellationToken);
         }
 
         return true;
@@ -159,7 +154,18 @@ internal sealed class InPlaceWriter(
         }
 
         cancellationToken.ThrowIfCancellationRequested();
+        try
+        {
+            return await SignalAndPatchAsync(state, preview, patch);
+        }
+        catch (ConsulPetsException exception) when (FailedSteps.CanFollowSignal(exception))
+        {
+            throw exception.WithErrorId(ErrorId.PodCommandFailed);
+        }
+    }
 
+    private async Task<bool> SignalAndPatchAsync(OperationState state, PodPreview preview, JsonObject patch)
+    {
         // The kubelet notices the stop within a second, so the patch does not wait for the end of the command. Ctrl-C
         // must not separate the two.
         var signalSent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -234,7 +240,6 @@ internal sealed class InPlaceWriter(
         }
 
         ConsulPetsException? refusal = await resourceWriter.WaitAsync(
-            change.Resources,
             count => WriteRecordAsync(resizeRecord with { Reminders = count }),
             cancellationToken
         );
@@ -257,6 +262,20 @@ internal sealed class InPlaceWriter(
 
         Task<bool> WriteRecordAsync(InPlaceChange newRecord) =>
             podWriter.PatchAsync(CreatePatch(newRecord, revision, []), cancellationToken);
+    }
+
+    // Only the script's own exit code shows that the files do not arrive. If the connection was lost, or if the new
+    // memory limit has killed the server, the planner must see the server again.
+    private async Task WaitForFilesAsync(string[] arguments, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await RunScriptAsync(arguments, null, cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception is { ErrorId: ErrorId.PodCommandFailed, ExitCode: not 1 })
+        {
+            throw exception.WithErrorId(ErrorId.PodUnreachable);
+        }
     }
 
     // The status of a DaemonSet does not name the newest revision.

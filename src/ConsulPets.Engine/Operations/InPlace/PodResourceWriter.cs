@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
@@ -21,6 +22,56 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
         return cluster.Api.TrySetPodResourcesAsync(workload.Namespace, pod.Name, patch, dryRun, cancellationToken);
     }
 
+    /// <returns>The update with its obstacle or its rejection. Null if nothing speaks against the resources.</returns>
+    /// <exception cref="ConsulPetsException">The refusals that <see cref="PodRefusals"/> classifies.</exception>
+    public async Task<ServerUpdate?> DryRunAsync(PodChange change, NodeRoom room, CancellationToken cancellationToken)
+    {
+        ServerUpdate update = change.Update;
+        switch (room)
+        {
+            case NodeRoom.NoNode:
+                return update with { Rejection = $"No node that {pod.Name} can use has enough CPU and memory." };
+            case NodeRoom.OtherNode:
+                return update with { PodObstacle = "its node is too small for the new requests" };
+            case NodeRoom.FutureNode:
+                cluster.OnRemark?.Invoke(
+                    "No node has enough CPU and memory for the new requests. "
+                        + "A new Pod stays Pending unless an autoscaler adds a larger node."
+                );
+                break;
+        }
+
+        if (update.Method != UpdateMethod.NewPod)
+        {
+            bool canResize = await WriteAsync(change.Resources, dryRun: true, cancellationToken);
+            return canResize ? null : update with { PodObstacle = "the cluster cannot resize a running Pod" };
+        }
+
+        // Another change can move the new Pod to a larger node.
+        if (room != NodeRoom.OwnNode && update.NeedsNewPodOnlyForResources)
+        {
+            await ThrowIfNodeIsTooSmallAsync(change.Resources, cancellationToken);
+        }
+
+        return null;
+    }
+
+    // Admission knows the node even if the account cannot read it.
+    private async Task ThrowIfNodeIsTooSmallAsync(JsonObject resources, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await WriteAsync(resources, dryRun: true, cancellationToken);
+        }
+        catch (ConsulPetsException exception)
+            when (!exception.EndsCommand && PodRefusals.Classify(exception) != RefusalKind.NodeTooSmall)
+        {
+            cluster.OnDetail?.Invoke(
+                $"cannot check whether the node of {pod.Name} is large enough: {exception.Message}"
+            );
+        }
+    }
+
     /// <summary>Waits until the container has the resources of its Pod.</summary>
     /// <param name="touchPod">
     /// Changes the Pod, once a second. The kubelet reports why a resize has failed only when it next looks at the Pod.
@@ -29,15 +80,12 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
     /// Null if it has them. Otherwise ChangeRejected, MemoryLimitTooLow, or PodCommandFailed if a new Pod can have
     /// them.
     /// </returns>
-    public async Task<ConsulPetsException?> WaitAsync(
-        JsonObject resources,
-        Func<int, Task> touchPod,
-        CancellationToken cancellationToken
-    )
+    public async Task<ConsulPetsException?> WaitAsync(Func<int, Task> touchPod, CancellationToken cancellationToken)
     {
         long startedAt = cluster.Clock.GetTimestamp();
         int touchCount = 0;
-        string? problem = null;
+        JsonElement? podJson = null;
+        ResizeProblem? problem = null;
         var waiter = new ClusterWaiter(cluster.Clock, ResizeTimeout)
         {
             PollInterval = static () => TimeSpan.FromMilliseconds(50),
@@ -48,15 +96,10 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
             return null;
         }
 
-        ErrorId error = ClassifyProblem(problem);
-        if (error == ErrorId.ChangeRejected && await FitsOtherNodeAsync(resources, cancellationToken))
-        {
-            error = ErrorId.PodCommandFailed;
-        }
-
+        NodeRoom room = await new NodeRoomReader(cluster, workload, pod).ReadAsync(podJson!.Value, cancellationToken);
         return new ConsulPetsException(
-            error,
-            $"The kubelet cannot resize Pod '{pod.Name}': {problem}.",
+            problem.Classify(room),
+            $"The kubelet cannot resize Pod '{pod.Name}': {problem.Message}.",
             "Check the Pod's node.",
             pod.Name
         );
@@ -69,21 +112,19 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
                 await touchPod(touchCount);
             }
 
-            JsonElement? json = await cluster.Api.FindInListAsync(
+            podJson = await cluster.Api.FindInListAsync(
                 KubernetesResource.Pods,
                 workload.Namespace,
                 pod.Name,
                 cancellationToken
             );
-            problem =
-                json is not null && json.Value.Uid() == pod.Uid ? FindResizeProblem(json.Value, pod.Container) : null;
-            bool canBeTemporary = ClassifyProblem(problem) == ErrorId.PodCommandFailed;
-            return canBeTemporary ? problem : null;
+            problem = podJson?.Uid() == pod.Uid ? FindResizeProblem(podJson.Value, pod.Container) : null;
+            return problem is { IsFinal: false } ? problem.Message : null;
         }
     }
 
     /// <summary>Returns why a container does not have its resources yet. Null if it has them.</summary>
-    private static string? FindResizeProblem(JsonElement pod, string container)
+    private static ResizeProblem? FindResizeProblem(JsonElement pod, string container)
     {
         JsonElement containerSpec = pod.Items("spec", "containers")
             .First(candidate => candidate.Text("name") == container);
@@ -99,7 +140,9 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
             bool isOutdated =
                 observedGeneration is not null && generation is not null && observedGeneration.Value < generation.Value;
             string? message = isOutdated ? null : resizeCondition.TextOrNull("message");
-            return message ?? "the kubelet is resizing it";
+            return message is null
+                ? new ResizeProblem("the resize has not ended")
+                : new ResizeProblem(message, resizeCondition.Text("reason"));
         }
 
         // The runtime rounds a request for CPU, so the kubelet's own record counts.
@@ -108,7 +151,7 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
             : status.Map("allocatedResources");
         bool hasRequests = HasAmounts(requests, containerSpec.Map("resources", "requests"));
         bool hasLimits = HasAmounts(status.Map("resources", "limits"), containerSpec.Map("resources", "limits"));
-        return hasRequests && hasLimits ? null : "the kubelet has not reported the new resources";
+        return hasRequests && hasLimits ? null : new ResizeProblem("it has not reported the new resources");
 
         static bool HasAmounts(Dictionary<string, string> actualAmounts, Dictionary<string, string> desiredAmounts) =>
             desiredAmounts.All(amount =>
@@ -116,39 +159,4 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
                 || Quantity.Parse(actualAmounts.GetValueOrDefault(amount.Key)) == Quantity.Parse(amount.Value)
             );
     }
-
-    private async Task<bool> FitsOtherNodeAsync(JsonObject resources, CancellationToken cancellationToken)
-    {
-        Dictionary<string, string> requests = JsonSerializer.SerializeToElement(resources).Map("resources", "requests");
-        IReadOnlyList<JsonElement>? nodes = await cluster.TryAsync("cannot read the nodes", () =>
-            cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken)
-        );
-        if (nodes is null)
-        {
-            return false;
-        }
-
-        return nodes
-            .Where(node => node.Name() != pod.Node)
-            .Any(node => requests.All(request => CanAllocate(node, request.Key, request.Value)));
-    }
-
-    private static bool CanAllocate(JsonElement node, string resource, string quantity)
-    {
-        decimal? capacity = Quantity.Parse(node.TextOrNull("status", "allocatable", resource));
-        decimal? request = Quantity.Parse(quantity);
-        return capacity is not null && request is not null && capacity.Value >= request.Value;
-    }
-
-    // The kubelet's reasons do not distinguish these two from a node that is only full, or that cannot resize this kind
-    // of Pod.
-    private static ErrorId ClassifyProblem(string? problem) =>
-        problem switch
-        {
-            not null when problem.Contains("below current usage", StringComparison.Ordinal) =>
-                ErrorId.MemoryLimitTooLow,
-            not null when problem.Contains("didn't have enough capacity", StringComparison.Ordinal) =>
-                ErrorId.ChangeRejected,
-            _ => ErrorId.PodCommandFailed,
-        };
 }

@@ -71,9 +71,6 @@ internal sealed class SpreadChecker(ClusterConnection cluster, OperationView vie
         JsonElement? volume = await cluster.TryAsync($"cannot read which nodes can use the volume of {pod.Name}", () =>
             cluster.Api.FindAsync(KubernetesResource.Volumes, null, name, cancellationToken)
         );
-        return volume
-            ?.Items("spec", "nodeAffinity", "required", "nodeSelectorTerms")
-            .Select(PlacementReader.ParseNodeTerm)
-            .ToArray();
+        return volume is null ? null : PlacementReader.ParseVolumeAffinity(volume.Value);
     }
 }

@@ -140,7 +140,8 @@ internal static class HarmfulChange
         return view.State.HarmedServers.Contains(server) || LegacyState.IsHarmed(view.State, view.Set, pod);
     }
 
-    private static bool IsFromTool(ObservedWorkload workload, OperationRequest operation) =>
+    /// <summary>Returns whether another tool has written the template that the operation rolls out.</summary>
+    public static bool IsFromTool(ObservedWorkload workload, OperationRequest operation) =>
         workload.DeploymentTool is not null && operation.TemplateHash == operation.ReplacedTemplate;
 
     // A server that has restarted can have a newer version and newer data, so only the user decides about its rollback.

@@ -38,6 +38,16 @@ internal static class FailedSteps
                 or ErrorId.PodCommandFailed
                 or ErrorId.ConsulPermissionDenied;
 
+    /// <summary>
+    /// Returns whether an error of a restart in place leaves open what has become of the server. If the API server has
+    /// refused the command, the server has not got the signal.
+    /// </summary>
+    public static bool CanFollowSignal(ConsulPetsException error)
+    {
+        bool isFailure = error.IsTemporary || error.ErrorId == ErrorId.KubernetesUnauthorized;
+        return isFailure && error.Request is not { Resource: "pods/exec" };
+    }
+
     /// <summary>Returns the words after "because" for the message of an error.</summary>
     public static string FormatReason(string message) => $"of this error: {message.TrimEnd('.')}";
 
@@ -75,10 +85,12 @@ internal static class FailedSteps
 
         string reason = FormatReason(outcome.Message);
         OperationStep step = outcome.Step;
-        if (step.Kind == OperationStepKind.RestartInPlace)
+        if (step.Kind == OperationStepKind.RestartInPlace && IsObstacle(error))
         {
-            // The signal can have arrived, and a repetition would stop the server again.
-            return new Fallback(UpdateMethod.NewPod, reason) { IsWarning = true };
+            // The signal can have arrived, and a repetition would stop the server again. A failed request says nothing
+            // about the other servers.
+            string? server = error == ErrorId.PodCommandFailed ? step.Target : null;
+            return new Fallback(UpdateMethod.NewPod, reason, server) { IsWarning = true };
         }
 
         if (step.Kind == OperationStepKind.PauseCleanup && IsObstacle(error))
@@ -100,12 +112,33 @@ internal static class FailedSteps
         return needsNewPod ? new Fallback(UpdateMethod.NewPod, reason, step.Target) : null;
     }
 
-    /// <summary>Ends a rollout whose change Consul or the kubelet has rejected.</summary>
+    /// <summary>Refuses to start an operation whose change a dry run has rejected.</summary>
+    public static PlanRefusal? CheckStart(OperationView view)
+    {
+        if (FindRejectedPod(view, view.Pods) is not var (_, message))
+        {
+            return null;
+        }
+
+        Advice advice = HarmfulChange.IsFromTool(view.Workload, view.Operation)
+            ? HarmfulChange.GetRollbackAdvice(view.Workload, view.Operation)
+            : "Fix the reported problem, then run the command again.";
+
+        // A quota or a LimitRange rejects the new Pod too, and that refusal says more.
+        return AdmissionGates.FindPodRejection(view)
+            ?? new PlanRefusal(
+                ErrorId.ChangeRejected,
+                $"{message} The command has not changed any server.",
+                $"{GetNewPodAdvice(view)} " + advice
+            );
+    }
+
+    /// <summary>Ends a rollout whose change Consul or Kubernetes has rejected.</summary>
     public static Blocker? CheckRejection(OperationView view)
     {
         if (view.Observation.Outcomes.FirstOrDefault(outcome => IsRejection(view, outcome)) is not { } rejection)
         {
-            return null;
+            return CheckDryRuns(view);
         }
 
         string server = rejection.Step.Target;
@@ -122,15 +155,44 @@ internal static class FailedSteps
             server,
             ErrorId.ChangeRejected,
             rejection.Message,
-            "If a new Pod can run with these resources, add -ReplacePods."
+            GetNewPodAdvice(view)
         );
     }
+
+    private static Blocker? CheckDryRuns(OperationView view)
+    {
+        if (view.State.ReplacesPods || FindRejectedPod(view, view.Pods.Where(view.IsPending)) is not var (pod, message))
+        {
+            return null;
+        }
+
+        return AdmissionGates.CheckNewPod(view)
+            ?? HarmfulChange.StopRollout(view, pod.Name, ErrorId.ChangeRejected, message, GetNewPodAdvice(view));
+    }
+
+    private static (ObservedPod Pod, string Message)? FindRejectedPod(OperationView view, IEnumerable<ObservedPod> pods)
+    {
+        foreach (ObservedPod pod in pods.Where(static pod => !pod.Deleting))
+        {
+            if (view.FindUpdate(pod)?.Rejection is { } message)
+            {
+                return (pod, message);
+            }
+        }
+
+        return null;
+    }
+
+    private static string GetNewPodAdvice(OperationView view) =>
+        view.Operation.Kind == OperationKind.Restart
+            ? "To use new Pods instead, omit -InPlace."
+            : "If a new Pod can run with this change, add -ReplacePods.";
 
     // The kubelet counts the cache of the file system as memory in use. If Consul itself needs much less than the
     // limit, a new Pod is safe.
     private static bool IsRejection(OperationView view, StepOutcome outcome)
     {
-        if (!view.IsGateEnabled(OperationGate.Rejection) || !LeavesServerRunning(outcome.Step))
+        if (!view.IsGateEnabled(OperationGate.Rejection))
         {
             return false;
         }

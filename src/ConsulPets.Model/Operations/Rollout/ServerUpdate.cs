@@ -6,6 +6,9 @@ internal sealed record UpdateRequirement(UpdateMethod Method, string Reason, boo
 {
     /// <inheritdoc cref="OperationStep.Delay"/>
     public TimeSpan Delay { get; init; }
+
+    /// <summary>Whether a request or a limit is removed.</summary>
+    public bool RemovesResource { get; init; }
 }
 
 /// <summary>What one server needs to run a template.</summary>
@@ -20,6 +23,11 @@ internal sealed record ServerUpdate(IReadOnlyList<UpdateRequirement> Requirement
 
     public bool ChangesImage => Requirements.Any(static requirement => requirement.IsImage);
 
+    public bool NeedsNewPodOnlyForResources =>
+        Requirements.All(static requirement =>
+            requirement.Method != UpdateMethod.NewPod || requirement.RemovesResource
+        );
+
     /// <summary>Whether new files must arrive in the Pod first.</summary>
     public bool NeedsFiles { get; init; }
 
@@ -31,6 +39,9 @@ internal sealed record ServerUpdate(IReadOnlyList<UpdateRequirement> Requirement
 
     /// <summary>Why the Pod cannot change at all while it runs. Null if a dry run has succeeded.</summary>
     public string? PodObstacle { get; init; }
+
+    /// <summary>A sentence that says why the server must not get the change with any method. Null if it can.</summary>
+    public string? Rejection { get; init; }
 
     public static ServerUpdate Create(UpdateMethod method, string reason) => new([new(method, reason)]);
 

@@ -75,6 +75,9 @@ internal static class UpdateMethods
                 Name: "requests.cpu" or "requests.memory" or "limits.cpu" or "limits.memory"
             } key => difference.After is null
                 ? new(UpdateMethod.NewPod, $"Kubernetes cannot remove {key.Name} from a running Pod")
+                {
+                    RemovesResource = true,
+                }
                 : new(UpdateMethod.Resources, "Kubernetes can resize a running Pod"),
             { Group: SetupKey.OtherField } key when key.Name.EndsWith(".configMap.name", StringComparison.Ordinal) =>
                 new(UpdateMethod.NewPod, "its Pod cannot switch to another ConfigMap"),

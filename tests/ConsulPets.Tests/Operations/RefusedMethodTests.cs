@@ -1,0 +1,155 @@
+using System.Management.Automation;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Tests.Operations;
+
+/// <summary>Only a refusal that is known to concern the update method leads to a new Pod.</summary>
+public sealed class RefusedMethodTests : RevisionsTest
+{
+    private const string Update =
+        "Update-ConsulPetSet consul -StartGuard:$false -Resources @{ requests = @{ memory = '8Gi' } }";
+    private const string Resize = ".*/pods/[^/]+/resize";
+    private const string Patch = ".*/pods/[^/]+";
+    private const string Denied = "User \"alice\" cannot patch resource \"pods/resize\"";
+
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        JsonNode containers = Set.Workload["spec"]!["template"]!["spec"]!["containers"]!;
+        foreach (string server in AllServers)
+        {
+            Set.Cluster.Change("default", "pods", server, pod => pod["spec"]!["containers"] = containers.DeepClone());
+        }
+
+        Server.On("PATCH", Resize, 200, "{}");
+    }
+
+    [Fact]
+    public void Accepted_resize_keeps_the_Pods()
+    {
+        string question = Question(Update);
+        Assert.True(question.Contains("without a restart", StringComparison.Ordinal), question);
+    }
+
+    [Theory]
+    [InlineData(Resize, 403, Denied, null, null)]
+    [InlineData(Resize, 404, "the server could not find the requested resource", null, null)]
+    [InlineData(Resize, 405, "the server does not allow this method", null, null)]
+    [InlineData(Resize, 403, "only on Linux", "UnsupportedPlatform", null)]
+    [InlineData(Resize, 403, "pod update requires features X which are not available", null, null)]
+    [InlineData(Resize, 422, "the QoS class may not change", "FieldValueInvalid", "spec")]
+    [InlineData(Resize, 422, "the node cannot resize", "FieldValueForbidden", "spec")]
+    [InlineData(Resize, 400, "admission webhook \"a\" denied the request: no", "ItsOwnCause", null)]
+    [InlineData(Patch, 400, "admission webhook \"a\" does not support dry run", null, null)]
+    [InlineData(Patch, 500, "failed calling webhook \"a\": connection refused", null, null)]
+    [InlineData(Patch, 422, "ValidatingAdmissionPolicy 'a' with binding 'a' denied request: no", "", null)]
+    [InlineData(Patch, 403, "unable to validate against any security context constraint", null, null)]
+    public void Unavailable_method_leads_to_new_Pods(string path, int code, string text, string? cause, string? field)
+    {
+        Refuse(path, code, text, cause, field);
+        Assert.Contains("with a new Pod", Question(Update), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Resize, 403, "too much", "NodeCapacity", null)]
+    [InlineData(Resize, 403, "user \"alice\" asks for too much", "FutureCause", null)]
+    [InlineData(Resize, 403, "not yet ready to handle request", null, null)]
+    [InlineData(Resize, 403, "exceeded quota: compute", null, null)]
+    [InlineData(Resize, 422, "a future rule", "FieldValueInvalid", "spec.containers[0].resources")]
+    [InlineData(Resize, 413, "a future limit", null, null)]
+    [InlineData(Patch, 400, "a future rule", null, null)]
+    public void Other_refusal_stops_the_command(string path, int code, string text, string? cause, string? field)
+    {
+        Refuse(path, code, text, cause, field);
+
+        ErrorRecord error = Refused(Update, "ChangeRejected");
+
+        Assert.Contains(text, error.Exception.Message, StringComparison.Ordinal);
+        Assert.Contains("-ReplacePods", error.ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            "replace consul-2",
+            Shell.Show($"{Update} @kube -ReplacePods -WhatIf"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData(Resize, 500, "KubernetesRequestFailed")]
+    [InlineData(Resize, 409, "KubernetesConflict")]
+    [InlineData(Patch, 429, "KubernetesBusy")]
+    [InlineData(Patch, 503, "KubernetesRequestFailed")]
+    public void Failure_of_the_API_server_is_no_reason_for_a_new_Pod(string path, int code, string errorId)
+    {
+        Refuse(path, code, "try later");
+        Refused(Update, errorId);
+    }
+
+    [Fact]
+    public void Denied_patch_does_not_hide_that_the_node_is_too_small()
+    {
+        Refuse(Patch, 403, Denied);
+        Refuse(Resize, 403, "too much", "NodeCapacity");
+        Refused(Update, "ChangeRejected");
+    }
+
+    [Fact]
+    public void Resize_that_fits_another_node_leads_to_new_Pods()
+    {
+        SetNodes(otherMemory: "8Gi");
+        Refuse(Resize, 403, "too much", "NodeCapacity");
+        Assert.Contains("with a new Pod", Question(Update), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Missing_permission_leads_to_no_Pod_that_would_stay_Pending()
+    {
+        SetNodes(otherMemory: "7Gi");
+        Refuse(Resize, 403, Denied);
+        Refused(Update, "ChangeRejected");
+    }
+
+    [Fact]
+    public void Missing_permission_leads_to_new_Pods_if_an_autoscaler_can_add_a_node()
+    {
+        SetNodes(otherMemory: "7Gi", providerId: "aws:///eu-west-1a/i-1");
+        Refuse(Resize, 403, Denied);
+
+        string question = Question(Update);
+
+        Assert.Contains("with a new Pod", question, StringComparison.Ordinal);
+        Assert.Contains("unless an autoscaler adds", question, StringComparison.Ordinal);
+    }
+
+    private void Refuse(string path, int code, string message, string? cause = null, string? field = null)
+    {
+        var causes = new JsonArray();
+        if (cause is not null)
+        {
+            causes.Add(new JsonObject { ["reason"] = cause, ["field"] = field });
+        }
+
+        Server.On("PATCH", path, call =>
+            call.StatusAsync(code, "Refused", message, new JsonObject { ["causes"] = causes.DeepClone() })
+        );
+    }
+
+    private void SetNodes(string otherMemory, string? providerId = null)
+    {
+        JsonObject ownNode = CreateNode("worker-1", "4Gi");
+        var nodes = new JsonObject { ["items"] = new JsonArray(ownNode, CreateNode("other", otherMemory)) };
+        Server.On("GET", "/api/v1/nodes", 200, nodes.ToJsonString());
+        Server.On("GET", "/api/v1/nodes/worker-1", 200, ownNode.ToJsonString());
+
+        JsonObject CreateNode(string name, string memory) =>
+            new()
+            {
+                ["metadata"] = new JsonObject { ["name"] = name },
+                ["spec"] = new JsonObject { ["providerID"] = providerId },
+                ["status"] = new JsonObject
+                {
+                    ["allocatable"] = new JsonObject { ["cpu"] = "4", ["memory"] = memory },
+                    ["conditions"] = JsonNode.Parse("""[{"type":"Ready","status":"True"}]"""),
+                },
+            };
+    }
+}
