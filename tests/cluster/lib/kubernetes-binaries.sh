@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Finds the Kubernetes programs: in the specified folder, in the cache, as official
-# binaries, or as packages from conda-forge.
+# binaries, or as packages from conda-forge. Also finds an etcd that works with them.
 
 # The tests are known to pass with this version.
 kubernetes_version="${CONSULPETS_KUBERNETES_VERSION:-v1.34.3}"
@@ -11,7 +11,12 @@ optional_kubernetes_programs=(kube-proxy)
 
 kubernetes_cache="$cache_directory/kubernetes"
 
-# find_kubernetes_binaries [FOLDER]: sets kubernetes_binaries.
+# Debian's etcd 3.4 is too old for Kubernetes 1.36 and later, so they get this official release.
+last_minor_for_packaged_etcd=35
+etcd_version=v3.6.8
+etcd_cache="$cache_directory/etcd"
+
+# find_kubernetes_binaries [FOLDER]: sets kubernetes_binaries, and adds the matching kubectl and etcd to PATH.
 find_kubernetes_binaries() {
   local folder="${1:-}"
   if [ -n "$folder" ]; then
@@ -26,11 +31,23 @@ find_kubernetes_binaries() {
     say "Kubernetes: $kubernetes_binaries"
   fi
   use_kubectl_of "$kubernetes_binaries"
+  use_etcd_for "$kubernetes_binaries"
 }
 
 # Prefers the kubectl of the same version.
 use_kubectl_of() {
   if [ -x "$1/kubectl" ]; then PATH="$1:$PATH"; fi
+}
+
+# Prefers the etcd in the folder of Kubernetes.
+use_etcd_for() {
+  if [ -x "$1/etcd" ]; then
+    PATH="$1:$PATH"
+  elif [ "$(kubernetes_minor "$1/kube-apiserver")" -gt "$last_minor_for_packaged_etcd" ]; then
+    [ -x "$etcd_cache/$etcd_version/etcd" ] || download_official_etcd ||
+      fail "cannot download etcd $etcd_version, which this Kubernetes needs: copy the program etcd to $1"
+    PATH="$etcd_cache/$etcd_version:$PATH"
+  fi
 }
 
 has_kubernetes_programs() {
@@ -83,4 +100,18 @@ download_programs() {
     echo "$(curl -fsSL --max-time 20 "$1/$program.sha256")  $2/$program" | sha256sum --check --quiet || return 1
     chmod +x "$2/$program"
   done
+}
+
+# The program moves to its place last, so that an interrupted download is never used.
+download_official_etcd() {
+  local site="https://github.com/etcd-io/etcd/releases/download/$etcd_version" folder="$etcd_cache/.download" release
+  release="etcd-$etcd_version-linux-$(dpkg --print-architecture)"
+  install_packages curl ca-certificates
+  say "downloading etcd $etcd_version"
+  rm -rf "$folder"
+  mkdir -p "$folder" "$etcd_cache/$etcd_version"
+  curl -fsSL --connect-timeout 5 --max-time 600 -o "$folder/$release.tar.gz" "$site/$release.tar.gz" || return 1
+  curl -fsSL --max-time 20 "$site/SHA256SUMS" | (cd "$folder" && sha256sum --check --quiet --ignore-missing >&2) || return 1
+  tar --no-same-owner -xzf "$folder/$release.tar.gz" -C "$folder" "$release/etcd" &&
+    mv "$folder/$release/etcd" "$etcd_cache/$etcd_version/etcd" && rm -rf "$folder"
 }
