@@ -19,7 +19,7 @@ jobs:
         run: |
           Set-Content $env:KUBECONFIG $env:KUBECONFIG_TEXT
           Assert-ConsulPetSet -ReportPath reports/consul.html, reports/consul.xml
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: consul-report
