@@ -151,7 +151,7 @@ if (($Tag -or $Task -contains 'Release') -and $Tag -cne "v$version") {
     throw "The tag '$Tag' does not match ModuleVersion $version in ConsulPets.psd1. Use the tag v$version, or change ModuleVersion."
 }
 if ($Task.Where{ $_ -notin 'Publish', 'Release' } -and -not (Get-Command dotnet -ErrorAction Ignore)) {
-    throw 'Cannot find dotnet. Install the .NET SDK 10 from https://dotnet.microsoft.com/download.'
+    throw 'Cannot find dotnet. Install the .NET SDK 10 or later from https://dotnet.microsoft.com/download.'
 }
 if ($Task -contains 'Release' -and -not (Get-Command gh -ErrorAction Ignore)) {
     throw 'Cannot find gh. Install the GitHub CLI from https://cli.github.com.'

@@ -21,7 +21,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - name: Check the format
         run: dotnet tool restore && dotnet csharpier check .
       - name: Run the test command of the README
@@ -47,7 +47,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - name: Install the PowerShell that tests start
         run: dotnet tool restore
       - name: Build

@@ -23,7 +23,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - run: dotnet tool restore
       - name: Create the package
         run: dotnet pwsh -NoProfile -File build.ps1 -Task Package -Tag "$GITHUB_REF_NAME"
@@ -57,7 +57,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - run: dotnet tool restore
       - uses: actions/download-artifact@v8
         with:

@@ -32,7 +32,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - uses: mamba-org/setup-micromamba@v2
       - name: Get the files of the official image
         if: matrix.tests != 'scripts'

@@ -18,6 +18,8 @@ catch (Exception exception) when (exception is ArgumentException or FormatExcept
     return 2;
 }
 
+// Without this variable, the PowerShell that the benchmarks start requires .NET 10.
+Environment.SetEnvironmentVariable("DOTNET_ROLL_FORWARD", "Major");
 Console.WriteLine(
     $"{Environment.ProcessorCount} processors, .NET {Environment.Version}, medians of {Settings.Runs} alternating runs"
 );

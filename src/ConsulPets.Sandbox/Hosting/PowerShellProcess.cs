@@ -61,6 +61,10 @@ internal static class PowerShellProcess
         startInfo.Environment["KUBECONFIG"] = sandbox.KubeConfig;
         startInfo.Environment["POWERSHELL_UPDATECHECK"] = "Off";
 
+        // Without this variable, PowerShell requires .NET 10. The setting "rollForward" of the tool manifest does not
+        // help, because it applies only to the launcher that starts PowerShell.
+        startInfo.Environment.TryAdd("DOTNET_ROLL_FORWARD", "Major");
+
         // At an interactive prompt, Ctrl-C ends a command and not the prompt.
         signals.IgnoreInterrupt = options.Contains("-NoExit");
         using Process process = Process.Start(startInfo)!;
