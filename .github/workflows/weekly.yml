@@ -1,4 +1,4 @@
-# Runs all tests and a storm on Kubernetes, with the official images of Consul.
+# Runs all tests and a storm on each supported version of Kubernetes, with the official images of Consul.
 name: Weekly
 
 on:
@@ -11,15 +11,21 @@ permissions:
 
 jobs:
   servers:
-    name: ${{ matrix.tests }} with Consul ${{ matrix.consul }}
+    name: ${{ matrix.tests }} with Consul ${{ matrix.consul }} on Kubernetes ${{ matrix.kubernetes }}
     strategy:
       fail-fast: false
       matrix:
-        consul: ['1.15.10', '1.22.7', '2.1.1']
+        kubernetes: ['1.35', '1.36', '1.37', '1.38']
+        consul: ['2.1.1']
         tests: [all, storm]
-        # The recordings of scripts contain this version.
         include:
-          - { consul: '1.8.7', tests: scripts }
+          # Each older Consul runs on one version of Kubernetes.
+          - { kubernetes: '1.35', consul: '1.15.10', tests: all }
+          - { kubernetes: '1.35', consul: '1.15.10', tests: storm }
+          - { kubernetes: '1.37', consul: '1.22.7', tests: all }
+          - { kubernetes: '1.37', consul: '1.22.7', tests: storm }
+          # The scripts were recorded with these versions.
+          - { kubernetes: '1.34', consul: '1.8.7', tests: scripts }
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     env:
@@ -33,7 +39,13 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
+      - name: Select the newest patch of Kubernetes
+        env:
+          KUBERNETES: ${{ matrix.kubernetes }}
+        run: |
+          version=$(curl -fsSL --retry 3 "https://dl.k8s.io/release/stable-$KUBERNETES.txt")
+          echo "CONSULPETS_KUBERNETES_VERSION=$version" | tee -a "$GITHUB_ENV"
       - name: Get the files of the official image
         if: matrix.tests != 'scripts'
         run: |
