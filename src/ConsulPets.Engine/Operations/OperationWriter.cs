@@ -263,7 +263,12 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
         }
         catch (ConsulPetsException exception)
         {
-            InPlace.Forget(pod);
+            // If a webhook is down for a moment, a new dry run would fail too, and lead to a new Pod.
+            if (exception.FailedWebhook is null)
+            {
+                InPlace.Forget(pod);
+            }
+
             if (PodRefusals.Classify(exception) is RefusalKind.NodeTooSmall or RefusalKind.Unknown)
             {
                 throw exception.WithErrorId(ErrorId.ChangeRejected);

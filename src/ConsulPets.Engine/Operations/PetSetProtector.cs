@@ -67,6 +67,7 @@ internal sealed class PetSetProtector(
             return RolloutFinding.None;
         }
 
+        RolloutRules.CheckStrategy(observation.Set.Workload)?.Throw(workload.FullName);
         PreparedRollout restart = await preparer.PrepareAsync(
             observation.Set.Workload,
             CreateStageRequest(OperationKind.Restart),

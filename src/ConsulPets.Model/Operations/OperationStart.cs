@@ -61,7 +61,9 @@ internal static class OperationStart
             view.Operation.Kind == OperationKind.Undo
             || view.Pods.Any(OperationView.IsStuck)
             || UpdateWithoutRestart.CanUpdateAllServers(view);
-        OperationDecision? refusal = CheckNotSuspended(view) ?? CheckCanaryExists(view) ?? CheckStrategy(view);
+        OperationDecision? refusal = CheckNotSuspended(view)
+            ?? CheckCanaryExists(view)
+            ?? RefuseIfAny(RolloutRules.CheckStrategy(view.Workload));
         if (refusal is null && !isTemplateWritten && !isRepair)
         {
             refusal = CheckConsulIsKnown(view);
@@ -261,25 +263,6 @@ internal static class OperationStart
 
     private static OperationDecision? CheckNotSuspended(OperationView view) =>
         RefuseIfAny(ResizeRefusals.CheckNotSuspended(view));
-
-    // The rollout would replace the strategy without saying so, and a tool that applies the set can restore it halfway.
-    private static OperationDecision? CheckStrategy(OperationView view)
-    {
-        if (view.Workload.StrategyRisk is not { } risk)
-        {
-            return null;
-        }
-
-        string workload = $"{view.Workload.Kind}/{view.Workload.Name}".ToLowerInvariant();
-        return OperationDecision.Refuse(
-            ErrorId.UpdateStrategyUnsafe,
-            $"Cannot update '{view.Workload.Name}' safely. {risk}",
-            Advice.Run(
-                "Set the update strategy to OnDelete or RollingUpdate, also in the source of the set. For OnDelete",
-                $"kubectl patch {workload} --type=merge --patch {ObservedUpdate.OnDeletePatch}"
-            )
-        );
-    }
 
     // A server of a StatefulSet can be missing for a moment and still be a valid canary.
     private static OperationDecision? CheckCanaryExists(OperationView view)

@@ -86,6 +86,28 @@ public sealed class RefusedResizeScenario
         Assert.False(ns.HasOperation());
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Webhook_that_fails_for_a_while_does_not_turn_a_resize_into_a_new_Pod(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "outage");
+        using var relay = new ApiRelay(ns, "relay");
+        using Shell shell = ns.NewShell(relay.KubeConfig);
+        shell.Bootstrap("consul", "-Replicas 1");
+        string[] containers = ns.ServerContainers();
+        int resizeCount = 0;
+
+        // The first request is the dry run for the plan.
+        relay.ChooseFailure = request =>
+            IsResize(request) && Interlocked.Increment(ref resizeCount) is >= 2 and <= 4
+                ? ApiFailure.WebhookDown
+                : ApiFailure.None;
+
+        shell.Ok(MoreMemory);
+
+        Assert.Equal(containers, ns.ServerContainers());
+        Assert.Equal("160Mi", ReadMemory(ns));
+    }
+
     [Scenario(ClusterKind.Real)]
     public void Failed_request_before_the_signal_keeps_the_Pod(ClusterKind cluster)
     {

@@ -24,6 +24,9 @@ internal enum ApiFailure
 
     /// <summary>The API server does not get the request, and the response has a cause of a future version.</summary>
     UnknownRefusal,
+
+    /// <summary>The API server does not get the request, and the response says that a webhook is down.</summary>
+    WebhookDown,
 }
 
 internal sealed record ApiRequest(string Method, string Path, string Query, string Body)
@@ -117,12 +120,16 @@ internal sealed class ApiRelay : IDisposable
             body
         );
         ApiFailure failure = ChooseFailure(request);
-        if (failure == ApiFailure.UnknownRefusal)
+        (int Code, string Status)? refusal = failure switch
         {
-            context.Response.StatusCode = 403;
-            await context.Response.WriteAsync(
-                """{"kind":"Status","message":"a future rule","details":{"causes":[{"reason":"FutureCause"}]}}"""
-            );
+            ApiFailure.UnknownRefusal => (403, """{"message":"a rule","details":{"causes":[{"reason":"Future"}]}}"""),
+            ApiFailure.WebhookDown => (500, """{"message":"failed calling webhook \"policy\": timeout"}"""),
+            _ => null,
+        };
+        if (refusal is var (code, status))
+        {
+            context.Response.StatusCode = code;
+            await context.Response.WriteAsync(status);
             return;
         }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Hazards;
@@ -118,6 +119,20 @@ public static class HazardTable
                 Remove
             ),
             new Unaffected("They restart no server.", Rotations),
+            NoRestart,
+            Files
+        ),
+        new(
+            "the update strategy Recreate",
+            static set =>
+                set.Set.Change(static workload =>
+                    workload["spec"]!["updateStrategy"] = new JsonObject { ["type"] = "Recreate" }
+                ),
+            new Refused("UpdateStrategyUnsafe", [Update, Upgrade, Undo, Protect, .. Forced([Update])]),
+            new Unaffected(
+                "They keep the Pod template of running servers, so the strategy has no effect.",
+                [.. Restarts, .. Rotations, Resize, Suspend, Resume, Adopt, Repair, Remove]
+            ),
             NoRestart,
             Files
         ),

@@ -85,6 +85,13 @@ public sealed class RefusedMethodTests : RevisionsTest
     }
 
     [Fact]
+    public void Throttled_command_is_no_reason_for_a_new_Pod()
+    {
+        Server.On("GET", ".*/exec", static call => call.StatusAsync(429, "TooManyRequests", "try later"));
+        Refused("Restart-ConsulPetSet consul -InPlace", "KubernetesBusy");
+    }
+
+    [Fact]
     public void Denied_patch_does_not_hide_that_the_node_is_too_small()
     {
         Refuse(Patch, 403, Denied);

@@ -104,8 +104,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         {
             changesByUid[pod.Uid] = (pod, new PodChange(new ServerUpdate([]) { Rejection = exception.Message }));
         }
-        catch (ConsulPetsException exception)
-            when (PodRefusals.Classify(exception) is not null || FailedSteps.IsObstacle(exception.ErrorId))
+        catch (ConsulPetsException exception) when (IsObstacle(exception, pod))
         {
             var update = new ServerUpdate([]) { PodObstacle = FailedSteps.FormatReason(exception.Message) };
             changesByUid[pod.Uid] = (pod, new PodChange(update));
@@ -117,9 +116,22 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         }
     }
 
+    // In the middle of a change, a command also fails without an exit code if the change has stopped the container.
+    private static bool IsObstacle(ConsulPetsException exception, ObservedPod pod)
+    {
+        bool isCommandLost = exception is { ErrorId: ErrorId.PodCommandFailed, ExitCode: null or 137 };
+        if (isCommandLost && pod.LastInPlaceChange is { IsComplete: false })
+        {
+            return false;
+        }
+
+        return PodRefusals.Classify(exception) is not null || FailedSteps.IsObstacle(exception.ErrorId);
+    }
+
     // A server that does not respond gets a new Pod, so a failure of the API server must not count as that.
     private static bool IsAboutServer(ConsulPetsException exception) =>
         !exception.EndsCommand
+        && exception.ErrorId != ErrorId.KubernetesBusy
         && exception.Request is null or { Resource: "pods/exec" or "pods/proxy" or "pods/portforward" };
 
     private async Task<Sources> ReadSourcesAsync(ObservedWorkload workload, CancellationToken cancellationToken)

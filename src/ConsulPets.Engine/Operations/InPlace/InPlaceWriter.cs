@@ -154,18 +154,7 @@ internal sealed class InPlaceWriter(
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        try
-        {
-            return await SignalAndPatchAsync(state, preview, patch);
-        }
-        catch (ConsulPetsException exception) when (FailedSteps.CanFollowSignal(exception))
-        {
-            throw exception.WithErrorId(ErrorId.PodCommandFailed);
-        }
-    }
 
-    private async Task<bool> SignalAndPatchAsync(OperationState state, PodPreview preview, JsonObject patch)
-    {
         // The kubelet notices the stop within a second, so the patch does not wait for the end of the command. Ctrl-C
         // must not separate the two.
         var signalSent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -192,6 +181,11 @@ internal sealed class InPlaceWriter(
             );
             patch["metadata"]!["annotations"]![InPlaceRestart.AnnotationName] = OperationAnnotation.Write(restart);
             return await podWriter.SendAsync(preview, patch, CancellationToken.None);
+        }
+        catch (ConsulPetsException exception) when (exception.IsTemporary)
+        {
+            // The server has got the signal, so the step must not be repeated.
+            throw exception.WithErrorId(ErrorId.PodCommandFailed);
         }
         finally
         {
@@ -264,15 +258,16 @@ internal sealed class InPlaceWriter(
             podWriter.PatchAsync(CreatePatch(newRecord, revision, []), cancellationToken);
     }
 
-    // Only the script's own exit code shows that the files do not arrive. If the connection was lost, or if the new
-    // memory limit has killed the server, the planner must see the server again.
+    // Only the script's own exit code or its timeout shows that the files do not arrive. If the connection was lost,
+    // or if the new memory limit has killed the server, the planner must see the server again.
     private async Task WaitForFilesAsync(string[] arguments, CancellationToken cancellationToken)
     {
         try
         {
             await RunScriptAsync(arguments, null, cancellationToken);
         }
-        catch (ConsulPetsException exception) when (exception is { ErrorId: ErrorId.PodCommandFailed, ExitCode: not 1 })
+        catch (ConsulPetsException exception)
+            when (exception is { ErrorId: ErrorId.PodCommandFailed, RemoteMessage: not null, ExitCode: not 1 })
         {
             throw exception.WithErrorId(ErrorId.PodUnreachable);
         }

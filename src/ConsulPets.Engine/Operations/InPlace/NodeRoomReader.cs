@@ -6,6 +6,9 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Reads the nodes, the other servers, and the volume for <see cref="NodeRoomRules"/>.</summary>
 internal sealed class NodeRoomReader(ClusterConnection cluster, ObservedWorkload workload, ObservedPod pod)
 {
+    /// <inheritdoc cref="SizedNode.IsFull"/>
+    public bool IsOwnNodeFull { get; init; }
+
     /// <param name="newPod">The Pod or the template with the new resources.</param>
     public Task<NodeRoom> ReadAsync(JsonElement newPod, CancellationToken cancellationToken) =>
         cluster.TryAsync("cannot read the nodes", () => FindRoomAsync(newPod, cancellationToken));
@@ -21,7 +24,10 @@ internal sealed class NodeRoomReader(ClusterConnection cluster, ObservedWorkload
         }
 
         ComputeAmount requests = GetRequests(newPod);
-        if (GetAllocatable(ownNode.Value).Covers(requests))
+
+        // With a priority, a new Pod can displace others from a full node.
+        bool isFull = IsOwnNodeFull && newPod.Count("spec", "priority") <= 0;
+        if (!isFull && GetAllocatable(ownNode.Value).Covers(requests))
         {
             return NodeRoom.OwnNode;
         }
@@ -53,7 +59,10 @@ internal sealed class NodeRoomReader(ClusterConnection cluster, ObservedWorkload
             GetAllocatable(node),
             HasProvider: node.Text("spec", "providerID").Length > 0,
             [.. otherServersByNode[node.Name()]]
-        ));
+        )
+        {
+            IsFull = node.Name() == pod.Node && isFull,
+        });
         LabelSelector[]? volumeAffinity = await cluster.TryAsync(
             $"cannot read which nodes can use the volume of {pod.Name}",
             () => ReadVolumeAffinityAsync(cancellationToken)

@@ -96,7 +96,8 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
             return null;
         }
 
-        NodeRoom room = await new NodeRoomReader(cluster, workload, pod).ReadAsync(podJson!.Value, cancellationToken);
+        var roomReader = new NodeRoomReader(cluster, workload, pod) { IsOwnNodeFull = problem.IsNodeFull };
+        NodeRoom room = await roomReader.ReadAsync(podJson!.Value, cancellationToken);
         return new ConsulPetsException(
             problem.Classify(room),
             $"The kubelet cannot resize Pod '{pod.Name}': {problem.Message}.",

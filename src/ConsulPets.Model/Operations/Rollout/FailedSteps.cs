@@ -38,16 +38,6 @@ internal static class FailedSteps
                 or ErrorId.PodCommandFailed
                 or ErrorId.ConsulPermissionDenied;
 
-    /// <summary>
-    /// Returns whether an error of a restart in place leaves open what has become of the server. If the API server has
-    /// refused the command, the server has not got the signal.
-    /// </summary>
-    public static bool CanFollowSignal(ConsulPetsException error)
-    {
-        bool isFailure = error.IsTemporary || error.ErrorId == ErrorId.KubernetesUnauthorized;
-        return isFailure && error.Request is not { Resource: "pods/exec" };
-    }
-
     /// <summary>Returns the words after "because" for the message of an error.</summary>
     public static string FormatReason(string message) => $"of this error: {message.TrimEnd('.')}";
 

@@ -15,7 +15,11 @@ internal sealed record SizedNode(
     ComputeAmount Allocatable,
     bool HasProvider,
     IReadOnlyList<ComputeAmount> OtherServers
-);
+)
+{
+    /// <summary>Whether the kubelet has reported that other Pods leave too little room.</summary>
+    public bool IsFull { get; init; }
+}
 
 /// <summary>Which node is large enough for the new requests of a server.</summary>
 internal enum NodeRoom
@@ -42,7 +46,7 @@ internal sealed record NodeRoomRules(
     /// <summary>Ignores the Pods of other workloads, which the scheduler can preempt.</summary>
     public NodeRoom FindRoom()
     {
-        if (Nodes.Any(CanTakeServer))
+        if (Nodes.Any(CanTakeServer) || Nodes.Any(CanCopyTakeServer))
         {
             return NodeRoom.OtherNode;
         }
@@ -52,19 +56,27 @@ internal sealed record NodeRoomRules(
 
     private bool CanTakeServer(SizedNode node)
     {
-        // If such a node is occupied, an autoscaler can add another of its kind.
-        if (node.HasProvider)
-        {
-            return node.Allocatable.Covers(Requests) && PlacementRules.MatchesNode(node.Node, Placement);
-        }
-
         ComputeAmount total = node.OtherServers.Aggregate(Requests, static (sum, server) => sum.Add(server));
-        bool canUseVolume = VolumeAffinity.Count == 0 || VolumeAffinity.Any(term => term.Matches(node.Node.Labels));
-        return node.Allocatable.Covers(total)
+        return !node.IsFull
+            && node.Allocatable.Covers(total)
             && PlacementRules.CanScheduleOn(node.Node, Placement)
-            && canUseVolume
+            && CanUseVolume(node.Node.Labels)
             && !ViolatesAntiAffinity(node.Node);
     }
+
+    // An autoscaler can add an empty node of the same kind, which has another name.
+    private bool CanCopyTakeServer(SizedNode node)
+    {
+        Dictionary<string, string> labels = node.Node.Labels.ToDictionary();
+        labels.Remove(PlacementRules.HostnameLabel);
+        return node.HasProvider
+            && node.Allocatable.Covers(Requests)
+            && PlacementRules.MatchesNode(node.Node, Placement)
+            && CanUseVolume(labels);
+    }
+
+    private bool CanUseVolume(IReadOnlyDictionary<string, string> labels) =>
+        VolumeAffinity.Count == 0 || VolumeAffinity.Any(term => term.Matches(labels));
 
     private bool ViolatesAntiAffinity(ObservedNode node)
     {

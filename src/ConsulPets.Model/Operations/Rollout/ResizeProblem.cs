@@ -7,6 +7,8 @@ internal sealed record ResizeProblem(string Message, string Reason = "")
     /// <summary>Whether waiting cannot help.</summary>
     public bool IsFinal => Reason == "Infeasible" || IsBelowUsage;
 
+    public bool IsNodeFull => Reason == "Deferred";
+
     // The reason is only "Error".
     private bool IsBelowUsage => Message.Contains("below current usage", StringComparison.Ordinal);
 
@@ -19,7 +21,8 @@ internal sealed record ResizeProblem(string Message, string Reason = "")
     /// <returns>PodCommandFailed if a new Pod can have the resources. Otherwise, the error that stops.</returns>
     public ErrorId Classify(NodeRoom room)
     {
-        if (IsBelowUsage)
+        // The kubelet also refuses a lower limit if it cannot read the memory in use.
+        if (IsBelowUsage || Message.Contains("memory usage", StringComparison.Ordinal))
         {
             return ErrorId.MemoryLimitTooLow;
         }

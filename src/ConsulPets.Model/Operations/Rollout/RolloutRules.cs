@@ -6,6 +6,28 @@ namespace ConsulPets.Operations;
 internal static class RolloutRules
 {
     /// <summary>
+    /// Refuses an unsafe update strategy. A rollout would replace it without saying so, and a tool that applies the set
+    /// can restore it halfway.
+    /// </summary>
+    public static PlanRefusal? CheckStrategy(ObservedWorkload workload)
+    {
+        if (workload.StrategyRisk is not { } risk)
+        {
+            return null;
+        }
+
+        string name = $"{workload.Kind}/{workload.Name}".ToLowerInvariant();
+        return new PlanRefusal(
+            ErrorId.UpdateStrategyUnsafe,
+            $"Cannot update '{workload.Name}' safely. {risk}",
+            Advice.Run(
+                "Set the update strategy to OnDelete or RollingUpdate, also in the source of the set. For OnDelete",
+                $"kubectl patch {name} --type=merge --patch {ObservedUpdate.OnDeletePatch}"
+            )
+        );
+    }
+
+    /// <summary>
     /// Says in the prompt if a rollback leads to a template that never ran on all servers, or leaves the cause of the
     /// trouble in place.
     /// </summary>
