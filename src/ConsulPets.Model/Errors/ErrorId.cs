@@ -582,4 +582,7 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.ResourceBusy)]
     EnvironmentInUse,
+
+    [ErrorKind(ErrorKind.AuthenticationError)]
+    CredentialPluginNotAllowed,
 }

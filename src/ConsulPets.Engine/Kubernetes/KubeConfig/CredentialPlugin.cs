@@ -117,6 +117,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         string installHint = exec.Text("installHint")?.Trim()
             ?? $"Install the plugin, or correct the command of {exec.Owner} in '{exec.File}'.";
         string nameOrPath = Path.GetFileName(Command) == Command ? Command : exec.FullPath(Command);
+        KubeRC.RequireAllowed(nameOrPath, exec.Context);
         string program = Find(nameOrPath) ?? throw CreateError("was not found", installHint);
         var startInfo = new ProcessStartInfo(program, exec.Texts("args"))
         {
