@@ -72,6 +72,13 @@ public sealed class FakePortForward
                 CopyToClientAsync(socket, pod.GetStream(), stopSource.Token),
             ];
             await Task.WhenAny(copyTasks);
+            if (copyTasks[1].IsCompletedSuccessfully)
+            {
+                // Canceling the pending read would abort the connection, and the client could lose the last bytes.
+                await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stopSource.Token);
+                await copyTasks[0];
+            }
+
             await stopSource.CancelAsync();
             await Task.WhenAll(copyTasks);
         }
