@@ -12,7 +12,8 @@ internal sealed class ExportedVariables : IDisposable
     // A child process inherits the token, but not the list of exports.
     private const string MarkerVariable = "CONSULPETS_TOKEN_SCOPE";
 
-    // With these, consul or Terraform would use another token, or send the token to another address.
+    // With these, consul, consul-template, or Terraform would use the token, the address, the certificates, or the
+    // namespace of another cluster.
     private static readonly string[] CompetingVariables =
     [
         "CONSUL_HTTP_TOKEN_FILE",
@@ -22,6 +23,13 @@ internal sealed class ExportedVariables : IDisposable
         "CONSUL_TOKEN",
         "CONSUL_SCHEME",
         "CONSUL_HTTP_SCHEME",
+        "CONSUL_TOKEN_FILE",
+        "CONSUL_CA_FILE",
+        "CONSUL_CA_PATH",
+        "CONSUL_CERT_FILE",
+        "CONSUL_KEY_FILE",
+        "CONSUL_NAMESPACE",
+        "CONSUL_PARTITION",
     ];
 
     private static readonly List<ExportedVariables> Exports = [];
@@ -34,17 +42,25 @@ internal sealed class ExportedVariables : IDisposable
     /// <param name="tls">The files for clients that speak TLS themselves. Null for a plain address.</param>
     /// <param name="owner">The runspace that exports them.</param>
     /// <param name="omitsPassword">Whether the servers must not receive CONSUL_HTTP_AUTH.</param>
+    /// <param name="keptVariables">The competing variables that keep the values of the user.</param>
     /// <exception cref="ConsulPetsException">EnvironmentInUse.</exception>
     public ExportedVariables(
         string address,
         string? token,
         ConsulTls? tls,
         Guid owner = default,
-        bool omitsPassword = false
+        bool omitsPassword = false,
+        IReadOnlyList<string>? keptVariables = null
     )
     {
         this.owner = owner;
         values = CompetingVariables.ToDictionary(static name => name, static string? (_) => null);
+        foreach (string name in keptVariables ?? [])
+        {
+            // An earlier session can have removed the variable.
+            values[name] = GetUserValue(name);
+        }
+
         values["CONSUL_HTTP_ADDR"] = address;
         values["CONSUL_HTTP_TOKEN"] = string.IsNullOrEmpty(token) ? null : token;
         bool isOnlyForAddress = !string.IsNullOrEmpty(token) && !IsTokenOfUser(token);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ConsulPets.Sessions;
 
 namespace ConsulPets.Engine.Sessions;
 
@@ -139,8 +140,18 @@ internal sealed class PetSetSession : IDisposable
         resources.Push(Port);
     }
 
+    public void ClosePort()
+    {
+        Port?.Dispose();
+        Port = null;
+    }
+
     /// <summary>Points the environment variables of the <c>consul</c> command to the local port.</summary>
-    public async Task ExportAsync(PetSetCredentials credentials, CancellationToken cancellationToken)
+    public async Task ExportAsync(
+        PetSetCredentials credentials,
+        ObservedConsul consul,
+        CancellationToken cancellationToken
+    )
     {
         string? token = request.Token ?? await credentials.GetTokenAsync(cancellationToken);
         ConsulTls? tls = null;
@@ -157,7 +168,8 @@ internal sealed class PetSetSession : IDisposable
             await File.WriteAllTextAsync(tls.CAFile, certificates, cancellationToken);
         }
 
-        resources.Push(new ExportedVariables(Port.Address, token, tls, Owner, request.OmitsPassword));
+        IReadOnlyList<string> keptVariables = ExportRules.FindKeptVariables(consul, !string.IsNullOrEmpty(token));
+        resources.Push(new ExportedVariables(Port.Address, token, tls, Owner, request.OmitsPassword, keptVariables));
     }
 
     /// <summary>Returns the session's settings for TLS, with the set's CA if the user specified none.</summary>

@@ -76,7 +76,7 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         }
 
         var credentials = new PetSetCredentials(cluster.Api, set.Workload);
-        await session.ExportAsync(credentials, StopToken);
+        await session.ExportAsync(credentials, set.Consul!, StopToken);
         if (set.Consul!.HasAcls && session.Request.Token is null && !credentials.HasToken)
         {
             await WarnAsync(
