@@ -19,6 +19,7 @@ internal sealed class LocalPort : IDisposable
     private readonly ServerTunnel tunnel;
     private readonly CancellationTokenSource closing = new();
     private readonly SemaphoreSlim freeConnections = new(MaxConnections);
+    private int isClosed;
 
     private LocalPort(TcpListener listener, ServerTunnel tunnel)
     {
@@ -70,6 +71,11 @@ internal sealed class LocalPort : IDisposable
     /// <summary>Closes the port and its connections.</summary>
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref isClosed, 1) == 1)
+        {
+            return;
+        }
+
         closing.Cancel();
         listener.Dispose();
         closing.Dispose();

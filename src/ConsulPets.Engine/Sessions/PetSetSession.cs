@@ -65,6 +65,8 @@ internal sealed class PetSetSession : IDisposable
     /// <summary>Null if the session has no local port.</summary>
     public LocalPort? Port { get; private set; }
 
+    public bool HasSetEnvironment => resources.OfType<ExportedVariables>().Any();
+
     /// <summary>
     /// The cluster when the session was opened. <see cref="OpenAsync"/> returns a current connection.
     /// </summary>

@@ -117,6 +117,25 @@ internal static class PetSetSessions
         }
     }
 
+    /// <summary>
+    /// Closes the ports of a runspace that has ended, and restores the environment. Other runspaces can still use a
+    /// session that it has returned, unless that session has set the environment.
+    /// </summary>
+    public static void ReleasePorts(Guid owner)
+    {
+        foreach (PetSetSession session in List(owner))
+        {
+            if (session.HasSetEnvironment)
+            {
+                Close(session.Id);
+            }
+            else
+            {
+                session.ClosePort();
+            }
+        }
+    }
+
     /// <returns>The closed session; null if it was closed already.</returns>
     public static PetSetSession? Close(int id)
     {

@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using System.Management.Automation.Runspaces;
 using ConsulPets.Engine.Sessions;
 using ConsulPets.Hosting;
 
@@ -45,28 +44,14 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             (newSession, observation) => OfferAsync(cluster, newSession, observation),
             StopToken
         );
-        if (SetEnvironment)
-        {
-            await OnPipelineThreadAsync(() => CloseWithRunspace(session.Id));
-        }
-
         await WriteAsync(session.ToSession());
     }
-
-    // The variables belong to the process, which outlives the runspace of a parallel loop.
-    private static void CloseWithRunspace(int sessionId) =>
-        Runspace.DefaultRunspace.StateChanged += (_, change) =>
-        {
-            if (change.RunspaceStateInfo.State is RunspaceState.Closed or RunspaceState.Broken)
-            {
-                PetSetSessions.Close(sessionId);
-            }
-        };
 
     private async Task OfferAsync(ClusterConnection cluster, PetSetSession session, PetSetObservation set)
     {
         if (SetEnvironment || IsBound(nameof(LocalPort)))
         {
+            await OnPipelineThreadAsync(RunspacePorts.CloseWithRunspace);
             await session.OpenPortAsync(LocalPort, SkipCertificateCheck, cluster.Clock, StopToken);
         }
 
