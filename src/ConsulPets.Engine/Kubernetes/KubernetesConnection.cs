@@ -47,11 +47,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     /// <summary>Returns the shared connection of this process, or a new one if a kubeconfig file has changed.</summary>
     public static async Task<KubernetesConnection> OpenAsync(ClusterChoice choice, CancellationToken cancellationToken)
     {
-        IEnumerable<string> files = KubeConfigLoader.GetFiles(choice);
-        string stamp = string.Join(
-            '|',
-            files.Select(static file => FormattableString.Invariant($"{file}@{File.GetLastWriteTimeUtc(file).Ticks}"))
-        );
+        string stamp = KubeConfigLoader.GetStamp(choice);
         if (
             OpenConnections.TryGetValue(choice, out (string Stamp, KubernetesConnection Connection) cacheEntry)
             && cacheEntry.Stamp == stamp

@@ -20,6 +20,9 @@ internal sealed record SessionRequest(
 {
     public bool IsViaSpecified { get; init; }
 
+    /// <summary>Set if the session is the default only until the user switches the context.</summary>
+    public ContextWatch? ContextWatch { get; init; }
+
     /// <summary>
     /// Returns a current connection to the same context. The kubeconfig can have a new token or another current context
     /// by now.

@@ -1,3 +1,5 @@
+using ConsulPets.Sessions;
+
 namespace ConsulPets.Engine.Sessions;
 
 /// <summary>
@@ -8,6 +10,9 @@ internal static class PetSetSessions
 {
     private static readonly object Gate = new();
     private static readonly List<PetSetSession> OpenSessions = [];
+
+    // The same sessions, in the order in which they were last opened or shown.
+    private static readonly List<PetSetSession> RecentSessions = [];
     private static int lastId;
 
     public static IReadOnlyList<PetSetSession> List(Guid owner)
@@ -18,11 +23,49 @@ internal static class PetSetSessions
         }
     }
 
-    public static PetSetSession? FindLatest(Guid owner)
+    /// <summary>Lets the sessions of Show-ConsulUI notice a switch of the context.</summary>
+    public static void CheckContext(Guid owner)
+    {
+        foreach (PetSetSession session in List(owner))
+        {
+            session.Request.ContextWatch?.Check();
+        }
+    }
+
+    /// <summary>Returns the default session, as of the last <see cref="CheckContext"/>.</summary>
+    public static PetSetSession? FindDefault(Guid owner)
+    {
+        IReadOnlyList<PetSetSession> sessions = List(owner);
+        int? id = DefaultSession.Find([.. sessions.Select(ToCandidate)]);
+        return sessions.FirstOrDefault(session => session.Id == id);
+
+        static SessionCandidate ToCandidate(PetSetSession session) =>
+            new(
+                session.Id,
+                session.Connection.Server,
+                session.Connection.Context,
+                session.Namespace,
+                IsSuperseded: session.Request.ContextWatch is { HasSwitched: true }
+            );
+    }
+
+    /// <summary>Returns the session that was opened last, or whose UI was shown after that.</summary>
+    public static PetSetSession? FindMostRecent(Guid owner)
     {
         lock (Gate)
         {
-            return OpenSessions.FindLast(session => session.Owner == owner);
+            return RecentSessions.FindLast(session => session.Owner == owner);
+        }
+    }
+
+    public static void MarkAsShown(PetSetSession session)
+    {
+        lock (Gate)
+        {
+            if (RecentSessions.Remove(session))
+            {
+                RecentSessions.Add(session);
+            }
         }
     }
 
@@ -103,6 +146,7 @@ internal static class PetSetSessions
         lock (Gate)
         {
             OpenSessions.Add(session);
+            RecentSessions.Add(session);
         }
 
         return session;
@@ -146,6 +190,7 @@ internal static class PetSetSessions
             if (session is not null)
             {
                 OpenSessions.Remove(session);
+                RecentSessions.Remove(session);
             }
         }
 

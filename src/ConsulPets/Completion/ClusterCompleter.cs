@@ -72,7 +72,7 @@ public abstract class ClusterCompleter : IArgumentCompleter
         CancellationToken cancellationToken
     );
 
-    // As in the command itself, the latest session is the default only if no location is specified.
+    // As in the command itself, the default session applies only if no location is specified.
     private static CompletionScope WithSession(CompletionScope scope)
     {
         bool hasLocation = scope.KubeConfig is not null || scope.Context is not null || scope.Namespace is not null;
@@ -81,7 +81,8 @@ public abstract class ClusterCompleter : IArgumentCompleter
             return scope;
         }
 
-        PetSetSession? session = PetSetSessions.FindLatest(Runspace.DefaultRunspace.InstanceId);
+        PetSetSessions.CheckContext(Runspace.DefaultRunspace.InstanceId);
+        PetSetSession? session = PetSetSessions.FindDefault(Runspace.DefaultRunspace.InstanceId);
         if (session is null)
         {
             return scope;

@@ -78,6 +78,7 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
 
         if (!MyInvocation.BoundParameters.Values.Any(PetSetRowAttribute.IsBlank))
         {
+            BeginRecord();
             Run(ProcessAsync);
         }
         else if (!MyInvocation.ExpectingInput)
@@ -91,6 +92,9 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
             );
         }
     }
+
+    /// <summary>Runs on the pipeline thread before the command processes an input object.</summary>
+    private protected virtual void BeginRecord() { }
 
     protected sealed override void EndProcessing()
     {

@@ -105,6 +105,9 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>Whether an argument takes its value from each input object, as in <c>-From { $_.Caller }</c>.</summary>
     private protected bool HasScriptBlockArgument { get; private set; }
 
+    // A command keeps its default for one input object, even if another terminal switches the context meanwhile.
+    private protected sealed override void BeginRecord() => PetSetSessions.CheckContext(RunspaceId);
+
     private protected virtual void Terminate(ErrorRecord error) => EndWithError(error);
 
     /// <summary>Returns whether a parameter is on the command line, and not from the pipeline.</summary>
@@ -143,7 +146,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     }
 
     /// <summary>
-    /// Returns the specified session, else the latest one. Returns null if there is none, or if another cluster or
+    /// Returns the specified session, else the default one. Returns null if there is none, or if another cluster or
     /// namespace is specified.
     /// </summary>
     private protected ConsulSession? FindCurrentSession()
@@ -155,7 +158,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 
         bool hasLocation =
             !string.IsNullOrEmpty(Namespace) || !string.IsNullOrEmpty(Context) || !string.IsNullOrEmpty(KubeConfig);
-        return hasLocation ? null : PetSetSessions.FindLatest(RunspaceId)?.ToSession();
+        return hasLocation ? null : PetSetSessions.FindDefault(RunspaceId)?.ToSession();
     }
 
     /// <summary>Connects to the cluster.</summary>

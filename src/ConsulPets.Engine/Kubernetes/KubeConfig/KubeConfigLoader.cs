@@ -43,6 +43,9 @@ internal sealed record ClusterAccess(
     public string? CurrentContext { get; init; }
 }
 
+/// <summary>Where kubectl sends a command without options.</summary>
+internal sealed record KubeConfigSelection(string Context, string? Server, string Namespace);
+
 /// <summary>
 /// Finds and merges kubeconfig files as kubectl does (kubernetes.io, "Organizing Cluster Access Using kubeconfig
 /// Files"). The order is: the specified file, the files in $KUBECONFIG, ~/.kube/config, the in-cluster account. Unlike
@@ -68,6 +71,36 @@ internal static class KubeConfigLoader
             ? namedFiles
             : KubeConfigFiles.FindInHome(OperatingSystem.IsWindows());
 
+    /// <summary>Returns a text that changes whenever one of the files is written.</summary>
+    public static string GetStamp(ClusterChoice choice) =>
+        string.Join(
+            '|',
+            GetFiles(choice)
+                .Select(static file => FormattableString.Invariant($"{file}@{File.GetLastWriteTimeUtc(file).Ticks}"))
+        );
+
+    /// <summary>Reads the current context, without its credentials. Null if the files are empty or broken.</summary>
+    public static KubeConfigSelection? ReadSelection(ClusterChoice choice)
+    {
+        try
+        {
+            KubeConfigSection[] roots = ReadExistingFiles(choice);
+            if (GetNames(roots, "context").Length == 0)
+            {
+                return null;
+            }
+
+            string name = FindCurrentContext(roots) ?? string.Empty;
+            KubeConfigSection? context = Find(roots, "context", name, name);
+            KubeConfigSection? cluster = Find(roots, "cluster", context?.Text("cluster") ?? string.Empty, name);
+            return new KubeConfigSelection(name, cluster?.Text("server"), context?.Text("namespace") ?? "default");
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubeConfigInvalid)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Reads the kubeconfig. A credential plugin runs only with the first request.</summary>
     /// <param name="isInPod">
     /// Whether this process runs in a Pod with an account. By default, the client library finds out.
@@ -75,8 +108,8 @@ internal static class KubeConfigLoader
     public static ClusterAccess Load(ClusterChoice choice, bool? isInPod = null)
     {
         IReadOnlyList<string> files = GetFiles(choice);
-        string[] existingFiles = [.. files.Where(System.IO.Path.Exists)];
-        if (existingFiles.Length == 0)
+        KubeConfigSection[] roots = ReadExistingFiles(choice);
+        if (roots.Length == 0)
         {
             if (choice.NamedFiles.Length > 0 || !(isInPod ?? KubernetesClientConfiguration.IsInCluster()))
             {
@@ -88,11 +121,7 @@ internal static class KubeConfigLoader
                 : throw CreateContextNotFoundError(choice.Context, [], files);
         }
 
-        KubeConfigSection[] roots = [.. existingFiles.Select(KubeConfigSection.Read)];
-        string? currentName = roots
-            .Select(static root => root.Text("current-context"))
-            .OfType<string>()
-            .FirstOrDefault();
+        string? currentName = FindCurrentContext(roots);
         string name = choice.Context ?? currentName ?? string.Empty;
         KubeConfigSection context = Find(roots, "context", name, name)
             ?? throw CreateContextNotFoundError(name, GetNames(roots, "context"), files);
@@ -127,7 +156,13 @@ internal static class KubeConfigLoader
     }
 
     public static IReadOnlyList<string> ReadContextNames(ClusterChoice choice) =>
-        GetNames(GetFiles(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read), "context");
+        GetNames(ReadExistingFiles(choice), "context");
+
+    private static KubeConfigSection[] ReadExistingFiles(ClusterChoice choice) =>
+        [.. GetFiles(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read)];
+
+    private static string? FindCurrentContext(KubeConfigSection[] roots) =>
+        roots.Select(static root => root.Text("current-context")).OfType<string>().FirstOrDefault();
 
     private static ClusterAccess LoadInCluster()
     {

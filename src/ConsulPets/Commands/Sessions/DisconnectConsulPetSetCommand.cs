@@ -58,7 +58,7 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
             return [.. Session.Select(static session => session.Id)];
         }
 
-        return PetSetSessions.FindLatest(RunspaceId) is { } latestSession ? [latestSession.Id] : [];
+        return PetSetSessions.FindMostRecent(RunspaceId) is { } session ? [session.Id] : [];
     }
 
     private bool IsSelected(PetSetSession session)

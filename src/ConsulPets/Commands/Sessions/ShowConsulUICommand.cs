@@ -23,12 +23,14 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
             throw UIRules.CreateDisabledError(set);
         }
 
+        await OnPipelineThreadAsync(RunspacePorts.CloseWithRunspace);
         PetSetSession session = await GetSessionAsync(cluster, workload);
+        PetSetSessions.MarkAsShown(session);
         string address = $"{session.Port!.Address}/";
         string lead = Browser.TryOpen(address) ? "Opened" : "In a browser on this computer, open";
         await NotifyAsync($"{lead} {address} for {workload.FullName}.");
         Advice closing =
-            new Advice("Later commands use the cluster and the namespace of the latest session by default. ")
+            new Advice(DescribeDefault(session))
             + Advice.Run("To close this session and its port", $"Get-ConsulSession {session.Id}")
             + new Advice(" | Disconnect-ConsulPetSet");
         await NotifyAsync(closing.Format(Location));
@@ -38,6 +40,17 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
         }
 
         await WriteAsync(session.ToSession());
+    }
+
+    private string DescribeDefault(PetSetSession session)
+    {
+        if (PetSetSessions.FindDefault(RunspaceId) != session)
+        {
+            return "Later commands do not use this session by default. ";
+        }
+
+        string limit = session.Request.ContextWatch is null ? string.Empty : ", until you switch the context";
+        return $"Later commands use the cluster and the namespace of this session by default{limit}. ";
     }
 
     // An open session has the user's route and certificates.
@@ -56,9 +69,13 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
             return session;
         }
 
+        SessionRequest request = session?.Request ?? CreateSessionRequest(cluster, workload);
         return await PetSetSessions.OpenAsync(
             cluster,
-            session?.Request ?? CreateSessionRequest(cluster, workload),
+            request with
+            {
+                ContextWatch = new ContextWatch(),
+            },
             SkipCertificateCheck,
             (newSession, _) => OpenPortAsync(newSession),
             StopToken

@@ -1,0 +1,121 @@
+using ConsulPets.Fakes;
+
+namespace ConsulPets.Tests.Sessions;
+
+/// <summary>Where commands go after Show-ConsulUI. The current context is 'east' at first.</summary>
+[Collection(EnvironmentVariables.Collection)]
+public sealed class ShowConsulUITests : FakePortTest, IDisposable
+{
+    private EnvironmentVariables variables = null!;
+    private DateTime writtenAt = DateTime.UtcNow;
+
+    private string Current => Path.Combine(Server.Folder, "current");
+
+    private string Target => Shell.Ok("(Get-ConsulPetSet consul).Context")[0].ToString();
+
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        IEnumerable<string> files = ((string[])["east", "west", "north"]).Select(context =>
+            Server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = context, Context = context })
+        );
+        variables = new(("KUBECONFIG", string.Join(Path.PathSeparator, [Current, .. files])), ("BROWSER", "none-such"));
+        Use("east");
+    }
+
+    public void Dispose() => variables.Dispose();
+
+    [Theory]
+    [InlineData("Show-ConsulUI consul", "east", "west")]
+    [InlineData("Show-ConsulUI consul -Context north", "north", "west")]
+    [InlineData("Show-ConsulUI consul -Context north; Show-ConsulUI consul -Context east", "east", "west")]
+    [InlineData("Connect-ConsulPetSet consul; Show-ConsulUI consul -Context west", "west", "west")]
+    [InlineData("Connect-ConsulPetSet consul; Show-ConsulUI consul -Context north", "north", "west")]
+    [InlineData("Connect-ConsulPetSet consul; Show-ConsulUI consul", "east", "east")]
+    [InlineData("Show-ConsulUI consul; Connect-ConsulPetSet consul", "east", "east")]
+    public void Switch_of_the_context_wins_over_the_UI_but_not_over_Connect(string script, string before, string after)
+    {
+        Shell.Ok(script);
+        Assert.Equal(before, Target);
+
+        Use("west");
+
+        Assert.Equal(after, Target);
+    }
+
+    [Fact]
+    public void Second_port_for_a_connected_set_keeps_its_context()
+    {
+        ShellResult closed = Shell.Ok($"{Connect} | Disconnect-ConsulPetSet -PassThru");
+        Shell.Ok($"Connect-ConsulPetSet consul -LocalPort 0; Show-ConsulUI consul -LocalPort {GetPort(closed)}");
+
+        Use("west");
+
+        Assert.Equal("east", Target);
+    }
+
+    [Fact]
+    public void Switch_of_the_namespace_wins()
+    {
+        Shell.Ok("Show-ConsulUI consul");
+
+        Use("east", "contexts: [{ name: east, context: { cluster: east-cluster, user: east-user, namespace: shop } }]");
+
+        Assert.Contains("'shop'", Shell.Run("Get-ConsulPetSet consul").Errors[0].ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Switch_of_KUBECONFIG_wins()
+    {
+        Shell.Ok("Show-ConsulUI consul");
+
+        Environment.SetEnvironmentVariable("KUBECONFIG", Path.Combine(Server.Folder, "west"));
+
+        Assert.Equal("west", Target);
+    }
+
+    [Fact]
+    public void UI_stays_open_and_does_not_become_the_default_again()
+    {
+        int port = GetPort(Shell.Ok("Show-ConsulUI consul -Context north"));
+        Use("west");
+        Shell.Ok("Get-ConsulPetSet -Context west");
+
+        Use("east");
+
+        Assert.Equal("east", Target);
+        Assert.True(IsListening(port));
+        Shell.Ok("Disconnect-ConsulPetSet");
+        Assert.False(IsListening(port));
+    }
+
+    [Fact]
+    public void Other_change_of_the_kubeconfig_is_not_a_switch()
+    {
+        Shell.Ok("Show-ConsulUI consul -Context north");
+
+        Use("east", "users: [{ name: east-user, user: { token: renewed } }]");
+
+        Assert.Equal("north", Target);
+    }
+
+    [Fact]
+    public void UI_of_an_earlier_session_keeps_the_default_and_is_closed_first()
+    {
+        Shell.Ok("Connect-ConsulPetSet consul -Context east; Connect-ConsulPetSet consul -Context west");
+
+        int port = GetPort(Shell.Ok("Show-ConsulUI consul -Context east"));
+
+        Assert.Equal("west", Target);
+        Assert.Equal("east", (string)Shell.Ok("Disconnect-ConsulPetSet -PassThru")[0].Context);
+        Assert.False(IsListening(port));
+        Assert.Equal("west", Target);
+    }
+
+    private void Use(string context, string entries = "")
+    {
+        File.WriteAllText(Current, $"current-context: {context}\n{entries}");
+        writtenAt = writtenAt.AddMinutes(1);
+        File.SetLastWriteTimeUtc(Current, writtenAt);
+    }
+}
