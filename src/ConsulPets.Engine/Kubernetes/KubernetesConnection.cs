@@ -64,6 +64,10 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         return connection;
     }
 
+    /// <summary>Runs the credential plugin, if there is one and its credentials have expired.</summary>
+    public Task WaitForPluginAsync(CancellationToken cancellationToken) =>
+        access.Credentials is PluginCredentials plugin ? plugin.GetAsync(null, cancellationToken) : Task.CompletedTask;
+
     /// <summary>Sends a request, and returns when the headers of the response have arrived.</summary>
     /// <param name="timeout">
     /// The longest wait for the headers. The time that a credential plugin takes does not count.

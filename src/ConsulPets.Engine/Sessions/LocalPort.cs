@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 
 namespace ConsulPets.Engine.Sessions;
 
@@ -10,10 +9,11 @@ internal sealed class LocalPort : IDisposable
     // By default, Consul accepts 200 connections from one address. Its readiness probe comes from the same address as a
     // port-forward, and needs some of them.
     private const int MaxConnections = 150;
-    private const int BufferBytes = 64 * 1024;
 
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(5);
+
+    // The Azure CLI alone can need 15 seconds.
+    private static readonly TimeSpan PluginTimeout = TimeSpan.FromMinutes(1);
 
     private readonly TcpListener listener;
     private readonly ServerTunnel tunnel;
@@ -86,7 +86,7 @@ internal sealed class LocalPort : IDisposable
     private async Task AcceptAsync(CancellationToken cancellationToken)
     {
         // A plugin that asks for a password would compete with the prompt for the user's keystrokes.
-        PluginCredentials.RunUnattended();
+        PluginCredentials.RunUnattended(PluginTimeout);
         while (true)
         {
             await freeConnections.WaitAsync(cancellationToken);
@@ -111,56 +111,12 @@ internal sealed class LocalPort : IDisposable
             {
                 socket.NoDelay = true;
                 using var client = new NetworkStream(socket);
-                await ForwardAsync(client, cancellationToken);
+                await PortConnection.ServeAsync(client, tunnel, cancellationToken);
             }
         }
         finally
         {
             freeConnections.Release();
         }
-    }
-
-    private async Task ForwardAsync(NetworkStream client, CancellationToken cancellationToken)
-    {
-        try
-        {
-            using Stream server = await tunnel.ConnectAsync(cancellationToken);
-            Task requests = client.CopyToAsync(server, BufferBytes, cancellationToken);
-            Task responses = server.CopyToAsync(client, BufferBytes, cancellationToken);
-
-            // A port-forward cannot close only one direction.
-            await Task.WhenAny(requests, responses);
-            if (responses.IsFaulted)
-            {
-                tunnel.ForgetServer();
-            }
-            else if (responses.IsCompletedSuccessfully)
-            {
-                // Otherwise, the pending read would reset the connection, and the client would lose the response.
-                client.Socket.Shutdown(SocketShutdown.Send);
-            }
-        }
-        catch (ConsulPetsException exception) when (!PassesTls)
-        {
-            await RefuseAsync(client, exception, cancellationToken);
-        }
-    }
-
-    // No command runs that could report the error, so the client shows it.
-    private static async Task RefuseAsync(
-        NetworkStream client,
-        ConsulPetsException error,
-        CancellationToken cancellationToken
-    )
-    {
-        string response =
-            "HTTP/1.1 502 Bad Gateway\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n"
-            + $"ConsulPets: {error.Message}\n";
-        using var deadline = new Deadline(RefusalTimeout, cancellationToken);
-        await client.WriteAsync(Encoding.UTF8.GetBytes(response), deadline.Token);
-        client.Socket.Shutdown(SocketShutdown.Send);
-
-        // An unread request would reset the connection before the client has the response.
-        await client.CopyToAsync(Stream.Null, deadline.Token);
     }
 }

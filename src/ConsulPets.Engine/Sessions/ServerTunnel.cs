@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -28,12 +29,7 @@ internal sealed class ServerTunnel(PetSetSession session, bool skipVerification,
     /// <summary>Sends a request through the tunnel, and finds out whether it must pass TLS through.</summary>
     public async Task TestAsync(CancellationToken cancellationToken)
     {
-        using var handler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            ConnectCallback = async (_, token) => await OpenAsync(await GetServerAsync(cancellationToken), token),
-        };
-        using var client = new HttpClient(handler) { BaseAddress = new Uri("http://localhost/") };
+        using HttpClient client = CreateClient(cancellationToken);
         Server server = await GetServerAsync(cancellationToken);
         var agent = new AgentConnection(server.Pod.Name, session.Request.Via, _ => Task.FromResult(client), token: null)
         {
@@ -54,9 +50,29 @@ internal sealed class ServerTunnel(PetSetSession session, bool skipVerification,
         }
     }
 
+    /// <summary>Returns whether Consul denies a request without a token, as ACLs with the policy "deny" do.</summary>
+    public async Task<bool> RequiresTokenAsync(CancellationToken cancellationToken)
+    {
+        using HttpClient client = CreateClient(cancellationToken);
+        try
+        {
+            // The anonymous token can often read the catalog and the metrics, but rarely this.
+            var address = new Uri("v1/operator/raft/configuration?stale", UriKind.Relative);
+            using HttpResponseMessage response = await client.GetAsync(address, cancellationToken);
+            return response.StatusCode == HttpStatusCode.Forbidden;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Opens a connection. It waits if no server responds, as while the only server restarts.</summary>
     public async Task<Stream> ConnectAsync(CancellationToken cancellationToken)
     {
+        // A credential plugin has its own time limit, which is longer than those below.
+        KubernetesConnection connection = await OpenClusterAsync(cancellationToken);
+        await connection.WaitForPluginAsync(cancellationToken);
         long startedAt = clock.GetTimestamp();
         while (true)
         {
@@ -88,6 +104,16 @@ internal sealed class ServerTunnel(PetSetSession session, bool skipVerification,
                 choice = null;
             }
         }
+    }
+
+    private HttpClient CreateClient(CancellationToken cancellationToken)
+    {
+        var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = async (_, token) => await OpenAsync(await GetServerAsync(cancellationToken), token),
+        };
+        return new HttpClient(handler) { BaseAddress = new Uri("http://localhost/") };
     }
 
     private async Task<Stream> OpenInTurnAsync(TimeSpan timeLeft, CancellationToken cancellationToken)

@@ -7,13 +7,15 @@ namespace ConsulPets.Completion;
 /// <summary>Completes names of Kubernetes and Consul objects.</summary>
 public abstract class ObjectCompleter : ClusterCompleter
 {
+    private static readonly TimeSpan PluginTimeout = TimeSpan.FromSeconds(10);
+
     protected sealed override async Task<IReadOnlyList<string>> RequestAsync(
         CompletionScope scope,
         CancellationToken cancellationToken
     )
     {
         ArgumentNullException.ThrowIfNull(scope);
-        PluginCredentials.RunUnattended();
+        PluginCredentials.RunUnattended(PluginTimeout);
         KubernetesConnection connection = await KubernetesConnection.OpenAsync(
             new ClusterChoice(scope.KubeConfig, scope.Context),
             cancellationToken

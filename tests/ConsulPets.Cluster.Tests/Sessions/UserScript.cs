@@ -13,7 +13,8 @@ internal static class UserScript
     /// </summary>
     public static string Run(TestNamespace ns, string script)
     {
-        string prologue = $"$PSNativeCommandUseErrorActionPreference = $true; Set-Alias consul '{Consul}'";
+        string alias = SkipReason is null ? $"Set-Alias consul '{Consul}'" : string.Empty;
+        string prologue = $"$PSNativeCommandUseErrorActionPreference = $true; {alias}";
         JobStep step = JobStep
             .RunAsync("GitHub", ns.Folder, $"{prologue}\n{script}", ("KUBECONFIG", ns.KubeConfig), ("BROWSER", "echo"))
             .GetAwaiter()

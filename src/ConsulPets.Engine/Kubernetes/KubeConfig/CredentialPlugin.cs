@@ -35,7 +35,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
 
     /// <summary>Returns what the plugin writes to its standard output.</summary>
     /// <param name="isUnattended">Whether nobody can see or answer its questions.</param>
-    public async Task<string> RunAsync(bool isUnattended)
+    public async Task<string> RunAsync(bool isUnattended, TimeSpan timeout)
     {
         string? mode = exec.Text("interactiveMode");
         bool isInteractive = !isUnattended && mode != "Never" && !Console.IsInputRedirected;
@@ -48,7 +48,6 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         }
 
         using Process process = Start(isInteractive);
-        var timeout = TimeSpan.FromSeconds(isUnattended ? 10 : 300);
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         Task exit = process.WaitForExitAsync();
         string errorOutput = string.Empty;

@@ -10,30 +10,34 @@ namespace ConsulPets.Engine.Kubernetes;
 internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSource
 {
     private const double MarginSeconds = 10;
-    private static readonly AsyncLocal<bool> Unattended = new();
+    private static readonly TimeSpan SignInTimeout = TimeSpan.FromMinutes(5);
+    private static readonly AsyncLocal<TimeSpan?> UnattendedTimeout = new();
     private readonly object gate = new();
     private Task<IssuedCredentials>? run;
-    private bool isRunUnattended;
+    private TimeSpan runTimeout;
 
     /// <summary>Keeps plugins from using the terminal, until the calling async method returns.</summary>
-    public static void RunUnattended() => Unattended.Value = true;
+    /// <param name="timeout">The time limit, which is shorter than that for a person who signs in.</param>
+    public static void RunUnattended(TimeSpan timeout) => UnattendedTimeout.Value = timeout;
 
     public async Task<ClusterCredentials> GetAsync(ClusterCredentials? rejected, CancellationToken cancellationToken)
     {
+        bool isUnattended = UnattendedTimeout.Value is not null;
+        TimeSpan timeout = UnattendedTimeout.Value ?? SignInTimeout;
         Task<IssuedCredentials> currentRun;
         lock (gate)
         {
             bool isUsable = run switch
             {
-                { IsCompleted: false } => !isRunUnattended || Unattended.Value,
+                { IsCompleted: false } => runTimeout >= timeout,
                 { IsCompletedSuccessfully: true } => run.Result.Credentials != rejected
                     && DateTimeOffset.UtcNow < run.Result.RenewAt,
                 _ => false,
             };
             if (!isUsable)
             {
-                isRunUnattended = Unattended.Value;
-                run = Task.Run(async () => Parse(await plugin.RunAsync(Unattended.Value)), CancellationToken.None);
+                runTimeout = timeout;
+                run = Task.Run(async () => Parse(await plugin.RunAsync(isUnattended, timeout)), CancellationToken.None);
             }
 
             currentRun = run!;

@@ -1,0 +1,102 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>An open UI changes neither where commands go, nor who can write to Consul.</summary>
+public sealed class BrowserSafetyScenario
+{
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Write_follows_a_switch_of_the_context_and_a_port_ends_with_its_loop(ClusterKind cluster)
+    {
+        using var east = new TestNamespace(cluster, "east");
+        using var west = new TestNamespace(cluster, "west");
+        foreach (TestNamespace ns in (TestNamespace[])[east, west])
+        {
+            using Shell shell = ns.OperatorShell();
+            SetMode.AllowUnsecuredSets(shell);
+            shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        }
+
+        string output = UserScript.Run(
+            east,
+            $$"""
+            Set-Content west ((Get-Content '{{west.KubeConfig}}') -replace '\baccount\b', 'west')
+            Set-Content current 'current-context: {{east.Name}}'
+            $env:KUBECONFIG = "current:{{east.KubeConfig}}:west"
+            $null = Show-ConsulUI consul
+            Set-Content current 'current-context: {{west.Name}}'
+            $null = Invoke-ConsulApi kv/which -Method Put -Body here
+            "east: [$((Get-ConsulKey -Context {{east.Name}}).Value)]"
+            "west: [$((Get-ConsulKey -Context {{west.Name}}).Value)]"
+
+            $module = Join-Path (Get-Module ConsulPets).ModuleBase ConsulPets.psd1
+            $session = 1 | ForEach-Object -Parallel { Import-Module $using:module; Show-ConsulUI consul }
+            $port = ([uri] $session.LocalAddress).Port
+            for ($attempt = 0; (Test-Connection 127.0.0.1 -TcpPort $port) -and $attempt -lt 100; $attempt++) {
+                Start-Sleep -Milliseconds 100
+            }
+            "listening: $(Test-Connection 127.0.0.1 -TcpPort $port), server: $((Get-ConsulPet -Session $session).Name)"
+            Remove-Item west
+            """
+        );
+
+        Assert.Contains("east: []\nwest: [here]", output, StringComparison.Ordinal);
+        Assert.Contains("listening: False, server: consul-0", output, StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public async Task Public_name_cannot_write_to_a_set_without_ACLs(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "rebind");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        using HttpClient client = Connect(shell);
+
+        Assert.Equal((HttpStatusCode.OK, "true"), await PutAsync(client, "host.docker.internal"));
+        (HttpStatusCode status, string reason) = await PutAsync(client, "shop.example.org");
+
+        Assert.Equal(HttpStatusCode.Forbidden, status);
+        Assert.Contains("DNS rebinding", reason, StringComparison.Ordinal);
+        Assert.Equal("host.docker.internal", shell.One("Get-ConsulKey").Text("Key"));
+        shell.Ok("Disconnect-ConsulPetSet -All");
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public async Task Secured_set_answers_a_public_name_and_a_client_that_half_closes(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "alias");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Secure {ShortTimers}");
+        using HttpClient client = Connect(shell);
+        client.DefaultRequestHeaders.Add("X-Consul-Token", ns.Api.ConsulToken("consul"));
+        Assert.Equal((HttpStatusCode.OK, "true"), await PutAsync(client, "consul.example.org"));
+
+        using var netcat = new TcpClient("127.0.0.1", client.BaseAddress!.Port);
+        using var response = new StreamReader(netcat.GetStream());
+        await netcat.GetStream().WriteAsync("GET /v1/status/leader HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
+        netcat.Client.Shutdown(SocketShutdown.Send);
+
+        Assert.Contains(":8300", await response.ReadToEndAsync().WaitAsync(Wait.Timeout), StringComparison.Ordinal);
+        shell.Ok("Disconnect-ConsulPetSet -All");
+    }
+
+    private static HttpClient Connect(Shell shell) =>
+        new(new SocketsHttpHandler { UseProxy = false })
+        {
+            BaseAddress = new Uri(shell.One("Connect-ConsulPetSet consul @kube -LocalPort 0").Text("LocalAddress")),
+            Timeout = Wait.Timeout,
+        };
+
+    // Writes a key with the name of the host.
+    private static async Task<(HttpStatusCode, string)> PutAsync(HttpClient client, string host)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Put, $"v1/kv/{host}") { Headers = { Host = host } };
+        using HttpResponseMessage response = await client.SendAsync(request);
+        return (response.StatusCode, (await response.Content.ReadAsStringAsync()).Trim());
+    }
+}
