@@ -47,11 +47,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     /// <summary>Returns the shared connection of this process, or a new one if a kubeconfig file has changed.</summary>
     public static async Task<KubernetesConnection> OpenAsync(ClusterChoice choice, CancellationToken cancellationToken)
     {
-        IEnumerable<string> files = KubeConfigLoader.GetFiles(choice);
-        string stamp = string.Join(
-            '|',
-            files.Select(static file => FormattableString.Invariant($"{file}@{File.GetLastWriteTimeUtc(file).Ticks}"))
-        );
+        string stamp = KubeConfigLoader.GetStamp(choice);
         if (
             OpenConnections.TryGetValue(choice, out (string Stamp, KubernetesConnection Connection) cacheEntry)
             && cacheEntry.Stamp == stamp
@@ -67,6 +63,10 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         OpenConnections[choice] = (stamp, connection);
         return connection;
     }
+
+    /// <summary>Runs the credential plugin, if there is one and its credentials have expired.</summary>
+    public Task WaitForPluginAsync(CancellationToken cancellationToken) =>
+        access.Credentials is PluginCredentials plugin ? plugin.GetAsync(null, cancellationToken) : Task.CompletedTask;
 
     /// <summary>Sends a request, and returns when the headers of the response have arrived.</summary>
     /// <param name="timeout">

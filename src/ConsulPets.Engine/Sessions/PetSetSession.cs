@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ConsulPets.Sessions;
 
 namespace ConsulPets.Engine.Sessions;
 
@@ -18,6 +19,9 @@ internal sealed record SessionRequest(
 )
 {
     public bool IsViaSpecified { get; init; }
+
+    /// <summary>Set if the session is the default only until the user switches the context.</summary>
+    public ContextWatch? ContextWatch { get; init; }
 
     /// <summary>
     /// Returns a current connection to the same context. The kubeconfig can have a new token or another current context
@@ -63,6 +67,8 @@ internal sealed class PetSetSession : IDisposable
 
     /// <summary>Null if the session has no local port.</summary>
     public LocalPort? Port { get; private set; }
+
+    public bool HasSetEnvironment => resources.OfType<ExportedVariables>().Any();
 
     /// <summary>
     /// The cluster when the session was opened. <see cref="OpenAsync"/> returns a current connection.
@@ -139,8 +145,18 @@ internal sealed class PetSetSession : IDisposable
         resources.Push(Port);
     }
 
+    public void ClosePort()
+    {
+        Port?.Dispose();
+        Port = null;
+    }
+
     /// <summary>Points the environment variables of the <c>consul</c> command to the local port.</summary>
-    public async Task ExportAsync(PetSetCredentials credentials, CancellationToken cancellationToken)
+    public async Task ExportAsync(
+        PetSetCredentials credentials,
+        ObservedConsul consul,
+        CancellationToken cancellationToken
+    )
     {
         string? token = request.Token ?? await credentials.GetTokenAsync(cancellationToken);
         ConsulTls? tls = null;
@@ -157,7 +173,8 @@ internal sealed class PetSetSession : IDisposable
             await File.WriteAllTextAsync(tls.CAFile, certificates, cancellationToken);
         }
 
-        resources.Push(new ExportedVariables(Port.Address, token, tls, Owner, request.OmitsPassword));
+        IReadOnlyList<string> keptVariables = ExportRules.FindKeptVariables(consul, !string.IsNullOrEmpty(token));
+        resources.Push(new ExportedVariables(Port.Address, token, tls, Owner, request.OmitsPassword, keptVariables));
     }
 
     /// <summary>Returns the session's settings for TLS, with the set's CA if the user specified none.</summary>

@@ -585,4 +585,7 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     UpdateStrategyUnsafe,
+
+    [ErrorKind(ErrorKind.AuthenticationError)]
+    CredentialPluginNotAllowed,
 }
