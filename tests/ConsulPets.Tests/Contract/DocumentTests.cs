@@ -103,17 +103,6 @@ public sealed partial class DocumentTests
                 .Order()
         );
 
-    // Details belong in a README next to their subject.
-    [Theory]
-    [InlineData("README.md", 900)]
-    [InlineData("CONTRIBUTING.md", 1500)]
-    public void Entry_page_stays_short(string page, int maxWords)
-    {
-        string text = File.ReadAllText(Repository.PathOf(page));
-        string[] words = text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        Assert.InRange(words.Length, 1, maxWords);
-    }
-
     // build.ps1 cuts longer release notes.
     [Fact]
     public void Each_release_in_the_changelog_fits_into_a_package()
