@@ -8,11 +8,11 @@ internal sealed class ContextWatch
     // The choice keeps full paths, so a change of the current folder is not a switch.
     private readonly ClusterChoice choice = new(null, null);
     private readonly KubeConfigSelection? selection;
-    private string stamp;
+    private string? stamp;
 
     public ContextWatch()
     {
-        stamp = KubeConfigLoader.GetStamp(choice);
+        stamp = ReadStamp();
         selection = KubeConfigLoader.ReadSelection(choice);
     }
 
@@ -26,9 +26,22 @@ internal sealed class ContextWatch
 
     private static string ReadVariable() => Environment.GetEnvironmentVariable("KUBECONFIG") ?? string.Empty;
 
+    // A user who specifies -KubeConfig may have no access to the default files.
+    private string? ReadStamp()
+    {
+        try
+        {
+            return KubeConfigLoader.GetStamp(choice);
+        }
+        catch (Exception exception) when (UserFile.IsFileError(exception))
+        {
+            return null;
+        }
+    }
+
     private bool HasOtherSelection()
     {
-        string currentStamp = KubeConfigLoader.GetStamp(choice);
+        string? currentStamp = ReadStamp();
 
         // A kubeconfig can be unreadable for a moment while a program writes it.
         if (currentStamp == stamp || KubeConfigLoader.ReadSelection(choice) is not { } currentSelection)

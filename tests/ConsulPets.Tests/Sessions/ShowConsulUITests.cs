@@ -74,6 +74,31 @@ public sealed class ShowConsulUITests : FakePortTest, IDisposable
         Assert.Equal("west", Target);
     }
 
+    [UnixFact]
+    public void Switch_wins_if_the_kubeconfig_is_a_link()
+    {
+        string link = Path.Combine(Server.Folder, "link");
+        File.CreateSymbolicLink(link, "current");
+        string files = Environment.GetEnvironmentVariable("KUBECONFIG")!;
+        Environment.SetEnvironmentVariable("KUBECONFIG", files.Replace(Current, link, StringComparison.Ordinal));
+        Shell.Ok("Show-ConsulUI consul");
+
+        Use("west");
+
+        Assert.Equal("west", Target);
+    }
+
+    // A name that is too long fails like a folder without permission, but also for root.
+    [UnixFact]
+    public void UI_with_its_own_kubeconfig_does_not_need_the_default_one()
+    {
+        Environment.SetEnvironmentVariable("KUBECONFIG", Path.Combine(Server.Folder, new string('a', 300)));
+
+        Shell.Ok("Show-ConsulUI consul @kube");
+
+        Assert.Equal("fake", Target);
+    }
+
     [Fact]
     public void UI_stays_open_and_does_not_become_the_default_again()
     {

@@ -76,6 +76,7 @@ internal static class KubeConfigLoader
         string.Join(
             '|',
             GetFiles(choice)
+                .SelectMany(WithLinkTarget)
                 .Select(static file => FormattableString.Invariant($"{file}@{File.GetLastWriteTimeUtc(file).Ticks}"))
         );
 
@@ -157,6 +158,21 @@ internal static class KubeConfigLoader
 
     public static IReadOnlyList<string> ReadContextNames(ClusterChoice choice) =>
         GetNames(ReadExistingFiles(choice), "context");
+
+    // kubectl writes through a symbolic link, which does not change the time of the link.
+    private static string[] WithLinkTarget(string file)
+    {
+        try
+        {
+            return File.Exists(file) && File.ResolveLinkTarget(file, returnFinalTarget: true) is { } target
+                ? [file, target.FullName]
+                : [file];
+        }
+        catch (Exception exception) when (UserFile.IsFileError(exception))
+        {
+            return [file];
+        }
+    }
 
     private static KubeConfigSection[] ReadExistingFiles(ClusterChoice choice) =>
         [.. GetFiles(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read)];
