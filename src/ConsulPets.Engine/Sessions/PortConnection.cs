@@ -87,7 +87,8 @@ internal sealed class PortConnection
             }
         }
 
-        if (receiving.IsFaulted)
+        // A response also fails if its client has left, which says nothing about the server.
+        if (receiving.IsFaulted && !sending.IsCompleted)
         {
             tunnel.ForgetServer();
         }

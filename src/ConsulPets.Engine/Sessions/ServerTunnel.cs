@@ -59,7 +59,11 @@ internal sealed class ServerTunnel(PetSetSession session, bool skipVerification,
             // The anonymous token can often read the catalog and the metrics, but rarely this.
             var address = new Uri("v1/operator/raft/configuration?stale", UriKind.Relative);
             using HttpResponseMessage response = await client.GetAsync(address, cancellationToken);
-            return response.StatusCode == HttpStatusCode.Forbidden;
+
+            // Without ACLs, 'block_endpoints' has the same status, so only the text shows the cause.
+            string text = await response.Content.ReadAsStringAsync(cancellationToken);
+            return response.StatusCode == HttpStatusCode.Forbidden
+                && text.Contains("Permission denied", StringComparison.Ordinal);
         }
         catch (HttpRequestException)
         {

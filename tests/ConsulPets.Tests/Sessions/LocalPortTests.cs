@@ -56,6 +56,17 @@ public sealed class LocalPortTests : FakePortTest
     }
 
     [Fact]
+    public async Task Blocked_endpoint_does_not_count_as_ACLs()
+    {
+        Consul.On("GET", "/v1/operator/raft/configuration", 403, "Endpoint is blocked by agent configuration");
+        using TcpClient client = Open();
+
+        await SendAsync(client, Foreign);
+
+        Assert.StartsWith("HTTP/1.1 403", await ReadAsync(client, "\n"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Client_can_wait_for_permission_to_send_its_body()
     {
         using TcpClient client = Open();
@@ -99,6 +110,45 @@ public sealed class LocalPortTests : FakePortTest
         clock.Expire(TimeSpan.FromSeconds(10));
 
         Assert.Empty(await ReadToEndAsync(client));
+    }
+
+    // The port reads the StatefulSet again only when it has forgotten its server.
+    [Fact]
+    public async Task Client_that_leaves_a_stream_does_not_move_the_others_to_another_server()
+    {
+        var left = new TaskCompletionSource();
+        var aborted = new TaskCompletionSource();
+        Consul.On("GET", "/v1/agent/monitor", StreamAsync);
+        int port = GetPort(Shell.Ok(Connect));
+        int reads = CountReads();
+        using (var monitor = new TcpClient("127.0.0.1", port))
+        {
+            await SendAsync(monitor, "GET /v1/agent/monitor HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            await Consul.WaitForRequestsAsync(static request => request.Path == "/v1/agent/monitor");
+        }
+
+        left.SetResult();
+        await aborted.Task.WaitAsync(DeadlineClock.HangLimit);
+        using var client = new TcpClient("127.0.0.1", port);
+        await SendAsync(client, Local);
+        await ReadAsync(client, "/local>");
+
+        Assert.Equal(reads, CountReads());
+
+        int CountReads() =>
+            Server.Requests.Count(static request => request.Path.Contains("/statefulsets", StringComparison.Ordinal));
+
+        async Task StreamAsync(FakeCall call)
+        {
+            await left.Task;
+            while (!call.Context.RequestAborted.IsCancellationRequested)
+            {
+                await Task.Delay(100);
+                await call.Context.Response.Body.WriteAsync("line\n"u8.ToArray());
+            }
+
+            aborted.SetResult();
+        }
     }
 
     [UnixFact]
