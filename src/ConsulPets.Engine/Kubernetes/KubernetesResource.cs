@@ -84,6 +84,8 @@ internal sealed record KubernetesResource(
         IsNamespaced: false
     );
 
+    public static readonly KubernetesResource Ingresses = new("networking.k8s.io", "v1", "ingresses", "Ingress");
+
     public static readonly KubernetesResource NetworkPolicies = new(
         "networking.k8s.io",
         "v1",

@@ -52,6 +52,9 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// </summary>
     public ConcurrentDictionary<string, MemoryWatch> MemoryWatches { get; } = new();
 
+    /// <summary>The state of <see cref="TemporarySelectorReader"/>. All copies of this connection share it.</summary>
+    public ConcurrentDictionary<(string SetUid, string Service), TemporarySelector> WrittenSelectors { get; } = new();
+
     public PetSetObserver Observer => new(this);
 
     public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod)

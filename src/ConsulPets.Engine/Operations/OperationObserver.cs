@@ -168,7 +168,7 @@ internal sealed class OperationObserver(
     )
     {
         using var readAhead = new ReadAhead(History, cancellationToken);
-        Task<TemporarySelector?> selectorTask = new ClientServices(cluster, workload).FindTemporarySelectorAsync(
+        Task<TemporarySelector[]> selectorsTask = new TemporarySelectorReader(cluster, workload).ReadAsync(
             cancellationToken
         );
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
@@ -206,7 +206,7 @@ internal sealed class OperationObserver(
         {
             Set = set,
             EarlierSet = confirmingObservation,
-            Selector = await selectorTask,
+            Selector = TemporarySelector.FindMostUrgent(await selectorsTask),
             CaughtUpServers = InPlaceRestartGate.FindCaughtUpServers(
                 FindEarlierObservation(set, InPlaceRestartGate.Interval),
                 set

@@ -59,7 +59,7 @@ internal sealed record OperationObservation
     /// <summary>Null if they are unknown, or if no server restarts in place.</summary>
     public ObservedServices? Services { get; init; }
 
-    /// <summary>Null if the client Service has its normal selector, or if the account cannot read it.</summary>
+    /// <summary>Null if the Services have their normal selectors, as far as the command knows.</summary>
     public TemporarySelector? Selector { get; init; }
 
     /// <summary>

@@ -46,6 +46,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         new(string.Empty, "pods/exec", "create"),
         // Sets of a Helm release
         new(string.Empty, "secrets", "list"),
+        new("networking.k8s.io", "ingresses", "list"),
         // Only for a set with a topology spread.
         new(string.Empty, "persistentvolumes", "get"),
     ];

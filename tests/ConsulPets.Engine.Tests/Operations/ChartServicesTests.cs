@@ -7,6 +7,8 @@ namespace ConsulPets.Engine.Tests.Operations;
 
 public sealed class ChartServicesTests : FakeClusterTest
 {
+    private const string Ingresses = "/apis/networking.k8s.io/v1/namespaces/default/ingresses";
+
     [Theory]
     [InlineData("spec", "type", "\"NodePort\"", true)]
     [InlineData("spec", "type", "\"LoadBalancer\"", false)]
@@ -25,6 +27,28 @@ public sealed class ChartServicesTests : FakeClusterTest
         Lab.Set.Cluster.Change("default", "services", "ui", service => service[part]![key] = JsonNode.Parse(value));
 
         Assert.Equal(changes, (await services.FindChangeableAsync(Token)).Contains("ui"));
+    }
+
+    [Theory]
+    [InlineData("""{"rules":[{"http":{"paths":[{"backend":{"service":{"name":"ui"}}}]}}]}""", false)]
+    [InlineData("""{"defaultBackend":{"service":{"name":"ui"}}}""", false)]
+    [InlineData("""{"rules":[{"host":"ui"},{"http":{"paths":[{"backend":{"service":{"name":"shop"}}}]}}]}""", true)]
+    public async Task Selector_stays_if_an_Ingress_names_the_Service(string spec, bool changes)
+    {
+        ChartServices services = await AddServiceAsync();
+        Lab.Server.On("GET", Ingresses, 200, $$"""{"items":[{"metadata":{"name":"web"},"spec":{{spec}} }]}""");
+
+        Assert.Equal(changes, (await services.FindChangeableAsync(Token)).Contains("ui"));
+    }
+
+    [Fact]
+    public async Task Account_that_cannot_list_Ingresses_changes_the_selector_without_a_warning()
+    {
+        ChartServices services = await AddServiceAsync();
+        Lab.Server.On("GET", Ingresses, static call => call.StatusAsync(403, "Forbidden", "Permission denied"));
+
+        Assert.Equal(["ui"], await services.FindChangeableAsync(Token));
+        Assert.Empty(Lab.Warnings);
     }
 
     [Fact]

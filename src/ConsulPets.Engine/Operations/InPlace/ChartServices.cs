@@ -7,30 +7,23 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Gives the Services of HashiCorp's chart a <see cref="TemporarySelector"/>, and restores them.</summary>
 internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private static readonly string[] ReleaseLabels = ["app", "chart", "release"];
     private static readonly string[] LoadBalancerAnnotations =
     [
         "cloud.google.com/neg-status",
         "alb.ingress.kubernetes.io/target-type",
     ];
 
-    private readonly string releaseSelector = string.Join(
-        ',',
-        ReleaseLabels.Select(key => $"{key}={workload.TemplateLabels.GetValueOrDefault(key)}")
-    );
-
-    /// <summary>Returns the Services of the release that lead clients to the servers.</summary>
-    public async Task<JsonElement[]> ListAsync(CancellationToken cancellationToken)
-    {
-        IReadOnlyList<JsonElement> services = await ListInReleaseAsync(KubernetesResource.Services, cancellationToken);
-        return [.. services.Where(service => ServiceSelectors.IsForClients(service, workload))];
-    }
+    private readonly ChartRelease release = new(cluster, workload);
 
     /// <summary>Returns the names of the Services whose selector the account can change without harm.</summary>
     public async Task<string[]> FindChangeableAsync(CancellationToken cancellationToken)
     {
-        JsonElement[] services = await ListAsync(cancellationToken);
-        JsonElement?[] results = await Task.WhenAll(services.Where(CanNarrow).Select(DryRunAsync));
+        JsonElement[] services = await TryListAsync(release.ListServicesAsync(cancellationToken));
+        services = [.. services.Where(CanNarrow)];
+        string[] ingressBackends = services.Length == 0 ? [] : await ReadIngressBackendsAsync(cancellationToken);
+        JsonElement?[] results = await Task.WhenAll(
+            services.Where(service => !ingressBackends.Contains(service.Name())).Select(DryRunAsync)
+        );
         return [.. results.OfType<JsonElement>().Select(static service => service.Name())];
 
         Task<JsonElement?> DryRunAsync(JsonElement service) =>
@@ -48,23 +41,22 @@ internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload 
         CancellationToken cancellationToken
     )
     {
-        Task<IReadOnlyList<JsonElement>> daemonSetsTask = ListInReleaseAsync(
-            KubernetesResource.DaemonSets,
-            cancellationToken
+        Task<Dictionary<string, string>[]> agentsTask = TryListAsync(
+            release.ListReadyAgentLabelsAsync(cancellationToken)
         );
-        JsonElement[] services = await ListAsync(cancellationToken);
-        IReadOnlyList<JsonElement> daemonSets = await daemonSetsTask;
+        JsonElement[] services = await TryListAsync(release.ListServicesAsync(cancellationToken));
+        Dictionary<string, string>[] agentLabels = await agentsTask;
         await Task.WhenAll(
             from service in services
             where names.Contains(service.Name()) && CanNarrow(service)
-            let hasAgents = daemonSets.Any(daemonSet => HasReadyAgents(service, daemonSet))
+            let hasAgents = agentLabels.Any(labels => ServiceSelectors.GetNormal(service).All(labels.Contains))
             select WriteAsync(service, hasAgents ? TemporarySelector.AgentLabel : label, cancellationToken)
         );
     }
 
     public async Task RestoreAsync(CancellationToken cancellationToken)
     {
-        JsonElement[] services = await ListAsync(cancellationToken);
+        JsonElement[] services = await release.ListServicesAsync(cancellationToken);
         await Task.WhenAll(
             from service in services
             where service.Annotations().ContainsKey(TemporarySelector.Annotation)
@@ -81,12 +73,21 @@ internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload 
         && service.Text("spec", "internalTrafficPolicy") != "Local"
         && !ServiceSelectors.GetNormal(service).ContainsKey(ServiceLabel.Name);
 
-    private static bool HasReadyAgents(JsonElement service, JsonElement daemonSet)
+    // The controller of an Ingress can follow the Pods minutes late, as Azure's Application Gateway does. The roles of
+    // earlier versions cannot list Ingresses, and their updates must keep failing no requests.
+    private async Task<string[]> ReadIngressBackendsAsync(CancellationToken cancellationToken)
     {
-        Dictionary<string, string> labels = daemonSet.Template().Labels();
-        return labels.GetValueOrDefault(TemporarySelector.AgentLabel.Key) == TemporarySelector.AgentLabel.Value
-            && ServiceSelectors.GetNormal(service).All(labels.Contains)
-            && daemonSet.Count("status", "numberReady") > 0;
+        IReadOnlyList<JsonElement> ingresses = await cluster.TryAsync("cannot list ingresses", () =>
+            cluster.Api.ListAsync(KubernetesResource.Ingresses, workload.Namespace, null, null, cancellationToken)
+        ) ?? [];
+        return
+        [
+            .. ingresses.Select(static ingress => ingress.Text("spec", "defaultBackend", "service", "name")),
+            .. from ingress in ingresses
+            from rule in ingress.Items("spec", "rules")
+            from path in rule.Items("http", "paths")
+            select path.Text("backend", "service", "name"),
+        ];
     }
 
     /// <param name="label">Null for the normal selector.</param>
@@ -121,6 +122,7 @@ internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload 
             );
         }
 
+        new TemporarySelectorReader(cluster, workload).Remember(patchedService);
         JsonObject ownersPatch = new FieldOwners(patchedService).CreatePatch(new FieldOwners(service).OtherOwners);
         ownersPatch["metadata"]!.AsObject().Remove("resourceVersion");
         await MergeAsync(service, ownersPatch, dryRun: false, CancellationToken.None);
@@ -141,21 +143,11 @@ internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload 
             cancellationToken
         );
 
-    private async Task<IReadOnlyList<JsonElement>> ListInReleaseAsync(
-        KubernetesResource resource,
-        CancellationToken cancellationToken
-    )
-    {
-        if (workload is not { IsFromChart: true, Kind: PetSetKind.StatefulSet })
-        {
-            return [];
-        }
-
-        return await cluster.TryAsync(
-            $"cannot list {resource.Plural}",
-            () => cluster.Api.ListAsync(resource, workload.Namespace, releaseSelector, null, cancellationToken),
+    private async Task<T[]> TryListAsync<T>(Task<T[]> listTask) =>
+        await cluster.TryAsync(
+            "cannot list the objects of the release",
+            () => listTask,
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesNotFound
         ) ?? [];
-    }
 }

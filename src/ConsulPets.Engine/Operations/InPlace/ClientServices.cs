@@ -39,26 +39,6 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         return new ObservedServices(leavableNames, otherNames);
     }
 
-    /// <inheritdoc cref="OperationObservation.Selector"/>
-    public async Task<TemporarySelector?> FindTemporarySelectorAsync(CancellationToken cancellationToken)
-    {
-        JsonElement? json = await cluster.TryAsync(
-            "cannot read the client Service",
-            () =>
-                cluster.Api.FindInListAsync(
-                    KubernetesResource.Services,
-                    workload.Namespace,
-                    clientServiceName,
-                    cancellationToken
-                ),
-            ErrorId.KubernetesForbidden,
-            ErrorId.KubernetesNotFound
-        );
-        JsonElement[] candidates = json is { } service ? [service] : [];
-        candidates = [.. candidates, .. await chartServices.ListAsync(cancellationToken)];
-        return TemporarySelector.FindMostUrgent(candidates.Select(ServiceSelectors.FindTemporary));
-    }
-
     public async Task<bool> RestoreSelectorAsync(TemporarySelector selector, CancellationToken cancellationToken)
     {
         if (selector.Service != clientServiceName)
@@ -67,13 +47,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             return true;
         }
 
-        return await cluster.Api.TryMergeAsync(
-            KubernetesResource.Services,
-            workload.Namespace,
-            selector.Service,
-            selector.CreateRemovalPatch(),
-            cancellationToken
-        );
+        return await PatchClientServiceAsync(selector.CreateRemovalPatch(), cancellationToken);
     }
 
     /// <summary>Removes a server from the Services' endpoints, and waits until Kubernetes has noticed that.</summary>
@@ -209,13 +183,25 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             return false;
         }
 
-        return await cluster.Api.TryMergeAsync(
+        return await PatchClientServiceAsync(patch, cancellationToken);
+    }
+
+    private async Task<bool> PatchClientServiceAsync(JsonObject patch, CancellationToken cancellationToken)
+    {
+        JsonElement? service = await cluster.Api.MergeAsync(
             KubernetesResource.Services,
             workload.Namespace,
             clientServiceName,
             patch,
+            dryRun: false,
             cancellationToken
         );
+        if (service is not null)
+        {
+            new TemporarySelectorReader(cluster, workload).Remember(service.Value);
+        }
+
+        return service is not null;
     }
 
     /// <param name="label">Null to leave the label as it is.</param>
