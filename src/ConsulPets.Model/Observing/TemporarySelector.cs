@@ -22,11 +22,29 @@ internal sealed record TemporarySelector(string Service, IReadOnlyDictionary<str
     public string? OnlyServer => Labels.GetValueOrDefault(PodNameLabel);
 
     /// <summary>The command that restores the selector in any state of the set.</summary>
-    public Suggestion Fix => Suggestion.PatchServices([Service], CreateRemovalPatch().ToJsonString());
+    public Suggestion Fix => CreateFix([Service]);
+
+    /// <summary>What can happen while a Service has the selector.</summary>
+    public string Risk =>
+        this switch
+        {
+            { OnlyServer: { } server } => $"If {server} stops, applications cannot reach Consul.",
+            { SelectsOnlyAgents: true } => "Without a ready client agent, applications cannot reach Consul.",
+            _ => "A server without this label gets no requests.",
+        };
 
     /// <summary>Prefers a Service that depends on a single server. Returns null if all selectors are null.</summary>
     public static TemporarySelector? FindMostUrgent(IEnumerable<TemporarySelector?> selectors) =>
         selectors.OfType<TemporarySelector>().MinBy(static selector => selector.OnlyServer is null ? 1 : 0);
+
+    public bool Selects(ObservedPod server) =>
+        !SelectsOnlyAgents && (OnlyServer is null ? server.HasServingLabel == true : server.Name == OnlyServer);
+
+    public bool HasSameLabels(TemporarySelector? other) => $"{other}" == $"{this}";
+
+    /// <summary>Returns the command that restores several Services with these labels.</summary>
+    public Suggestion CreateFix(IEnumerable<string> services) =>
+        Suggestion.PatchServices(services, CreateRemovalPatch().ToJsonString());
 
     /// <summary>Returns the merge patch that restores the selector.</summary>
     public JsonObject CreateRemovalPatch()

@@ -45,6 +45,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             Services = services,
             Selector = selector,
             IsSelectorAbandoned = selector is not null && await IsAbandonedAsync(selector, cancellationToken),
+            Outage = selector is null ? null : await FindOutageAsync(cancellationToken),
             ClientService = ExpectedObjects.IsFromParameters(workload) ? clientService : null,
             LimitedClients = await clients,
             ServersWithoutUsage = [.. usages.UnreadPods, .. throttling.UnreadPods],
@@ -97,6 +98,11 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     private Task<bool> IsAbandonedAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
         cluster.TryAsync("cannot check the selector", () =>
             new AbandonedSelector(cluster, workload).ExistsInServiceAsync(selector.Service, cancellationToken)
+        );
+
+    private Task<SelectorOutage?> FindOutageAsync(CancellationToken cancellationToken) =>
+        cluster.TryAsync("cannot check the selected servers", () =>
+            new SelectorProbe(cluster, workload).FindOutageAsync(cancellationToken)
         );
 
     private Task<LogTail> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>

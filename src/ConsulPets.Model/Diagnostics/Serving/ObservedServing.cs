@@ -18,6 +18,9 @@ internal sealed record ObservedServing
     /// <summary>Whether the command that has written <see cref="Selector"/> no longer runs.</summary>
     public bool IsSelectorAbandoned { get; init; }
 
+    /// <summary>Null unless a temporary selector was found to lead to no working Pod.</summary>
+    public SelectorOutage? Outage { get; init; }
+
     /// <summary>The clients that have as many connections to a server as it allows.</summary>
     public IReadOnlyList<ObservedClient> LimitedClients { get; init; } = [];
 

@@ -6,10 +6,11 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Decides whether the Services exist, and lead to ports on which the servers listen.</summary>
 internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
 {
+    private static readonly PortKind Dns = new("DNS", ["dns"], [53, 8600], ["DNSPort"]);
     private static readonly PortKind[] Kinds =
     [
         new("API", ["http", "https", "ui", "api"], [8500, 8501], ["HTTPPort", "HTTPSPort"]),
-        new("DNS", ["dns"], [53, 8600], ["DNSPort"]),
+        Dns,
     ];
 
     private readonly ObservedWorkload workload = set.Workload;
@@ -27,44 +28,63 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             ?? PinnedServiceRule.Check(set, services, serving.ClientService);
     }
 
-    /// <summary>Reports the selector that a killed command has left in a Service.</summary>
-    public CheckVerdict? CheckAbandonedSelector()
+    /// <summary>Reports a temporary selector that leads to no working Pod, also if a command still uses it.</summary>
+    public CheckVerdict? CheckSelectorOutage()
     {
-        if (
-            serving is not { IsSelectorAbandoned: true, Selector: { } selector }
-            || !serving.Services.TryGet(out IReadOnlyList<ListedService>? services, out _)
-        )
+        SelectorOutage? outage = serving.Outage ?? FindObservedOutage();
+        if (outage is null || workload.Replicas == 0 || FindServices(outage.Selector) is not [_, ..] services)
         {
             return null;
         }
 
-        string[] names =
-        [
-            .. services
-                .Where(service => $"{service.Temporary}" == $"{selector}")
-                .Select(static service => service.Name),
-        ];
-        Suggestion fix = Suggestion.PatchServices(names, selector.CreateRemovalPatch().ToJsonString());
-        string problem =
-            $"An interrupted command has left {Phrases.NameServices(names)} with the temporary selector {selector}.";
-        IReadOnlyList<string> selectedServers = services.First(service => service.Name == selector.Service).Servers;
-        string[] readyServers = [.. set.Pods.Where(static pod => pod.Ready).Select(static pod => pod.Name)];
-        if (!selector.SelectsOnlyAgents && readyServers.Length > 0 && !readyServers.Any(selectedServers.Contains))
+        TemporarySelector selector = outage.Selector;
+        string[] names = [.. services.Select(static service => service.Name)];
+        string harm = services.Any(static service => service.Ports.Any(Dns.Includes))
+            ? "DNS is down now, and applications cannot reach Consul"
+            : "applications cannot reach Consul now";
+        return CheckVerdict.Failed(
+            $"{DescribeSelector(selector, names)} Because {outage.Reason}, {harm}.",
+            selector.CreateFix(names),
+            selector.Service
+        );
+    }
+
+    /// <summary>Reports the selector that a killed command has left in a Service.</summary>
+    public CheckVerdict? CheckAbandonedSelector()
+    {
+        if (serving is not { IsSelectorAbandoned: true, Selector: { } selector })
         {
-            return CheckVerdict.Failed(
-                $"{problem} No ready server matches it, so applications cannot reach Consul.",
-                fix,
-                selector.Service
-            );
+            return null;
         }
 
-        string consequence = selector switch
+        string[] names = [.. FindServices(selector).Select(static service => service.Name)];
+        string detail = $"{DescribeSelector(selector, names)} {selector.Risk}";
+        return CheckVerdict.Warning(detail, selector.CreateFix(names), selector.Service);
+    }
+
+    // The set was observed before the Services were read, so it proves nothing while a command changes them.
+    private SelectorOutage? FindObservedOutage()
+    {
+        if (serving is not { IsSelectorAbandoned: true, Selector: { SelectsOnlyAgents: false } selector })
         {
-            { OnlyServer: { } server } => $"If {server} stops, applications cannot reach Consul.",
-            { SelectsOnlyAgents: true } => "Without a ready client agent, applications cannot reach Consul.",
-            _ => "A server without this label gets no requests.",
-        };
-        return CheckVerdict.Warning($"{problem} {consequence}", fix, selector.Service);
+            return null;
+        }
+
+        var matcher = new ServerMatcher(set);
+        return SelectorOutage.Find(selector, [.. set.Pods.Where(pod => !HasFailed(pod))]);
+
+        bool HasFailed(ObservedPod pod) => matcher.FindMember(pod) is { Status: ConsulMemberStatus.Failed };
+    }
+
+    private ListedService[] FindServices(TemporarySelector selector) =>
+        serving.Services.TryGet(out IReadOnlyList<ListedService>? services, out _)
+            ? [.. services.Where(service => selector.HasSameLabels(service.Temporary))]
+            : [];
+
+    private string DescribeSelector(TemporarySelector selector, string[] services)
+    {
+        string command = serving.IsSelectorAbandoned ? "An interrupted command" : "A command";
+        return $"{command} has left {Phrases.NameServices(services)} with the temporary selector {selector}.";
     }
 
     // Each StatefulSet names a Service, but the servers of a handwritten one can work without it.

@@ -18,6 +18,7 @@ internal static class ServingCheck
         var routes = new RouteRules(set, serving);
         CheckVerdict?[] problems =
         [
+            routes.CheckSelectorOutage(),
             CheckCpu(subject),
             CheckReads(subject),
             CheckBlockedEndpoints(set, serving),
@@ -53,14 +54,11 @@ internal static class ServingCheck
         ];
     }
 
-    // A rollout that continues restores the selector. The patch remains the fix if applications cannot wait for that,
-    // or if the check 'Operation' does not suggest a rollout.
+    // A rollout that continues restores the selector. The patch remains the fix if the check 'Operation' does not
+    // suggest a rollout.
     private static CheckVerdict? PreferUnfinishedRollout(CheckSubject subject, CheckVerdict? selectorProblem)
     {
-        if (
-            selectorProblem is not { Result: CheckResult.Warning }
-            || subject.Workload.Operation is not { PausedAfter: null }
-        )
+        if (selectorProblem is null || subject.Workload.Operation is not { PausedAfter: null })
         {
             return selectorProblem;
         }
