@@ -8,7 +8,12 @@ namespace ConsulPets.Engine.Operations;
 /// continues when it is run again.
 /// </summary>
 /// <param name="timeout">The longest time without a step.</param>
-internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout rollout, TimeSpan timeout)
+internal sealed class OperationLoop(
+    ClusterConnection cluster,
+    PreparedRollout rollout,
+    TimeSpan timeout,
+    BorrowedSettingsTracker borrowed
+)
 {
     private const int MaxCancellationSteps = 6;
     private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(5);
@@ -31,6 +36,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         rollout.History
     );
     private readonly CauseWatch causeWatch = new(cluster);
+    private readonly SelectorWatch selectorWatch = new(cluster, rollout.Workload);
     private readonly List<StepOutcome> outcomes = [];
     private OperationView? firstView;
     private bool isReadyForRelease;
@@ -74,6 +80,9 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     {
         try
         {
+            await using IAsyncDisposable? watch = rollout.Observation.Services is { Leavable.Count: > 0 }
+                ? selectorWatch.Start()
+                : null;
             await rollout.Checks.RunUnderLeaseAsync(rollout.Findings, leaseToken);
             await writer.PrepareAsync(workload, leaseToken);
             await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
@@ -128,6 +137,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             return StepResult.Written;
         }
 
+        outcomes.AddRange(selectorWatch.TakeOutcomes());
         observation = observation with
         {
             CanTransferLeadership = canTransferLeadership,
@@ -136,6 +146,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         };
         OperationDecision decision = OperationPlanner.Decide(operation, observation);
         Decision = decision;
+        borrowed.Record(observation);
         OnObserved?.Invoke(observation, decision);
         UpdateWarning(observation);
         if (decision.Refusal is null)
@@ -240,7 +251,8 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         }
 
         var view = new OperationView(operation, observation);
-        writer.CanStopServer = new StopPrecondition(cluster, observer, view, step.Target).HoldsAsync;
+        var precondition = new StopPrecondition(cluster, observer, view, step.Target);
+        writer.CanStopServer = async token => await precondition.HoldsAsync(token) && !selectorWatch.HasOutcomes;
         await rollout.Checks.RunBeforeStepAsync(view, step, cancellationToken);
         OnStep?.Invoke(step);
 
@@ -278,6 +290,8 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
             cluster.OnDetail?.Invoke($"cannot {step.Description}: {outcome.Message}");
         }
+
+        borrowed.Record(outcome);
 
         // A repeated step does not count as progress, because something reverts it.
         if (
@@ -321,6 +335,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
         try
         {
+            await RestoreSelectorsAsync(cancellationToken);
             var basicObserver = new OperationObserver(cluster, operation.Kind);
             for (int attempt = 0; attempt < MaxCancellationSteps; attempt++)
             {
@@ -329,12 +344,16 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
                     cancellationToken
                 );
                 observation = observation with { Outcomes = [.. outcomes] };
+                borrowed.Record(observation);
                 if (OperationPlanner.FindCancellationStep(operation, observation) is not { } step)
                 {
                     return;
                 }
 
-                await WriteCancellationAsync(step, observation, resourceVersion, cancellationToken);
+                await WriteCancellationAsync(step, async () =>
+                    await writer.BeginAsync(step, observation, resourceVersion, cancellationToken)
+                    && await writer.CompleteAsync(step, observation, cancellationToken)
+                );
             }
         }
         catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
@@ -344,27 +363,32 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         }
     }
 
-    private async Task WriteCancellationAsync(
-        OperationStep step,
-        OperationObservation observation,
-        string resourceVersion,
-        CancellationToken cancellationToken
-    )
+    // This needs no observation, which can fail or wait for a frozen server.
+    private async Task RestoreSelectorsAsync(CancellationToken cancellationToken)
+    {
+        if (new TemporarySelectorReader(cluster, workload).Written is [var selector, ..])
+        {
+            await WriteCancellationAsync(ServiceMembership.CreateRestoreStep(selector), () =>
+                new ClientServices(cluster, workload).RestoreSelectorAsync(selector, cancellationToken)
+            );
+        }
+    }
+
+    private async Task WriteCancellationAsync(OperationStep step, Func<Task<bool>> write)
     {
         try
         {
-            if (
-                await writer.BeginAsync(step, observation, resourceVersion, cancellationToken)
-                && await writer.CompleteAsync(step, observation, cancellationToken)
-            )
+            if (await write())
             {
+                borrowed.Record(new StepOutcome(step));
                 cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
             }
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.AdmissionWouldRestart)
+        catch (ConsulPetsException exception)
         {
-            // A Pod that cannot be patched must not keep Autopilot's setting from being restored.
             outcomes.Add(new StepOutcome(step, exception.ErrorId, exception.Message));
+            borrowed.Record(outcomes[^1]);
+            cluster.OnDetail?.Invoke($"cannot {step.Description}: {exception.Message}");
         }
     }
 

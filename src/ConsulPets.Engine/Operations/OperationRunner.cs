@@ -18,29 +18,37 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     /// </summary>
     public Action<OperationObservation, OperationDecision>? OnObserved { get; init; }
 
+    /// <summary>Receives what a run that fails or was stopped has not restored.</summary>
+    public Action<string>? OnFailureWarning { get; init; }
+
     /// <param name="timeout">The longest time without a step.</param>
     /// <returns>The server after which the operation has paused. Null if it is complete.</returns>
     public async Task<string?> RunAsync(PreparedRollout rollout, TimeSpan timeout, CancellationToken cancellationToken)
     {
         OperationLoop? loop = null;
         var reconnector = new AgentReconnector(cluster, rollout.Workload, rollout.Observation.Set);
-        if (rollout.Operation.Purpose == RunPurpose.Protection)
+        var borrowed = new BorrowedSettingsTracker(cluster, rollout.Workload);
+        try
         {
-            // PetSetProtector already holds the Lease.
-            await ChangeAsync(cancellationToken);
+            if (rollout.Operation.Purpose == RunPurpose.Protection)
+            {
+                // PetSetProtector already holds the Lease.
+                await ChangeAsync(cancellationToken);
+            }
+            else
+            {
+                await OperationLoop.CreateStepRunner(cluster, rollout).RunAsync(ChangeAsync, cancellationToken);
+            }
         }
-        else
+        catch
         {
-            await OperationLoop.CreateStepRunner(cluster, rollout).RunAsync(ChangeAsync, cancellationToken);
+            Warn(OnFailureWarning, await borrowed.GetWarningsAsync(hasFailed: true));
+            throw;
         }
 
         // A warning can end the script, so it follows the release of the Lease.
+        Warn(cluster.OnWarning, [loop!.Warning, .. await borrowed.GetWarningsAsync(hasFailed: false)]);
         reconnector.Report();
-        if (loop!.Warning is { } warning)
-        {
-            cluster.OnWarning?.Invoke(warning);
-        }
-
         return loop.Decision!.PausedAfter;
 
         async Task ChangeAsync(CancellationToken leaseToken)
@@ -49,7 +57,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             OperationRequest operation = confirmedRollout.Operation;
             bool shouldReconnect =
                 !operation.NoWait && AgentRules.CanLoseAgents(operation.Kind, confirmedRollout.Observation.Set);
-            loop = new OperationLoop(cluster, confirmedRollout, timeout)
+            loop = new OperationLoop(cluster, confirmedRollout, timeout, borrowed)
             {
                 OnStep = OnStep,
                 OnObserved = OnObserved,
@@ -67,6 +75,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                     automaticRollback,
                     failure,
                     timeout,
+                    borrowed,
                     leaseToken,
                     cancellationToken
                 );
@@ -77,6 +86,16 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             {
                 await reconnector.RunAsync(leaseToken);
             }
+        }
+    }
+
+    // They form one warning, because the first warning can end the script.
+    private static void Warn(Action<string>? onWarning, IEnumerable<string?> warnings)
+    {
+        string text = string.Join('\n', warnings.OfType<string>());
+        if (text.Length > 0)
+        {
+            onWarning?.Invoke(text);
         }
     }
 
@@ -98,6 +117,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         AutomaticRollback automaticRollback,
         ConsulPetsException failure,
         TimeSpan timeout,
+        BorrowedSettingsTracker borrowed,
         CancellationToken leaseToken,
         CancellationToken userToken
     )
@@ -108,7 +128,8 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         {
             cluster.OnWaiting?.Invoke($"taking the change of {automaticRollback.Server} back");
             PreparedRollout undoRollout = await failedRollout.PrepareRollbackAsync(automaticRollback, leaseToken);
-            await new OperationLoop(cluster, undoRollout, timeout) { OnStep = OnStep }.RunAsync(leaseToken, userToken);
+            var loop = new OperationLoop(cluster, undoRollout, timeout, borrowed) { OnStep = OnStep };
+            await loop.RunAsync(leaseToken, userToken);
         }
         catch (ConsulPetsException rollbackError)
         {

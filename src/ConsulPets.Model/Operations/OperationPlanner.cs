@@ -48,27 +48,35 @@ internal static class OperationPlanner
             return null;
         }
 
-        if (operation.NamedServers is not null)
+        // A step that has failed must not keep the other settings from being restored.
+        return GetCancellationSteps(view)
+            .OfType<OperationStep>()
+            .FirstOrDefault(step =>
+                !observation.Outcomes.Any(outcome => outcome.Error is not null && outcome.Step.Kind == step.Kind)
+            );
+    }
+
+    private static IEnumerable<OperationStep?> GetCancellationSteps(OperationView view)
+    {
+        if (view.Operation.NamedServers is not null)
         {
-            return ServerRestart.FindCancellationStep(view);
+            yield return ServerRestart.FindCancellationStep(view);
+            yield break;
         }
 
-        OperationStep? step = ServiceMembership.AddServerBack(view)?.Step ?? TemporarySettings.ResumeCleanup(view);
-        if (step is not null)
-        {
-            return step;
-        }
-
+        yield return ServiceMembership.AddServerBack(view)?.Step;
+        yield return TemporarySettings.ResumeCleanup(view);
         bool canLowerPartition =
             !view.State.StopsNoServer
-            && observation.Shape == view.State.WrittenShape
+            && view.Observation.Shape == view.State.WrittenShape
             && view.Workload.ControllerIsCurrent;
-        if (canLowerPartition && RolloutPlanner.LowerPartition(view)?.Step is { } partitionStep)
+        if (canLowerPartition)
         {
-            return partitionStep;
+            yield return RolloutPlanner.LowerPartition(view)?.Step;
         }
 
-        return ServiceMembership.RestoreSelector(view)?.Step ?? TemporarySettings.RecordRestoredCleanup(view)?.Step;
+        yield return ServiceMembership.RestoreSelector(view)?.Step;
+        yield return TemporarySettings.RecordRestoredCleanup(view)?.Step;
     }
 
     private static OperationDecision Decide(OperationView view)

@@ -249,6 +249,13 @@ internal static class TemporarySettings
     }
 
     private static bool IsAnotherServerDown(OperationView view) =>
-        view.Pods.Count != view.Workload.Replicas
-        || view.Pods.Any(pod => !pod.Ready && !pod.IsOutsideService && !pod.WasSignaledRecently(view.Set.ObservedAt));
+        view.Pods.Count != view.Workload.Replicas || view.Pods.Any(pod => !pod.IsOutsideService && IsDown(view, pod));
+
+    // After a restart in place, a server works before its readiness probe has run.
+    private static bool IsDown(OperationView view, ObservedPod pod)
+    {
+        bool awaitsProbe = pod.Running && pod.WasSignaledRecently(view.Set.ObservedAt);
+        bool hasFailed = view.Matcher.FindMember(pod) is { Status: ConsulMemberStatus.Failed };
+        return pod.Deleting || hasFailed || (!pod.Ready && !awaitsProbe);
+    }
 }

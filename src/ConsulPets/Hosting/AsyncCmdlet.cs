@@ -253,6 +253,18 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>Writes a warning. Any thread can call this method.</summary>
     protected internal void Warn(string text) => Post(() => WriteWarning(PlainText.Sanitize(text)));
 
+    /// <summary>
+    /// Writes a warning for a command that fails or was stopped. The host gets it if the stream is closed, or if the
+    /// warning would replace the command's error. Any thread can call this method.
+    /// </summary>
+    internal void WarnBesideFailure(string text) =>
+        Post(() =>
+        {
+            bool usesHost = Stopping || CommandStreams.StopsAtWarnings(this);
+            Action<string> write = usesHost ? Host.UI.WriteWarningLine : WriteWarning;
+            write(PlainText.Sanitize(text));
+        });
+
     /// <summary>Writes a line for the user. Any thread can call this method.</summary>
     protected void Notify(string text) => Post(() => WriteHostLine(PlainText.Sanitize(text)));
 

@@ -10,13 +10,9 @@ internal static class CommandStreams
     private const BindingFlags AnyProperty = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     /// <summary>Returns the value of -InformationAction, or else of $InformationPreference.</summary>
-    public static ActionPreference GetInformationPreference(PSCmdlet cmdlet)
-    {
-        object? value = cmdlet.MyInvocation.BoundParameters.GetValueOrDefault("InformationAction");
-        value ??= cmdlet.GetVariableValue("InformationPreference");
-        bool isValid = LanguagePrimitives.TryConvertTo(value, out ActionPreference preference);
-        return isValid ? preference : ActionPreference.SilentlyContinue;
-    }
+    public static ActionPreference GetInformationPreference(PSCmdlet cmdlet) => GetPreference(cmdlet, "Information");
+
+    public static bool StopsAtWarnings(PSCmdlet cmdlet) => GetPreference(cmdlet, "Warning") == ActionPreference.Stop;
 
     /// <summary>
     /// Returns whether information goes to a file or to $null, or whether the command itself has a redirection for it.
@@ -78,6 +74,14 @@ internal static class CommandStreams
     {
         object? context = ReadProperty(cmdlet.CommandRuntime, "Context");
         return ReadProperty(context, "PropagateExceptionsToEnclosingStatementBlock") is false;
+    }
+
+    private static ActionPreference GetPreference(PSCmdlet cmdlet, string stream)
+    {
+        object? value = cmdlet.MyInvocation.BoundParameters.GetValueOrDefault($"{stream}Action");
+        value ??= cmdlet.GetVariableValue($"{stream}Preference");
+        bool isValid = LanguagePrimitives.TryConvertTo(value, out ActionPreference preference);
+        return isValid ? preference : ActionPreference.SilentlyContinue;
     }
 
     private static string? FindNextCommandName(PSCmdlet cmdlet)

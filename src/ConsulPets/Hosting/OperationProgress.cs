@@ -19,6 +19,7 @@ internal sealed class OperationProgress(
     public OperationRunner CreateRunner(ClusterConnection cluster) =>
         new(cluster with { OnWaiting = Show, OnWritten = step => cmdlet.LogVerbose($"{activity}: written: {step}") })
         {
+            OnFailureWarning = cmdlet.WarnBesideFailure,
             OnObserved = UpdateCount,
             OnStep = step => Show(step.ProgressText),
         };

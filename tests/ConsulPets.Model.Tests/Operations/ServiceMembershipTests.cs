@@ -66,6 +66,88 @@ public class ServiceMembershipTests
     }
 
     [Fact]
+    public void Server_returns_if_gossip_misses_another_one_whose_Pod_is_ready()
+    {
+        OperationObservation observation = Outside(Started());
+        ObservedConsul consul = observation.Set.Consul!;
+        ObservedMember[] members =
+        [
+            .. consul.Members.Select(static member =>
+                member.Name == "consul-1" ? member with { Status = ConsulMemberStatus.Failed } : member
+            ),
+        ];
+        observation = observation with { Set = observation.Set with { Consul = consul with { Members = members } } };
+
+        Assert.Equal(OperationStepKind.ReturnToService, OperationPlanner.Decide(Restart, observation).Step?.Kind);
+    }
+
+    [Fact]
+    public void Server_returns_if_another_one_stops_just_after_its_own_restart()
+    {
+        OperationObservation observation = Outside(Started());
+        var signal = new InPlaceRestart("earlier", Given.Now.AddSeconds(-20), "first", null, 0);
+        PetSetObservation set = observation.Set.Pod("consul-1", pod =>
+            pod with
+            {
+                Ready = false,
+                Running = false,
+                LastInPlaceRestart = signal,
+            }
+        );
+
+        Assert.Equal(
+            OperationStepKind.ReturnToService,
+            OperationPlanner.Decide(Restart, observation with { Set = set }).Step?.Kind
+        );
+    }
+
+    [Fact]
+    public void Server_leaves_again_after_an_outage_and_no_failed_server_is_selected()
+    {
+        OperationObservation observation = Started(hasLabel: false);
+        OperationStep step = OperationPlanner.Decide(Restart, observation).Step!;
+        observation = Outside(observation);
+
+        FailSelectedServer();
+        Assert.Equal((OperationStepKind.LeaveService, "consul-1"), (step.Kind, step.OnlyServer));
+
+        FailSelectedServer();
+        Assert.Equal(OperationStepKind.RestartInPlace, step.Kind);
+
+        void FailSelectedServer()
+        {
+            var labels = new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = step.OnlyServer! };
+            var outage = new SelectorOutage(new("consul-client", labels), [step.OnlyServer!])
+            {
+                OutsidePodUid = step.Uid,
+            };
+            var left = new StepOutcome(step) { Time = Given.Now.AddSeconds(-5) };
+            observation = observation with
+            {
+                Outcomes = [.. observation.Outcomes, left, ServiceMembership.CreateOutcome(outage)],
+            };
+            step = OperationPlanner.Decide(Restart, observation).Step!;
+        }
+    }
+
+    [Fact]
+    public void Run_that_ends_restores_Autopilot_although_a_server_cannot_return()
+    {
+        OperationObservation observation = Outside(Started());
+        OperationStep returnStep = OperationPlanner.FindCancellationStep(Restart, observation)!;
+        observation = observation with
+        {
+            State = observation.State! with { OriginalSettings = new(CleanupDeadServers: true) },
+            Outcomes = [new(returnStep, ErrorId.KubernetesForbidden)],
+        };
+
+        Assert.Equal(
+            OperationStepKind.ResumeCleanup,
+            OperationPlanner.FindCancellationStep(Restart, observation)?.Kind
+        );
+    }
+
+    [Fact]
     public void Leader_with_a_part_of_a_reload_stays_outside_while_it_hands_over()
     {
         OperationObservation observation = Started();

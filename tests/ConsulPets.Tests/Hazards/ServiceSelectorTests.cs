@@ -1,4 +1,6 @@
+using System.Management.Automation;
 using System.Text.Json.Nodes;
+using ConsulPets.Fakes;
 using static ConsulPets.Tests.Hazards.ServiceHazards;
 
 namespace ConsulPets.Tests.Hazards;
@@ -85,6 +87,127 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
         );
         Assert.NotNull(set.Set.Cluster.Find("default", "pods", "consul-1"));
         set.Shell.Ok("Restart-ConsulPet consul-2 @kube -Confirm:$false -TimeoutSeconds 5");
+    }
+
+    [Theory]
+    [InlineData("Restart-ConsulPet consul-2 @kube -Confirm:$false -TimeoutSeconds 5", null)]
+    [InlineData("Restart-ConsulPet consul-1 @kube -Confirm:$false -TimeoutSeconds 5", "ServiceWouldBeEmpty")]
+    [InlineData(Update, null)]
+    public void Command_that_cannot_restore_the_selector_warns_once_with_the_fix(string command, string? error)
+    {
+        set.NarrowService();
+        Forbid("PATCH", ".*/services/consul-client");
+
+        ShellResult result = set.Shell.Run(command);
+
+        Assert.Equal(error, result.ErrorId);
+        Assert.Matches("'consul-client'.*consul-1.*Permission denied.*kubectl patch", Assert.Single(result.Warnings));
+    }
+
+    [Fact]
+    public void Script_that_stops_at_warnings_still_gets_the_error_of_the_command()
+    {
+        set.NarrowService();
+        Forbid("PATCH", ".*/services/consul-client");
+
+        ShellResult result = set.Shell.Run("Restart-ConsulPet consul-1 @kube -Confirm:$false -WarningAction Stop");
+
+        Assert.Equal("ServiceWouldBeEmpty", result.ErrorId);
+        Assert.Matches("WARNING: .*'consul-client'", set.Shell.Host.Screen);
+    }
+
+    [Fact]
+    public async Task Ctrl_C_does_not_hide_a_selector_that_cannot_be_restored()
+    {
+        set.NarrowService();
+        Forbid("PATCH", ".*/services/consul-client");
+        var never = new TaskCompletionSource();
+        set.Server.Delay("POST", ".*/eviction", never.Task);
+
+        using PowerShell running = set.Shell.Create("Restart-ConsulPet consul-2 @kube -Confirm:$false");
+        running.BeginInvoke();
+        await set.Server.WaitForRequestsAsync(static request =>
+            request.Path.EndsWith("/eviction", StringComparison.Ordinal) && !request.IsDryRun
+        );
+        await Task.Run(running.Stop).WaitAsync(DeadlineClock.HangLimit);
+        never.SetResult();
+
+        Assert.Matches("WARNING: .*'consul-client'.*kubectl patch", set.Shell.Host.Screen);
+    }
+
+    [Fact]
+    public void Failed_command_warns_that_Autopilot_still_has_its_temporary_setting()
+    {
+        const string Restart = "Restart-ConsulPetSet consul @kube -Confirm:$false -TimeoutSeconds 5";
+        Forbid("POST", ".*/eviction");
+        Assert.Empty(set.Shell.Run(Restart).Warnings);
+        set.Set.Consul.Autopilot["CleanupDeadServers"] = false;
+        set.Set.Change(static workload =>
+        {
+            JsonNode annotations = workload["metadata"]!["annotations"]!;
+            JsonNode state = JsonNode.Parse((string)annotations["consulpets.io/operation"]!)!;
+            state["borrowed"]!["cleanupDeadServers"] = true;
+            annotations["consulpets.io/operation"] = state.ToJsonString();
+        });
+        set.Server.On("PUT", ".*/v1/operator/autopilot/configuration", 403, "Permission denied");
+
+        ShellResult result = set.Shell.Run(Restart);
+
+        Assert.Equal("ConsulPermissionDenied", result.ErrorId);
+        Assert.Matches("Set-ConsulAutopilot consul -CleanupDeadServers", Assert.Single(result.Warnings));
+    }
+
+    [Theory]
+    [InlineData("silent")]
+    [InlineData("silent without a leader")]
+    [InlineData("not ready without a leader")]
+    [InlineData("deleting")]
+    [InlineData("missing")]
+    [InlineData("silent while the Lease cannot be read")]
+    public void Serving_says_that_DNS_is_down_if_the_selected_server_is(string state)
+    {
+        set.NarrowService();
+        switch (state)
+        {
+            case "silent":
+                set.Set.DeadPods.Add("consul-1");
+                break;
+            case "silent without a leader":
+                set.Set.DeadPods.Add("consul-1");
+                set.Set.Consul.Leader = null;
+                break;
+            case "not ready without a leader":
+                Array.ForEach(["consul-0", "consul-1", "consul-2"], pod => set.Set.SetReady(pod, isReady: false));
+                set.Set.Consul.Leader = null;
+                break;
+            case "deleting":
+                set.Change("pods", "consul-1", static pod =>
+                    pod["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z"
+                );
+                break;
+            case "missing":
+                set.Set.Cluster.Remove("default", "pods", "consul-1");
+                break;
+            default:
+                StartRestart();
+                Forbid("GET", Lease);
+                set.Set.DeadPods.Add("consul-1");
+                break;
+        }
+
+        Assert.Matches("Failed: .*consul-1.*DNS is down now", Text(Check));
+        Assert.Matches("kubectl patch", Text($"({Check}).Fix"));
+    }
+
+    [Fact]
+    public void Serving_only_warns_if_the_selected_server_responds_or_no_server_can_be_asked()
+    {
+        set.NarrowService();
+        set.Set.DeadPods.Add("consul-2");
+        Assert.Equal("Warning", Text($"({Check}).Result"));
+
+        set.Set.DeadPods.UnionWith(["consul-0", "consul-1"]);
+        Assert.Equal("Warning", Text($"({Check}).Result"));
     }
 
     [Theory]

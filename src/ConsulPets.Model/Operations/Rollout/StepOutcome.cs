@@ -6,4 +6,7 @@ internal sealed record StepOutcome(OperationStep Step, ErrorId? Error = null, st
 {
     /// <summary>When the step ended.</summary>
     public DateTimeOffset Time { get; init; }
+
+    /// <summary>The selected servers whose failure has caused the step to restore a selector.</summary>
+    public IReadOnlyList<string> FailedServers { get; init; } = [];
 }

@@ -26,17 +26,26 @@ internal static class ServiceMembership
         }
 
         // The Pod alone proves nothing: an earlier run can have been killed after it changed the Pod, and before it
-        // changed the Service.
-        bool hasLeft = pod.IsOutsideService && view.FindStepTime(OperationStepKind.LeaveService, pod) is not null;
+        // changed the Service. And the selector is restored if the selected servers fail.
+        StepOutcome[] writes =
+        [
+            .. view.Observation.Outcomes.Where(outcome =>
+                outcome
+                    is { Error: null, Step.Kind: OperationStepKind.LeaveService or OperationStepKind.RestoreSelector }
+                && outcome.Step.Uid == pod.Uid
+            ),
+        ];
+        bool hasLeft = pod.IsOutsideService && writes is [.., { Step.Kind: OperationStepKind.LeaveService }];
         if (hasLeft || FindFailure(view, OperationStepKind.LeaveService) is not null)
         {
             return null;
         }
 
+        string[] excludedServers = [pod.Name, .. writes.SelectMany(static write => write.FailedServers)];
         ObservedPod[] servingPods =
         [
             .. view.Pods.Where(other =>
-                other.Name != pod.Name && other is { Ready: true, HasServingLabel: true or null }
+                !excludedServers.Contains(other.Name) && other is { Ready: true, HasServingLabel: true or null }
             ),
         ];
         ObservedPod? remainingPod = servingPods.FirstOrDefault(view.IsLeader) ?? servingPods.FirstOrDefault();
@@ -87,12 +96,16 @@ internal static class ServiceMembership
             return null;
         }
 
-        var step = new OperationStep(OperationStepKind.RestoreSelector, selector.Service, "restore the selector of")
-        {
-            Reason = "an interrupted command has changed it",
-        };
+        OperationStep step = CreateRestoreStep(selector) with { Reason = "an interrupted command has changed it" };
         return OperationDecision.Execute(step);
     }
+
+    /// <summary>Returns what the planner learns after a selector was restored because of an outage.</summary>
+    public static StepOutcome CreateOutcome(SelectorOutage outage) =>
+        new(CreateRestoreStep(outage.Selector) with { Uid = outage.OutsidePodUid }) { FailedServers = outage.Servers };
+
+    public static OperationStep CreateRestoreStep(TemporarySelector selector) =>
+        new(OperationStepKind.RestoreSelector, selector.Service, "restore the selector of");
 
     /// <summary>Returns what the plan of a restart in place says about the Services.</summary>
     public static IEnumerable<string> GetNotes(PetSetObservation set, ObservedServices services)
@@ -139,25 +152,19 @@ internal static class ServiceMembership
             return RestoreSelector(view);
         }
 
-        string problem =
-            $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {failure.Message}";
-        string? others = view.Workload.IsFromChart ? "Test-ConsulPetSet names any other such Service. " : null;
-        Advice advice = Advice.Run(
-            others + "With an account that can change the Service",
-            selector.Fix.ToCommand(view.Workload)
-        );
         ObservedPod? selectedPod = view.Pods.FirstOrDefault(pod => pod.Name == selector.OnlyServer && pod.Ready);
-        if (decision.Step is not null && selectedPod is not null && StopsServer(view, decision.Step, selectedPod))
+        if (decision.Step is null || selectedPod is null || !StopsServer(view, decision.Step, selectedPod))
         {
-            return OperationDecision.Refuse(
-                ErrorId.ServiceWouldBeEmpty,
-                $"Stopping {selector.OnlyServer} would empty its Service. {problem}",
-                advice
-            );
+            return null;
         }
 
-        bool wasOnlyStep = decision.Kind == OperationDecisionKind.Done && view.Observation.State is null;
-        return wasOnlyStep ? OperationDecision.DoneWithWorkLeft($"{problem} {advice}") : null;
+        string? others = view.Workload.IsFromChart ? "Test-ConsulPetSet names any other such Service. " : null;
+        return OperationDecision.Refuse(
+            ErrorId.ServiceWouldBeEmpty,
+            $"Stopping {selector.OnlyServer} would empty its Service. "
+                + $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {failure.Message}",
+            Advice.Run(others + "With an account that can change the Service", selector.Fix.ToCommand(view.Workload))
+        );
     }
 
     /// <summary>Returns a warning for each server that an operation could not put back.</summary>
@@ -168,13 +175,14 @@ internal static class ServiceMembership
         select $"Services that select the label '{ServiceLabel.Name}' leave {pod.Name} out, because an admission "
             + $"webhook would restart that server if its label changed. To give it a new Pod, run: {restartCommand}";
 
-    private static StepOutcome? FindFailure(OperationView view, OperationStepKind kind) =>
-        view.Observation.Outcomes.FirstOrDefault(outcome => outcome.Step.Kind == kind && outcome.Error is not null);
-
-    private static bool CanReturn(OperationObservation observation, ObservedPod pod) =>
+    /// <summary>Returns false if a webhook would restart the server when its Pod is patched.</summary>
+    public static bool CanReturn(OperationObservation observation, ObservedPod pod) =>
         !observation.Outcomes.Any(outcome =>
             outcome.Step.Uid == pod.Uid && outcome.Error == ErrorId.AdmissionWouldRestart
         );
+
+    private static StepOutcome? FindFailure(OperationView view, OperationStepKind kind) =>
+        view.Observation.Outcomes.FirstOrDefault(outcome => outcome.Step.Kind == kind && outcome.Error is not null);
 
     private static bool StopsServer(OperationView view, OperationStep step, ObservedPod pod) =>
         step.Kind switch

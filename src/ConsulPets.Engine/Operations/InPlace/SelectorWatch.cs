@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>
+/// Restores a temporary selector as soon as it leads to no working Pod. It runs beside <see cref="OperationLoop"/>,
+/// because an observation or a step can wait for a frozen server for many seconds.
+/// </summary>
+internal sealed class SelectorWatch(ClusterConnection cluster, ObservedWorkload workload)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(400);
+
+    private readonly ConcurrentQueue<StepOutcome> outcomes = new();
+
+    /// <summary>Whether it has restored a selector since the last call of <see cref="TakeOutcomes"/>.</summary>
+    public bool HasOutcomes => !outcomes.IsEmpty;
+
+    /// <summary>Watches until the result is disposed.</summary>
+    public IAsyncDisposable Start() => new RunningWatch(this);
+
+    /// <summary>Returns the writes that the planner does not know yet.</summary>
+    public IEnumerable<StepOutcome> TakeOutcomes()
+    {
+        while (outcomes.TryDequeue(out StepOutcome? outcome))
+        {
+            yield return outcome;
+        }
+    }
+
+    private async Task WatchAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            // A test that skipped this pause would use up the time of the command that waits meanwhile.
+            await Task.Delay(Interval, Deadline.Clock, cancellationToken);
+            try
+            {
+                await RestoreIfNeededAsync(cancellationToken);
+            }
+            catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+            {
+                cluster.OnDetail?.Invoke($"watch of the temporary selectors: {exception.Message}");
+            }
+        }
+    }
+
+    private async Task RestoreIfNeededAsync(CancellationToken cancellationToken)
+    {
+        if (await new SelectorProbe(cluster, workload).FindOutageAsync(cancellationToken) is not { } outage)
+        {
+            return;
+        }
+
+        StepOutcome outcome = ServiceMembership.CreateOutcome(outage);
+        cluster.OnDetail?.Invoke($"{outcome.Step.Description}, because {outage.Reason}");
+        if (await new ClientServices(cluster, workload).RestoreSelectorAsync(outage.Selector, cancellationToken))
+        {
+            outcomes.Enqueue(outcome with { Time = cluster.Clock.GetUtcNow() });
+            cluster.OnWritten?.Invoke($"{outcome.Step.Kind} {outcome.Step.Target}");
+        }
+    }
+
+    private sealed class RunningWatch : IAsyncDisposable
+    {
+        private readonly CancellationTokenSource stopSource = new();
+        private readonly Task watchTask;
+
+        public RunningWatch(SelectorWatch watch) => watchTask = watch.WatchAsync(stopSource.Token);
+
+        public async ValueTask DisposeAsync()
+        {
+            await stopSource.CancelAsync();
+            await watchTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopSource.Dispose();
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// What an operation has changed temporarily, as far as a run knows. It follows the observations and the writes,
+/// because a run that fails often cannot observe the set again.
+/// </summary>
+internal sealed record BorrowedSettings
+{
+    /// <summary>The most urgent selector of the latest observation.</summary>
+    public TemporarySelector? Selector { get; private init; }
+
+    private string? SelectorProblem { get; init; }
+
+    /// <summary>The servers whose label keeps them out of Services, and that a patch can put back.</summary>
+    private IReadOnlyList<string> OutsideServers { get; init; } = [];
+
+    private IReadOnlyList<string> WebhookWarnings { get; init; } = [];
+
+    /// <summary>Null before the first observation.</summary>
+    private bool? IsCleanupOff { get; init; }
+
+    public BorrowedSettings After(OperationObservation observation)
+    {
+        bool isRecorded = observation.State is { OriginalSettings.CleanupDeadServers: true };
+        bool isCleanupOff = observation.Autopilot is { } autopilot
+            ? isRecorded && !autopilot.CleanupDeadServers
+            : IsCleanupOff ?? isRecorded;
+        IEnumerable<ObservedPod> outsidePods = observation.Set.Pods.Where(pod =>
+            pod is { IsOutsideService: true, HasServingLabel: false, Deleting: false }
+            && ServiceMembership.CanReturn(observation, pod)
+        );
+        return this with
+        {
+            Selector = observation.Selector,
+            OutsideServers = [.. outsidePods.Select(static pod => pod.Name)],
+            WebhookWarnings = [.. ServiceMembership.GetWarnings(observation)],
+            IsCleanupOff = isCleanupOff,
+        };
+    }
+
+    public BorrowedSettings After(StepOutcome outcome)
+    {
+        OperationStep step = outcome.Step;
+        if (outcome.Error is not null)
+        {
+            return step.Kind == OperationStepKind.RestoreSelector
+                ? this with
+                {
+                    SelectorProblem = outcome.Message,
+                }
+                : this;
+        }
+
+        return step switch
+        {
+            { Kind: OperationStepKind.PauseCleanup } => this with { IsCleanupOff = true },
+            { Kind: OperationStepKind.ResumeCleanup } => this with { IsCleanupOff = false },
+            { Kind: OperationStepKind.LeaveService, OnlyServer: null } => this with
+            {
+                OutsideServers = [.. OutsideServers.Union([step.Target])],
+            },
+            { Kind: OperationStepKind.ReturnToService } => this with
+            {
+                OutsideServers = [.. OutsideServers.Except([step.Target])],
+            },
+            _ => this,
+        };
+    }
+
+    /// <summary>Returns a warning for each selector that Services still have when a run ends.</summary>
+    public IEnumerable<string> GetSelectorWarnings(ObservedWorkload workload, IEnumerable<TemporarySelector> selectors)
+    {
+        string reason = SelectorProblem is null ? string.Empty : $"{Phrases.EndWithPeriod(SelectorProblem)} ";
+        foreach (IGrouping<string, TemporarySelector> group in selectors.GroupBy(static selector => $"{selector}"))
+        {
+            TemporarySelector selector = group.First();
+            string[] services = [.. group.Select(static selector => selector.Service)];
+            yield return $"The command could not remove the temporary selector {selector} from "
+                + $"{Phrases.NameServices(services)}. {selector.Risk} {reason}"
+                + "With an account that can change Services, run: "
+                + selector.CreateFix(services).ToCommandText(workload);
+        }
+    }
+
+    /// <summary>Returns a warning for each other setting that a failed or stopped run has not restored.</summary>
+    public IEnumerable<string> GetFailureWarnings(ObservedWorkload workload)
+    {
+        List<string> warnings = [.. WebhookWarnings];
+        foreach (string server in OutsideServers)
+        {
+            var fix = new Suggestion.Configure(
+                $"kubectl patch pod {server} --type=merge --patch {CreateReturnPatch()}"
+            );
+            warnings.Add(
+                $"The command could not put {server} back into the Services that select the label "
+                    + $"'{ServiceLabel.Name}'. When that server works, run: {fix.ToCommandText(workload)}"
+            );
+        }
+
+        if (IsCleanupOff == true)
+        {
+            var fix = new Suggestion.Configure($"Set-ConsulAutopilot {workload.Name} -CleanupDeadServers");
+            warnings.Add(
+                "The command could not turn 'CleanupDeadServers' on again, so Autopilot does not remove dead servers. "
+                    + $"Unless you continue the operation, run: {fix.ToCommandText(workload)}"
+            );
+        }
+
+        return warnings;
+    }
+
+    private static string CreateReturnPatch()
+    {
+        var metadata = new JsonObject
+        {
+            ["annotations"] = new JsonObject { [ServiceLabel.OutsideAnnotation] = null },
+            ["labels"] = new JsonObject { [ServiceLabel.Name] = ServiceLabel.ServingValue },
+        };
+        return new JsonObject { ["metadata"] = metadata }.ToJsonString();
+    }
+}
