@@ -46,7 +46,7 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         {
             Assert.Matches(
                 @"replace consul-2 .*in a new Pod because[\s\S]*patch",
-                earlier.Show($"{Update} @kube -WhatIf")
+                earlier.Show($"{Update} @kube -WhatIf -ErrorAction Stop")
             );
         }
 

@@ -111,16 +111,12 @@ internal static class FailedSteps
         }
 
         Advice advice = HarmfulChange.IsFromTool(view.Workload, view.Operation)
-            ? HarmfulChange.GetRollbackAdvice(view.Workload, view.Operation)
-            : "Fix the reported problem, then run the command again.";
+            ? $"{GetNewPodAdvice(view)} " + HarmfulChange.GetRollbackAdvice(view.Workload, view.Operation)
+            : $"Fix the reported problem, then run the command again. {GetNewPodAdvice(view)}";
 
         // A quota or a LimitRange rejects the new Pod too, and that refusal says more.
         return AdmissionGates.FindPodRejection(view)
-            ?? new PlanRefusal(
-                ErrorId.ChangeRejected,
-                $"{message} The command has not changed any server.",
-                $"{GetNewPodAdvice(view)} " + advice
-            );
+            ?? new PlanRefusal(ErrorId.ChangeRejected, $"{message} The command has not changed any server.", advice);
     }
 
     /// <summary>Ends a rollout whose change Consul or Kubernetes has rejected.</summary>
