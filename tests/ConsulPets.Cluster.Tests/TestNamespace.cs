@@ -164,6 +164,9 @@ public sealed class TestNamespace : IDisposable
             subjects: [{ kind: ServiceAccount, name: {{account}}, namespace: {{Name}} }]
             """
         );
+
+        // A real API server reads the access rules from a cache.
+        Wait.Until(() => Kind == ClusterKind.Sandbox || Api.CanListPods(account), "the role has no effect");
         return token;
     }
 }

@@ -108,6 +108,17 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     public string DryRunCreate(string resource, string json) =>
         SendUnchecked(HttpMethod.Post, $"{GetCollectionPath(resource)}?dryRun=All", json, "application/json").Text;
 
+    /// <summary>Returns whether the access rules already let a service account list Pods.</summary>
+    public bool CanListPods(string account)
+    {
+        string review = $$"""
+            { "spec": { "user": "system:serviceaccount:{{namespaceName}}:{{account}}",
+              "resourceAttributes": { "namespace": "{{namespaceName}}", "verb": "list", "resource": "pods" } } }
+            """;
+        const string Path = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
+        return Send(HttpMethod.Post, Path, review, "application/json").At("status.allowed").GetBoolean();
+    }
+
     /// <summary>Creates a service account and returns a token of it.</summary>
     public string CreateAccount(string name)
     {
