@@ -49,10 +49,11 @@ internal static class OperationPlanner
         }
 
         // A step that has failed must not keep the other settings from being restored.
-        return GetCancellationSteps(view)
-            .OfType<OperationStep>()
-            .FirstOrDefault(step =>
-                !observation.Outcomes.Any(outcome => outcome.Error is not null && outcome.Step.Kind == step.Kind)
+        return GetCancellationSteps(view).OfType<OperationStep>().FirstOrDefault(step => !HasFailed(step));
+
+        bool HasFailed(OperationStep step) =>
+            observation.Outcomes.Any(outcome =>
+                outcome.Error is not null && outcome.Step.Kind == step.Kind && outcome.Step.Uid == step.Uid
             );
     }
 

@@ -148,6 +148,22 @@ public class ServiceMembershipTests
     }
 
     [Fact]
+    public void Run_that_ends_returns_a_server_although_a_webhook_has_kept_another_one_outside()
+    {
+        OperationObservation observation = Outside(Started());
+        OperationStep returnStep = OperationPlanner.FindCancellationStep(Restart, observation)!;
+        observation = observation with
+        {
+            Set = observation.Set.Pod("consul-1", static pod => pod with { IsOutsideService = true }),
+            Outcomes = [new(returnStep, ErrorId.AdmissionWouldRestart)],
+        };
+
+        OperationStep? step = OperationPlanner.FindCancellationStep(Restart, observation);
+
+        Assert.Equal((OperationStepKind.ReturnToService, "consul-1"), (step?.Kind, step?.Target));
+    }
+
+    [Fact]
     public void Leader_with_a_part_of_a_reload_stays_outside_while_it_hands_over()
     {
         OperationObservation observation = Started();
