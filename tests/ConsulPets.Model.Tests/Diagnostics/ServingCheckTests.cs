@@ -310,6 +310,24 @@ public class ServingCheckTests
         Assert.Matches("\"dns\".*\"ui\".*kubectl patch", check.Fix);
     }
 
+    [Theory]
+    [InlineData("consul-0", CheckResult.Warning)]
+    [InlineData("consul-1", CheckResult.Failed)]
+    public void Selected_server_that_answers_reads_slowly_is_not_down(string server, string result)
+    {
+        var labels = new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = server };
+        var selector = new TemporarySelector(Client.Name, labels);
+        ObservedServing serving = Fine with
+        {
+            Services = new([Headless, Client with { Servers = [server], Temporary = selector }]),
+            Selector = selector,
+            IsSelectorAbandoned = true,
+            Outage = new(selector, [server]),
+        };
+
+        Assert.Equal(result, Check(serving).Result);
+    }
+
     private static ConsulPetSetCheck Check(ObservedServing serving) => Input(serving)["Serving"];
 
     private static CheckInput Input(ObservedServing serving) =>

@@ -31,7 +31,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
     /// <summary>Reports a temporary selector that leads to no working Pod, also if a command still uses it.</summary>
     public CheckVerdict? CheckSelectorOutage()
     {
-        SelectorOutage? outage = serving.Outage ?? FindObservedOutage();
+        SelectorOutage? outage = FindProbedOutage() ?? FindObservedOutage();
         if (outage is null || workload.Replicas == 0 || FindServices(outage.Selector) is not [_, ..] services)
         {
             return null;
@@ -60,6 +60,14 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
         string[] names = [.. FindServices(selector).Select(static service => service.Name)];
         string detail = $"{DescribeSelector(selector, names)} {selector.Risk}";
         return CheckVerdict.Warning(detail, selector.CreateFix(names), selector.Service);
+    }
+
+    // The probe waits only briefly. The ordinary reads allow a busy or distant server more time.
+    private SelectorOutage? FindProbedOutage()
+    {
+        return serving.Outage is { } outage && !outage.Servers.Any(HasAnswered) ? outage : null;
+
+        bool HasAnswered(string server) => serving.Reads.GetValueOrDefault(server) is { Result: ReadResult.Answered };
     }
 
     // The set was observed before the Services were read, so it proves nothing while a command changes them.
