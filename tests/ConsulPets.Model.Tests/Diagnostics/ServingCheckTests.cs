@@ -328,6 +328,22 @@ public class ServingCheckTests
         Assert.Equal(result, Check(serving).Result);
     }
 
+    [Fact]
+    public void Outage_of_a_Service_without_DNS_names_only_that_Service()
+    {
+        var labels = new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = "consul-1" };
+        var selector = new TemporarySelector("ui", labels);
+        ListedService ui = Client with { Name = "ui", Ports = [], Servers = ["consul-1"], Temporary = selector };
+        ObservedServing serving = Fine with
+        {
+            Services = new([Headless, Client, ui]),
+            Selector = selector,
+            Outage = new(selector, ["consul-1"]),
+        };
+
+        Assert.Contains("requests to the Service 'ui' fail now", Check(serving).Detail, StringComparison.Ordinal);
+    }
+
     private static ConsulPetSetCheck Check(ObservedServing serving) => Input(serving)["Serving"];
 
     private static CheckInput Input(ObservedServing serving) =>

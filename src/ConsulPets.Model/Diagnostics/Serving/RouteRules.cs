@@ -41,7 +41,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
         string[] names = [.. services.Select(static service => service.Name)];
         string harm = services.Any(static service => service.Ports.Any(Dns.Includes))
             ? "DNS is down now, and applications cannot reach Consul"
-            : "applications cannot reach Consul now";
+            : $"requests to {Phrases.NameServices(names)} fail now";
         return CheckVerdict.Failed(
             $"{DescribeSelector(selector, names)} Because {outage.Reason}, {harm}.",
             selector.CreateFix(names),
