@@ -222,7 +222,8 @@ public sealed class ClientServiceScenario
             ("token", new System.Net.NetworkCredential(null, token).SecurePassword)
         );
 
-        Assert.Equal((3, 3), (result.CountWrites("RestartInPlace"), result.CountWrites("LeaveService")));
+        (int, int) counts = (result.CountWrites("RestartInPlace"), result.CountWrites("LeaveService"));
+        Assert.True(counts == (3, 3), string.Join('\n', result.Verbose));
     }
 
     private static void CreateWithoutLabel(TestNamespace ns, Shell shell)
