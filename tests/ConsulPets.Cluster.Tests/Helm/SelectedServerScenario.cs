@@ -15,7 +15,7 @@ public sealed class SelectedServerScenario(ITestOutputHelper output)
     // Gossip, the readiness probe, and an observation that waits for a frozen server all need longer.
     private static readonly TimeSpan RestoreLimit = TimeSpan.FromSeconds(8);
 
-    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.15")]
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public Task Selector_is_restored_if_its_server_freezes_during_the_first_restart(ClusterKind cluster) =>
         FailSelectedServerAsync(cluster, restart: 1, Freeze);
