@@ -10,21 +10,26 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
 {
     private readonly ObservedPod server = ReadOrder.PreferFollower(set);
     private readonly LargeReader reader = new(cluster, set) { WaitsForMemory = true };
+    private Task<string?>? unreportedFiltering;
+    private bool isAnyFiltered;
 
-    /// <summary>Whether Consul has reported that ACLs hide instances.</summary>
-    public bool IsFiltered { get; private set; }
+    /// <summary>Returns a warning if ACLs can have hidden a part of any response. Otherwise, returns null.</summary>
+    public Task<string?> FindHiddenAsync(CancellationToken cancellationToken) =>
+        FindHiddenAsync(isAnyFiltered, cancellationToken);
 
     /// <summary>Returns the instances of one service. A sidecar that is named here counts as a service.</summary>
     public async Task<IEnumerable<CatalogInstance>> ReadServiceAsync(string name, CancellationToken cancellationToken)
     {
-        CatalogInstance[] instances = await ReadAsync(ofMesh: false);
-        CatalogInstance[] meshInstances = await ReadAsync(ofMesh: true);
-        return ServiceProjection.MergeSidecars([
+        (CatalogInstance[] instances, bool hidesInstances) = await ReadAsync(ofMesh: false);
+        (CatalogInstance[] meshInstances, bool hidesProxies) = await ReadAsync(ofMesh: true);
+        CatalogInstance[] items =
+        [
             .. instances.Select(static instance => instance with { ProxiedService = null }),
             .. meshInstances.Where(static instance => instance.ProxiedService is not null),
-        ]);
+        ];
+        return await MergeAsync(items, hidesInstances || hidesProxies, cancellationToken);
 
-        async Task<CatalogInstance[]> ReadAsync(bool ofMesh)
+        async Task<(CatalogInstance[] Items, bool IsFiltered)> ReadAsync(bool ofMesh)
         {
             // One service can have nearly all instances.
             (JsonElement list, bool isFiltered) = await reader.ReadAsync(
@@ -33,8 +38,9 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
                 agent => agent.ReadInstancesAsync(name, ofMesh, string.Empty, cancellationToken),
                 cancellationToken
             );
-            IsFiltered |= isFiltered;
-            return [.. list.Items().Select(entry => ServiceJson.ParseInstance(entry, set.Consul!.Datacenter))];
+            isAnyFiltered |= isFiltered;
+            string? datacenter = set.Consul!.Datacenter;
+            return ([.. list.Items().Select(entry => ServiceJson.ParseInstance(entry, datacenter))], isFiltered);
         }
     }
 
@@ -56,7 +62,7 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
             DataList list = DataKinds.ServicesAndChecks.Where(NodeBatches.CreateFilter(batchNodes));
             var instances = new List<CatalogInstance>();
             await StreamAsync(list, batches.EstimateSize(batchNodes.Count), AddNode, cancellationToken);
-            await onInstances(ServiceProjection.MergeSidecars(instances));
+            await onInstances(await MergeAsync(instances, isAnyFiltered, cancellationToken));
             batches = batches.Advance(batchNodes.Count, reader.ReceivedBytes);
 
             // A node that was imported from a peer can have the name of a local one.
@@ -68,6 +74,25 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
                 }
             }
         }
+    }
+
+    private async Task<IEnumerable<CatalogInstance>> MergeAsync(
+        IEnumerable<CatalogInstance> instances,
+        bool isFiltered,
+        CancellationToken cancellationToken
+    )
+    {
+        bool isComplete = await FindHiddenAsync(isFiltered, cancellationToken) is null;
+        return ServiceProjection.MergeSidecars(instances, isComplete);
+    }
+
+    // For a response that is not marked as filtered, the answer depends only on the token, which is read once.
+    private Task<string?> FindHiddenAsync(bool isFiltered, CancellationToken cancellationToken)
+    {
+        return isFiltered ? FindAsync() : unreportedFiltering ??= FindAsync();
+
+        Task<string?> FindAsync() =>
+            ListCaveats.FindHiddenAsync(cluster, set, "services or nodes", isFiltered, cancellationToken);
     }
 
     private async Task StreamAsync(
@@ -83,6 +108,6 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
             agent => agent.StreamListAsync(list, stale: true, onItem, cancellationToken),
             cancellationToken
         );
-        IsFiltered |= outcomes[0].IsFiltered;
+        isAnyFiltered |= outcomes[0].IsFiltered;
     }
 }

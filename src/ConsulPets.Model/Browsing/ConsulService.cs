@@ -15,7 +15,7 @@ public sealed record ConsulService : ClusterObject
     /// <summary>The number of instances whose worst check warns.</summary>
     public required int Warning { get; init; }
 
-    /// <summary>The number of instances with a critical check.</summary>
+    /// <summary>The number of instances with a critical check, or with only half of their registration.</summary>
     public required int Critical { get; init; }
 
     /// <summary>The tags of all instances.</summary>

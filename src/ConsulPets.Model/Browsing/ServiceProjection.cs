@@ -10,10 +10,12 @@ internal static class ServiceProjection
     private const string Critical = "Critical";
 
     /// <summary>
-    /// Adds the checks of each sidecar to its instance. A proxy without one counts as an instance of its service.
+    /// Adds the checks of each sidecar to its instance. A proxy without one counts as an instance of its service. One
+    /// half of a <see cref="SidecarPairs">pair</see> gets a critical check.
     /// </summary>
     /// <param name="instances">With each instance, the proxies on its node.</param>
-    public static IEnumerable<CatalogInstance> MergeSidecars(IEnumerable<CatalogInstance> instances)
+    /// <param name="isComplete">False if ACLs can hide the other half of a pair.</param>
+    public static IEnumerable<CatalogInstance> MergeSidecars(IEnumerable<CatalogInstance> instances, bool isComplete)
     {
         ILookup<bool, CatalogInstance> byIsProxy = instances.ToLookup(static item => item.ProxiedService is not null);
         Dictionary<(string Node, string Id), CatalogInstance> results = [];
@@ -24,12 +26,14 @@ internal static class ServiceProjection
             firstIds.TryAdd((instance.Node, instance.Service), instance.Id);
         }
 
+        HashSet<(string Node, string Id)> withoutProxy = [.. results.Keys];
         foreach (CatalogInstance proxy in byIsProxy[true])
         {
             string? id = proxy.SidecarOf ?? firstIds.GetValueOrDefault((proxy.Node, proxy.ProxiedService));
             if (id is not null && results.TryGetValue((proxy.Node, id), out CatalogInstance? owner))
             {
                 results[(proxy.Node, id)] = owner with { Checks = [.. owner.Checks.Union(proxy.Checks)] };
+                withoutProxy.Remove((proxy.Node, id));
             }
             else
             {
@@ -37,7 +41,9 @@ internal static class ServiceProjection
             }
         }
 
-        return results.Values;
+        return isComplete
+            ? results.Select(pair => CheckPair(pair.Value, withoutProxy.Contains(pair.Key)))
+            : results.Values;
     }
 
     public static ConsulServiceInstance ToResult(CatalogInstance instance, PetSetObservation set)
@@ -72,6 +78,22 @@ internal static class ServiceProjection
             .GroupBy(static instance => instance.Name, StringComparer.OrdinalIgnoreCase)
             .OrderBy(static service => service.Key, StringComparer.OrdinalIgnoreCase)
             .Select(static service => SummarizeService([.. service]));
+
+    private static CatalogInstance CheckPair(CatalogInstance item, bool lacksProxy)
+    {
+        if (item.ProxiedService is not null && SidecarPairs.NeedsInstance(item))
+        {
+            return AddFault(SidecarPairs.DescribeLoneSidecar(item));
+        }
+
+        return lacksProxy && SidecarPairs.NeedsSidecar(item) ? AddFault(SidecarPairs.DescribeLoneInstance(item)) : item;
+
+        CatalogInstance AddFault(string text) =>
+            item with
+            {
+                Checks = [new(string.Empty, "Registration", "critical", text), .. item.Checks],
+            };
+    }
 
     private static ConsulService SummarizeService(ConsulServiceInstance[] instances)
     {

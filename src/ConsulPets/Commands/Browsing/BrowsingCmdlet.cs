@@ -41,18 +41,4 @@ public abstract class BrowsingCmdlet : PetSetCmdlet
 
     /// <summary>Writes the results for a set with a server that responds.</summary>
     private protected abstract Task ListAsync(ClusterConnection cluster, PetSetObservation set);
-
-    /// <inheritdoc cref="ListCaveats.FindHiddenAsync"/>
-    private protected async Task WarnIfHiddenAsync(
-        ClusterConnection cluster,
-        PetSetObservation set,
-        string items,
-        bool isFiltered
-    )
-    {
-        if (await ListCaveats.FindHiddenAsync(cluster, set, items, isFiltered, StopToken) is { } warning)
-        {
-            await WarnAsync(warning);
-        }
-    }
 }

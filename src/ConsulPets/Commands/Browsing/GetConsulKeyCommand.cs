@@ -48,7 +48,10 @@ public sealed class GetConsulKeyCommand : BrowsingCmdlet
         // Consul denies the request for a single key instead of hiding the key.
         if (earlierPatterns.Any(static pattern => pattern.HasWildcard))
         {
-            await WarnIfHiddenAsync(cluster, set, "keys", reader.IsFiltered);
+            if (await ListCaveats.FindHiddenAsync(cluster, set, "keys", reader.IsFiltered, StopToken) is { } warning)
+            {
+                await WarnAsync(warning);
+            }
         }
 
         Task WriteNewKeysAsync(IEnumerable<KeyEntry> keys) =>

@@ -49,7 +49,10 @@ public sealed class GetConsulServiceCommand : BrowsingCmdlet
         }
 
         await WriteAllAsync(ServiceProjection.Summarize(instancesToCount));
-        await WarnIfHiddenAsync(cluster, set, "services or nodes", reader.IsFiltered);
+        if (await reader.FindHiddenAsync(StopToken) is { } warning)
+        {
+            await WarnAsync(warning);
+        }
 
         bool IsSelected(CatalogInstance instance) => patterns.IsMatch(instance.Service ?? string.Empty);
 
