@@ -22,11 +22,13 @@ internal sealed class ServiceSelectionReader(ServiceReads reads, ServicePattern 
 
         string[] matches = [.. catalogNames.Where(pattern.IsMatch)];
         IEnumerable<string> candidates = pattern.OnlyFailing ? await FindFailingServicesAsync() : matches;
+        List<string> lostServices = await FindLostServicesAsync(matches, catalogNames);
+        string[] owners = [.. matches, .. lostServices];
 
-        var names = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);
+        var names = new SortedSet<string>(lostServices, StringComparer.OrdinalIgnoreCase);
         foreach (string name in candidates)
         {
-            names.Add(await FindServiceOfSidecarAsync(name, matches) ?? name);
+            names.Add(await FindServiceOfSidecarAsync(name, owners) ?? name);
         }
 
         if (canBeFiltered)
@@ -70,8 +72,38 @@ internal sealed class ServiceSelectionReader(ServiceReads reads, ServicePattern 
         return names;
     }
 
+    // A service of which only sidecars are left is in no list, and the checks of its sidecars can pass.
+    private async Task<List<string>> FindLostServicesAsync(string[] matches, string[] catalogNames)
+    {
+        if (failure is not null || canBeFiltered)
+        {
+            return [];
+        }
+
+        IEnumerable<string> unlistedServices = matches
+            .Where(static name => name.EndsWith(SidecarSuffix, StringComparison.Ordinal) && name != SidecarSuffix)
+            .Select(static name => name[..^SidecarSuffix.Length])
+            .Except(catalogNames, StringComparer.OrdinalIgnoreCase);
+        List<string> lostServices = [];
+        foreach (string service in unlistedServices)
+        {
+            Reading<CatalogInstance[]> reading = await reads.ReadVisibleInstancesAsync(service, meshOnly: true);
+            if (!reading.TryGet(out CatalogInstance[]? proxies, out failure))
+            {
+                break;
+            }
+
+            if (proxies.Any(SidecarPairs.NeedsInstance))
+            {
+                lostServices.Add(service);
+            }
+        }
+
+        return lostServices;
+    }
+
     // The links of a service cover its proxies. The name alone does not prove that this is one of them.
-    private async Task<string?> FindServiceOfSidecarAsync(string name, string[] matches)
+    private async Task<string?> FindServiceOfSidecarAsync(string name, string[] services)
     {
         if (failure is not null || !name.EndsWith(SidecarSuffix, StringComparison.Ordinal))
         {
@@ -79,7 +111,7 @@ internal sealed class ServiceSelectionReader(ServiceReads reads, ServicePattern 
         }
 
         string service = name[..^SidecarSuffix.Length];
-        if (!matches.Contains(service))
+        if (!services.Contains(service))
         {
             return null;
         }

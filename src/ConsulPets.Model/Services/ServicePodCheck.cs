@@ -9,6 +9,9 @@ internal static class ServicePodCheck
 {
     private const string InjectAnnotation = "consul.hashicorp.com/connect-inject";
 
+    // A Deployment waits this long for a new Pod by default. Kubernetes evicts the Pods of a lost node in half the time.
+    private static readonly TimeSpan MaxReplacementTime = TimeSpan.FromMinutes(10);
+
     public static CheckVerdict Run(ServiceView view)
     {
         CheckVerdict verdict = CheckPods(view);
@@ -63,17 +66,13 @@ internal static class ServicePodCheck
         }
 
         int readyCount = pods.Count(static pod => pod.IsReady);
-        foreach (ServicePod pod in pods)
+        ServicePod? faultyPod = pods.FirstOrDefault(static pod => pod.Problem is not null)
+            ?? pods.FirstOrDefault(pod =>
+                !pod.IsReady && (readyCount == 0 || !IsExcused(pod.State, view.Set.ObservedAt))
+            );
+        if (faultyPod is not null)
         {
-            if (CheckRunning(pod, isAnyPodReady: readyCount > 0) is { } fault)
-            {
-                return view.Explain(pod.State, fault);
-            }
-        }
-
-        if (readyCount == 0)
-        {
-            return view.Explain(pods[0].State, DescribeUnreadyPods(view, pods));
+            return view.Explain(faultyPod.State, DescribeFault(view, faultyPod, pods));
         }
 
         string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
@@ -102,14 +101,27 @@ internal static class ServicePodCheck
         return null;
     }
 
-    private static CheckVerdict DescribeUnreadyPods(ServiceView view, ServicePod[] pods)
+    /// <summary>A healthy Pod is ready. Returns whether this one may be unready while another Pod serves.</summary>
+    private static bool IsExcused(PodState pod, DateTimeOffset now)
     {
-        bool isServedElsewhere = view.FilterByRequestedPod(view.Instances)
-            .Any(instance => !instance.IsCritical && !pods.Any(pod => pod.Owns(instance)));
-        string? otherPods = pods.Length > 1 ? ", and neither are the other Pods" : null;
-        return CreateFailure(pods[0], $"is not ready{otherPods}.") with
+        bool isStarting = now - pod.Created < MaxReplacementTime;
+        bool awaitsEviction = pod.IsOnUnreadyNode && now - pod.Since < MaxReplacementTime;
+        bool hasJustFailed = now - pod.Since < ObservedComponent.GracePeriod;
+        return isStarting || awaitsEviction || hasJustFailed;
+    }
+
+    private static CheckVerdict DescribeFault(ServiceView view, ServicePod faultyPod, ServicePod[] pods)
+    {
+        bool isAnyPodReady = pods.Any(static pod => pod.IsReady);
+        bool isServedElsewhere =
+            faultyPod.Problem is null
+            && view.FilterByRequestedPod(view.Instances)
+                .Any(instance => !instance.IsCritical && !pods.Any(pod => pod.Owns(instance)));
+        PodState state = faultyPod.State with { Name = $"{faultyPod}" };
+        string? otherPods = pods.Length > 1 && !isAnyPodReady ? " No other Pod is ready." : null;
+        return CheckVerdict.Failed($"{state.Describe()}{otherPods}", faultyPod.SuggestDescribe(), $"{faultyPod}") with
         {
-            Result = isServedElsewhere ? CheckResult.Warning : CheckResult.Failed,
+            Result = isAnyPodReady || isServedElsewhere ? CheckResult.Warning : CheckResult.Failed,
             IsMinor = true,
         };
     }
@@ -246,20 +258,6 @@ internal static class ServicePodCheck
         && pod.Mesh is { Role: MeshRole.Sidecar }
         && view.RequireInjectors() is [_, ..] injectors
         && !injectors.Any(static injector => injector.IsReady);
-
-    private static CheckVerdict? CheckRunning(ServicePod pod, bool isAnyPodReady)
-    {
-        if (pod.Problem is null)
-        {
-            return null;
-        }
-
-        return CreateFailure(pod, $"does not run, because {Phrases.EndWithPeriod(pod.Problem)}") with
-        {
-            Result = isAnyPodReady ? CheckResult.Warning : CheckResult.Failed,
-            IsMinor = true,
-        };
-    }
 
     private static CheckVerdict CreateFailure(ServicePod pod, string text) =>
         CheckVerdict.Failed($"The Pod {pod} {text}", pod.SuggestDescribe(), $"{pod}");

@@ -52,6 +52,7 @@ internal static class ServiceRegistrationCheck
             OrphanRules.Check(view),
             .. suspects.Select(instance => CheckEndpoint(view, instance)),
             CheckUnregisteredPods(view),
+            CheckLoneSidecars(view),
             CheckDuplicates(view, instances),
         ];
         if (ServiceChecks.FindMostSevere(faults) is { } fault)
@@ -73,6 +74,11 @@ internal static class ServiceRegistrationCheck
         if (view.RequestedPod is null && !view.TryRequireRouting())
         {
             return CheckVerdict.Unknown($"{detail} A config entry can send its requests elsewhere.");
+        }
+
+        if (view.RequestedPod is null && view.RequirePods().Count == 0 && CheckLoneSidecars(view) is { } sidecar)
+        {
+            return sidecar with { Result = CheckResult.Failed, Detail = $"{detail} {sidecar.Detail}" };
         }
 
         if (view.SyncedName is { } syncedName && !view.IsInMesh)
@@ -159,7 +165,8 @@ internal static class ServiceRegistrationCheck
         }
 
         bool mayHaveProxy =
-            view.RequireProxies() is not { } proxies || proxies.Any(proxy => proxy.SidecarOf == instance.Id);
+            view.RequireProxies() is not { } proxies
+            || proxies.Any(proxy => proxy.SidecarOf == instance.Id && proxy.Node == instance.Node);
         bool isLocal =
             instance.Address is "localhost" or "0.0.0.0"
             || (IPAddress.TryParse(instance.Address, out IPAddress? ip) && IPAddress.IsLoopback(ip));
@@ -218,7 +225,8 @@ internal static class ServiceRegistrationCheck
             string remedy = instance.Pod is null
                 ? "Unless its Pod is in the mesh under another name, replace the Pod."
                 : "Replace its Pod.";
-            return CreateFailure($"has no sidecar proxy in the catalog, so the mesh cannot reach it. {remedy}");
+            string detail = $"{SidecarPairs.DescribeLoneInstance(instance)} {remedy}";
+            return CheckVerdict.Failed(detail, view.SuggestListInstances(), instance.Id);
         }
 
         // A container need not declare its ports, and a service that only calls others needs none.
@@ -281,6 +289,23 @@ internal static class ServiceRegistrationCheck
             : $"Pods that register the same ID '{defaultIdInstance.Id}' on the node '{defaultIdInstance.Node}' "
                 + "overwrite each other. Add the name of the Pod to the ID.";
         return CheckVerdict.Failed($"{detail} {remedy}", view.SuggestListInstances(), names);
+    }
+
+    private static CheckVerdict? CheckLoneSidecars(ServiceView view)
+    {
+        IEnumerable<CatalogInstance> proxies = view.FilterByRequestedPod(view.RequireProxies() ?? []);
+        CatalogInstance[] sidecars = [.. SidecarPairs.FindLoneSidecars(proxies, view.Instances)];
+        if (sidecars.Length == 0 || !view.IsComplete)
+        {
+            return null;
+        }
+
+        return CheckVerdict.Warning(
+            $"{SidecarPairs.DescribeLoneSidecar(sidecars[0])} The mesh sends requests to a sidecar while its checks "
+                + "pass. Register the instance again, or deregister the sidecar.",
+            view.SuggestApiCall($"health/connect/{Uri.EscapeDataString(view.Name)}"),
+            [.. sidecars.Select(static sidecar => sidecar.Id)]
+        );
     }
 
     private static CheckVerdict? CheckDuplicates(ServiceView view, CatalogInstance[] instances)

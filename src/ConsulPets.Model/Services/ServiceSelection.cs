@@ -64,7 +64,7 @@ internal sealed record ServiceSelection(IReadOnlyList<string> Names, ConsulPetSe
             ? CheckVerdict.Passed($"{catalog}, and none has a failing check. Only the health checks were read. {Limit}")
             : CheckVerdict.Skipped(
                 $"{catalog}. The command examined only {Phrases.Count(names.Length, "service")} with a failing "
-                    + $"check: {Phrases.List(names)}. {Limit}"
+                    + $"check or only sidecars: {Phrases.List(names)}. {Limit}"
             );
     }
 }

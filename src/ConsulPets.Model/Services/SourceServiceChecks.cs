@@ -220,7 +220,8 @@ internal static class SourceServiceChecks
             );
         }
 
-        if (proxies.All(static proxy => proxy.IsCritical))
+        IEnumerable<CatalogInstance> loneSidecars = SidecarPairs.FindLoneSidecars(proxies, source.RequireInstances()!);
+        if (proxies.Except(loneSidecars).All(static proxy => proxy.IsCritical))
         {
             return CheckVerdict.Warning($"No proxy of '{source}' is healthy.", view.SuggestServiceTest(source.Name));
         }

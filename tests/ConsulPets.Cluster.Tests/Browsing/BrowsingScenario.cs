@@ -42,6 +42,7 @@ public sealed class BrowsingScenario
             key "apple" { policy = "read" }
             node_prefix "" { policy = "read" }
             service "consul" { policy = "read" }
+            service "web-proxy" { policy = "read" }
             """
         );
         shell.Set("token", new NetworkCredential(string.Empty, token).SecurePassword);
@@ -62,6 +63,17 @@ public sealed class BrowsingScenario
         ShellResult named = shell.Run("Get-ConsulService web, consul @kube -Token $token");
         Assert.Equal("consul", Assert.Single(named.Output).Text("Name"));
         Assert.Single(named.Errors);
+
+        // The token reads the sidecar, but not its instance.
+        ns.Api.PutConsul(
+            "consul-0",
+            "catalog/register",
+            """
+            {"Node":"n","Address":"192.0.2.1","Service":{"Service":"web-proxy","Kind":"connect-proxy","Port":81,
+              "Proxy":{"DestinationServiceName":"web","DestinationServiceID":"web"}}}
+            """
+        );
+        Assert.Equal("Passing", shell.Ok("Get-ConsulService w* @kube -Token $token").Output.Single().Text("Status"));
     }
 
     [Scenario(ClusterKind.Sandbox)]
@@ -93,6 +105,24 @@ public sealed class BrowsingScenario
         Assert.Equal(("node-2", "listener: refused"), (instance.Text("Node"), instance.Text("Output")));
         Assert.Matches("Did you mean 'web'", $"{shell.Run("Get-ConsulService wbe @kube").Errors.Single()}");
         shell.One("Get-ConsulService web -Instance @kube | Test-ConsulService | Where-Object Name -eq Health");
+
+        // Only a proxy that names an instance needs one.
+        RegisterProxy("gone", instanceId: "gone1");
+        RegisterProxy("plain", instanceId: string.Empty);
+        Assert.Equal(["gone Critical 0 0 1 ", "plain Passing 1 0 0 "], Describe("g*, p*"));
+        Assert.Equal(Describe("g*, p*"), Describe("gone, plain"));
+        PSObject[] failures = [.. shell.Ok("Test-ConsulService * @kube | Where-Object Result -eq Failed").Output];
+        Assert.Matches("'gone1' is not", failures.Single(static row => row.Text("Service") == "gone").Text("Detail"));
+        Assert.DoesNotContain(failures, static row => row.Text("Service") == "plain");
+
+        void RegisterProxy(string service, string instanceId) =>
+            Register(
+                3,
+                $$"""
+                "Service":{"Service":"{{service}}-sidecar-proxy","Kind":"connect-proxy","Port":21000,
+                  "Proxy":{"DestinationServiceName":"{{service}}","DestinationServiceID":"{{instanceId}}"} }
+                """
+            );
 
         void Register(int node, string content) =>
             ns.Api.PutConsul(

@@ -1,0 +1,115 @@
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Tests.Services;
+
+/// <content>States without a known fault, which are still not healthy.</content>
+public sealed partial class TestConsulServiceTests
+{
+    private const string SidecarOfNoInstance = """
+        { "Node": { "Node": "vm" }, "Service": { "ID": "p2", "Service": "web-sidecar-proxy", "Kind": "connect-proxy",
+          "Proxy": { "DestinationServiceName": "web", "DestinationServiceID": "web-1-web", "Mode": "transparent" } } }
+        """;
+
+    [Theory]
+    [InlineData("False", 60, 60, "Warning: The Pod shop/web-2 is not ready")]
+    [InlineData("Unknown", 60, 60, "Warning: The Pod shop/web-2 is not ready")]
+    [InlineData(null, 60, 60, "Warning: The Pod shop/web-2 is not ready")]
+    [InlineData("False", 60, 3, "Warning: The Pod shop/web-2 is not ready")]
+    [InlineData("False", 60, 1, "Passed: 1 of 2 Pods ready")]
+    [InlineData("False", 9, 9, "Passed: 1 of 2 Pods ready")]
+    public void Second_Pod_may_be_unready_only_for_a_while(string? ready, int age, int unreadyFor, string expected)
+    {
+        AddSecondPod(ready, age, unreadyFor, areContainersReady: false);
+        Assert.Matches($"Pod: {expected}", Results("web"));
+    }
+
+    [Theory]
+    [InlineData(6, "Passed")]
+    [InlineData(11, "Warning")]
+    public void Pod_on_a_lost_node_may_wait_for_its_eviction(int unreadyFor, string expected)
+    {
+        AddSecondPod("False", age: 60, unreadyFor, areContainersReady: true);
+        Assert.Matches($"Pod: {expected}", Results("web"));
+    }
+
+    [Fact]
+    public void Sidecar_without_its_instance_is_named_although_another_instance_lives()
+    {
+        Answer("health/connect/web", $"[{SidecarOfNoInstance},{Instances[1..]}");
+        Assert.Matches("^Registration: Warning: The sidecar 'p2' .* 'web-1-web' is not", Results("web"));
+        Assert.Matches("^Servers: Passed", Results("-Pod shop/web-1"));
+    }
+
+    [Theory]
+    [InlineData("web")]
+    [InlineData("*")]
+    [InlineData("w*")]
+    public void Service_of_which_only_a_sidecar_is_left_fails(string name)
+    {
+        LeaveOnlyProxy(SidecarOfNoInstance);
+        Assert.Matches("^Registration: Failed: The catalog has no service 'web'. The sidecar 'p2'", Results(name));
+    }
+
+    [Fact]
+    public void Proxy_that_names_no_instance_needs_none()
+    {
+        LeaveOnlyProxy(SidecarOfNoInstance.Replace("web-1-web", string.Empty, StringComparison.Ordinal));
+        Assert.Matches("^Health: Passed", Results("*"));
+    }
+
+    [Fact]
+    public void Caller_of_which_only_a_sidecar_is_left_is_not_healthy()
+    {
+        Answer("health/connect/api", $"[{SidecarOfNoInstance}]");
+        Assert.Matches("Upstream: Warning: No proxy of 'api' is healthy", Results("web -From api"));
+    }
+
+    [Theory]
+    [InlineData("bogus")]
+    [InlineData("")]
+    public void Check_with_an_unknown_status_does_not_pass(string status)
+    {
+        ChangeInstances("service", "passing", status);
+        First("Health: Warning");
+    }
+
+    [Fact]
+    public void Sidecar_on_another_node_does_not_count_for_an_instance_with_the_same_ID()
+    {
+        Answer("health/connect/web", $"[{SidecarOfNoInstance}]");
+        First("Registration: Failed: .*has no sidecar proxy");
+    }
+
+    private void LeaveOnlyProxy(string proxy)
+    {
+        Set.Cluster.Remove("shop", "pods", "web-1");
+        Answer("agent/self", "{}");
+        Answer("catalog/services", """{"web-sidecar-proxy":[]}""");
+        Answer("health/service/web", "[]");
+        Answer("health/(connect/web|service/web-sidecar-proxy)", $"[{proxy}]");
+    }
+
+    private void AddSecondPod(string? ready, int age, int unreadyFor, bool areContainersReady)
+    {
+        JsonNode pod = JsonNode.Parse(Pod.Replace("web-1", "web-2", StringComparison.Ordinal))!;
+        var condition = new JsonObject
+        {
+            ["type"] = "Ready",
+            ["status"] = ready,
+            ["lastTransitionTime"] = GetMinutesAgo(unreadyFor),
+        };
+        pod["metadata"]!["creationTimestamp"] = GetMinutesAgo(age);
+        pod["spec"]!["nodeName"] = "worker-2";
+        pod["status"]!["podIP"] = "10.9.0.2";
+        pod["status"]!["conditions"] = ready is null ? [] : new JsonArray(condition);
+        pod["status"]!["containerStatuses"]![0]!["ready"] = areContainersReady;
+        Set.Cluster.Put("pods", pod.AsObject());
+        Answer("agent/self", "{}");
+    }
+
+    private string GetMinutesAgo(int minutes)
+    {
+        Shell.Host.Clock = clock;
+        return $"{clock.GetUtcNow().AddMinutes(-minutes):s}Z";
+    }
+}
