@@ -111,9 +111,10 @@ public sealed class BrowsingScenario
         RegisterProxy("plain", instanceId: string.Empty);
         Assert.Equal(["gone Critical 0 0 1 ", "plain Passing 1 0 0 "], Describe("g*, p*"));
         Assert.Equal(Describe("g*, p*"), Describe("gone, plain"));
-        PSObject[] failures = [.. shell.Ok("Test-ConsulService * @kube | Where-Object Result -eq Failed").Output];
-        Assert.Matches("'gone1' is not", failures.Single(static row => row.Text("Service") == "gone").Text("Detail"));
-        Assert.DoesNotContain(failures, static row => row.Text("Service") == "plain");
+
+        // The result is Unknown with Consul 1.8, whose mesh is off by default, so that it reports no routes.
+        const string Faults = "Where-Object Name -eq Registration | Where-Object Result -in Failed, Unknown";
+        Assert.Equal("gone", shell.One($"Test-ConsulService * @kube | {Faults}").Text("Service"));
 
         void RegisterProxy(string service, string instanceId) =>
             Register(
