@@ -143,21 +143,24 @@ internal sealed class BackupReader(KubernetesApi api)
                 .Select(pod => FindReport(pod, setName))
                 .OfType<BackupReport>(),
         ];
+        string? timeZone = cronJob.TextOrNull("spec", "timeZone");
+        DateTimeOffset? lastRun = cronJob.Time("status", "lastScheduleTime");
+
+        // An earlier schedule, or a time in which the backups were disabled, makes no run due.
+        DateTimeOffset? scheduleStart = new[] { lastRun, cronJob.Created(), cronJob.LastWriteTime("spec") }.Max();
         return new ObservedBackups
         {
             PetSet = setName,
             CronJob = cronJob.Name(),
             Schedule = schedule,
-            NextRun = CronSchedule.FindNextRun(
-                schedule.Cron,
-                cronJob.TextOrNull("spec", "timeZone"),
-                DateTimeOffset.UtcNow
-            ),
+            NextRun = CronSchedule.FindNextRun(schedule.Cron, timeZone, DateTimeOffset.UtcNow),
+            IdleSince = scheduleStart,
+            DueTime = scheduleStart is { } start ? CronSchedule.FindDueTime(schedule.Cron, timeZone, start) : null,
             HasActivePod = runs.Any(static pod => pod.Text("status", "phase") is "Pending" or "Running"),
             Image = BackupManifest.GetContainer(cronJob).Text("image"),
             AllowsHttp = BackupManifest.AllowsHttp(cronJob),
             IsRunning = cronJob.Items("status", "active").Any(),
-            LastRun = cronJob.Time("status", "lastScheduleTime"),
+            LastRun = lastRun,
             LastSuccess = cronJob.Time("status", "lastSuccessfulTime"),
             Report = report is null
                 ? null

@@ -31,7 +31,7 @@ internal sealed partial class ConsulClient
         DateTimeOffset lastError = status.Time("LastError") ?? DateTimeOffset.MinValue;
         DateTimeOffset lastSuccess = status.Time("LastSuccess") ?? DateTimeOffset.MinValue;
         string? error = lastError > lastSuccess ? SecretPatterns.Hide(status.Text("LastErrorMessage")) : null;
-        return new ObservedReplication(status.Text("SourceDatacenter"), error);
+        return new ObservedReplication(status.Text("SourceDatacenter"), error) { LastSuccess = lastSuccess };
     }
 
     /// <summary>
@@ -43,25 +43,33 @@ internal sealed partial class ConsulClient
         [
             .. wan.OtherDatacenters.Where(name => wan.GetStatus(name) is WanStatus.Connected or WanStatus.Degraded),
         ];
-        string?[] errors = await Task.WhenAll(aliveDatacenters.Select(FindErrorAsync));
+        var probes = await Task.WhenAll(aliveDatacenters.Select(ProbeAsync));
         return wan with
         {
-            Failures = aliveDatacenters
-                .Zip(errors)
-                .Where(static pair => pair.Second is not null)
-                .ToDictionary(static pair => pair.First, static pair => pair.Second!),
+            Failures = probes
+                .Where(static probe => probe.Error is not null)
+                .ToDictionary(static probe => probe.Name, static probe => probe.Error!),
+            Leaderless =
+            [
+                .. probes
+                    .Where(static probe => probe is { Leader: null, Error: null })
+                    .Select(static probe => probe.Name),
+            ],
         };
 
-        async Task<string?> FindErrorAsync(string name)
+        async Task<(string Name, string? Leader, string? Error)> ProbeAsync(string name)
         {
             try
             {
-                await FindLeaderAddressAsync(cancellationToken, $"?dc={Uri.EscapeDataString(name)}");
-                return null;
+                return (
+                    name,
+                    await FindLeaderAddressAsync(cancellationToken, $"?dc={Uri.EscapeDataString(name)}"),
+                    null
+                );
             }
             catch (ConsulPetsException exception) when (!exception.EndsCommand)
             {
-                return exception.Message;
+                return (name, null, exception.Message);
             }
         }
     }

@@ -237,10 +237,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             secret,
             cancellationToken
         ) ?? default;
-        return liveSecret
-            .Items("metadata", "managedFields")
-            .Where(static entry => entry.Find("fieldsV1", "f:data") is not null)
-            .Max(static entry => entry.Time("time"));
+        return liveSecret.LastWriteTime("data");
     }
 
     private async Task<IReadOnlyList<string>?> ListNodeNamesAsync(

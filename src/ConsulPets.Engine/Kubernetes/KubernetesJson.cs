@@ -24,7 +24,18 @@ internal static class KubernetesJson
 
     public static DateTimeOffset? Created(this JsonElement item) => item.Time("metadata", "creationTimestamp");
 
+    /// <summary>Returns the last time that the API server has recorded for a write.</summary>
+    /// <param name="field">A field at the top, such as "spec". Null for a write of any field.</param>
+    public static DateTimeOffset? LastWriteTime(this JsonElement item, string? field = null) =>
+        item.Items("metadata", "managedFields")
+            .Where(entry => field is null || entry.Find("fieldsV1", $"f:{field}") is not null)
+            .Max(static entry => entry.Time("time"));
+
     public static bool IsDeleting(this JsonElement item) => item.Find("metadata", "deletionTimestamp") is not null;
+
+    /// <summary>Returns a condition of the status. It is undefined if there is none.</summary>
+    public static JsonElement Condition(this JsonElement item, string type) =>
+        item.Items("status", "conditions").FirstOrDefault(condition => condition.Text("type") == type);
 
     /// <summary>Returns the Pod template of a workload.</summary>
     public static JsonElement Template(this JsonElement workload) => workload.Find("spec", "template") ?? default;

@@ -23,8 +23,17 @@ internal sealed partial class MeshPodReader
     public MeshPod? Read(JsonElement pod) => Read(pod, pod, GetWorkload(pod));
 
     /// <summary>Returns the Pod that a Deployment would create.</summary>
-    public MeshPod? ReadTemplate(JsonElement deployment) =>
-        Read(deployment, deployment.Template(), new(deployment.Namespace(), "Deployment", deployment.Name()));
+    public MeshPod? ReadTemplate(JsonElement deployment)
+    {
+        var workload = new MeshWorkload(deployment.Namespace(), "Deployment", deployment.Name());
+        if (Read(deployment, deployment.Template(), workload) is not { } template)
+        {
+            return null;
+        }
+
+        bool lacksPods = deployment.Count("status", "readyReplicas") < deployment.Count("spec", "replicas");
+        return template with { UnreadySince = lacksPods ? deployment.LastWriteTime() : null };
+    }
 
     /// <summary>Returns null if the arguments of an injector name no namespace that it serves.</summary>
     public static InjectorSettings? ReadInjectorSettings(JsonElement pod)
@@ -100,6 +109,7 @@ internal sealed partial class MeshPodReader
             .FirstOrDefault();
         JsonElement caVolume = pod.Items("spec", "volumes")
             .FirstOrDefault(static volume => volume.Text("name") == "consul-ca-cert");
+        JsonElement ready = pod.Condition("Ready");
         return new MeshPod(new NamedPod(item.Namespace(), item.Name(), item.Uid()), workload, role, servers)
         {
             Labels = labels,
@@ -113,6 +123,7 @@ internal sealed partial class MeshPodReader
             Started = status.Time("state", "running", "startedAt"),
             Restarts = status.Count("restartCount"),
             IsReady = status.Is("ready"),
+            UnreadySince = ready.Text("status") == "True" ? null : ready.Time("lastTransitionTime") ?? item.Created(),
             IsTerminating = item.IsDeleting() || hasPodEnded || hasJobEnded,
             InjectorSettings = role == MeshRole.Injector ? ReadInjectorSettings(pod) : null,
             CAKeys = GetPublicKeys(caPem),

@@ -30,26 +30,43 @@ internal static class MeshResourceReader
             }
 
             IReadOnlyList<JsonElement> items = await api.ListAsync(resource, null, null, null, cancellationToken);
-            return [.. items.Select(item => Read(kind, item))];
+            return [.. items.Where(static item => !IsReleased(item)).Select(item => Read(kind, item))];
         }
     }
 
     public static MeshResource Read(ResourceKind kind, JsonElement item)
     {
+        // A terminating gateway has a second condition for its ACLs.
         JsonElement syncCondition = item.Items("status", "conditions")
-            .FirstOrDefault(static condition => condition.Text("type") == "Synced");
+            .Where(static condition => condition.Text("type") == "ConsulACLsSynced")
+            .FirstOrDefault(static condition => condition.Text("status") != "True", item.Condition("Synced"));
         string? entryName =
             kind == ResourceKind.Intentions
                 ? item.Text("spec", "destination", "name")
                 : item.TextOrNull("spec", "deployment", "gatewayName");
         string specJson = item.Find("spec")?.GetRawText() ?? "{}";
         JsonObject spec = JsonNode.Parse(specJson) as JsonObject ?? [];
+        string reason = PlainText.Sanitize(syncCondition.Text("reason"));
+
+        // After a failed update, the injector reports the status Unknown with a reason.
+        bool? isSynced = syncCondition.Text("status") switch
+        {
+            _ when item.IsDeleting() => null,
+            "True" => true,
+            "False" => false,
+            _ => reason.Length > 0 ? false : null,
+        };
         return new MeshResource(kind, item.Namespace(), item.Name(), entryName ?? item.Name(), spec)
         {
             Generation = item.Number("metadata", "generation") ?? 0,
-            IsSynced =
-                !item.IsDeleting() && bool.TryParse(syncCondition.Text("status"), out bool isSynced) ? isSynced : null,
-            Reason = PlainText.Sanitize(syncCondition.Text("reason")),
+            IsSynced = isSynced,
+            Since = item.Time("metadata", "deletionTimestamp") ?? item.Created() ?? default,
+            IsDeleting = item.IsDeleting(),
+            Reason = reason,
         };
     }
+
+    // The injector has deleted the entry, and only the finalizer of another controller keeps the resource.
+    private static bool IsReleased(JsonElement item) =>
+        item.IsDeleting() && !item.Texts("metadata", "finalizers").Contains($"finalizers.{ResourceKind.Group}");
 }

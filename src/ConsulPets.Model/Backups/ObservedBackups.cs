@@ -20,6 +20,10 @@ internal sealed record ObservedBackups
     // A run that cannot start stays active for an hour, and the next one can begin at once.
     private static readonly TimeSpan MaxRunTime = TimeSpan.FromMinutes(15);
 
+    // The controller can be restarting, and a day can have 25 hours.
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMinutes(75);
+
     public required string PetSet { get; init; }
 
     /// <summary>The name of the CronJob and of the volume claim.</summary>
@@ -64,6 +68,12 @@ internal sealed record ObservedBackups
     /// <summary>The scheduled time of the latest run. Null if there was none.</summary>
     public DateTimeOffset? LastRun { get; init; }
 
+    /// <summary>The time of the latest run, or of a later change of the CronJob.</summary>
+    public DateTimeOffset? IdleSince { get; init; }
+
+    /// <summary>By when a run must start after <see cref="IdleSince"/>. Null if that is not known.</summary>
+    public DateTimeOffset? DueTime { get; init; }
+
     /// <summary>When the latest successful run ended. Null if there was none, and before Kubernetes 1.21.</summary>
     public DateTimeOffset? LastSuccess { get; init; }
 
@@ -91,6 +101,20 @@ internal sealed record ObservedBackups
 
         ConsulBackup? newestBackup = NewestTestedBackup;
         return newestBackup is null || lastRun - newestBackup.Time > MaxClockSkew;
+    }
+
+    /// <summary>Returns whether Kubernetes has not started a run that was due, although no run is in its way.</summary>
+    public bool HasMissedRun(DateTimeOffset now)
+    {
+        if (IsRunning || IdleSince is not { } start || DueTime is not { } dueTime)
+        {
+            return false;
+        }
+
+        // A long run makes Kubernetes skip the next ones.
+        DateTimeOffset lateSince = LastSuccess > dueTime ? LastSuccess.Value : dueTime;
+        long allowedDelay = Math.Clamp((dueTime - start).Ticks, MinDelay.Ticks, MaxDelay.Ticks);
+        return now - lateSince > TimeSpan.FromTicks(allowedDelay);
     }
 
     /// <summary>Returns a sentence with the age of the newest tested backup.</summary>

@@ -6,6 +6,9 @@ internal sealed record InjectorLease(string Holder, DateTimeOffset? Acquired)
 {
     public const string Name = "consul-controller-lock";
 
+    /// <summary>How long a new injector can wait for the Lease of the previous one.</summary>
+    public static readonly TimeSpan MaxTakeoverTime = TimeSpan.FromMinutes(3);
+
     private static readonly TimeSpan FirstSyncTime = TimeSpan.FromSeconds(30);
 
     /// <summary>Returns why to wait for injectors that have just started. Null if waiting does not help.</summary>

@@ -43,18 +43,31 @@ internal sealed record ResourceKind(string Name, string Plural, string Entry, bo
 /// <param name="Entry">The name of its config entry.</param>
 internal sealed record MeshResource(ResourceKind Kind, string Namespace, string Name, string Entry, JsonObject Spec)
 {
+    // The injector needs seconds, but can have to work through a long queue.
+    private static readonly TimeSpan MaxSyncTime = TimeSpan.FromMinutes(2);
+
     public long Generation { get; init; }
 
-    /// <summary>The condition 'Synced'. Null while the resource is new or being deleted.</summary>
+    /// <summary>
+    /// True is the only healthy value. Null if the injector has reported no result, or the resource is being deleted.
+    /// </summary>
     public bool? IsSynced { get; init; }
+
+    /// <summary>When it was created, or when its deletion began.</summary>
+    public DateTimeOffset Since { get; init; }
+
+    public bool IsDeleting { get; init; }
 
     /// <summary>Why the resource is not synced, for example <c>ConsulAgentError</c>.</summary>
     public string? Reason { get; init; }
 
     /// <summary>Whether Consul has an entry with its name that this injector has not written.</summary>
-    public bool HasConflict => Reason is "ExternallyManagedConfigError" or "MigrationFailedError";
+    public bool HasConflict => !IsDeleting && (Reason is "ExternallyManagedConfigError" or "MigrationFailedError");
 
     public string EntryId => $"{Kind.Entry}/{Entry}";
+
+    /// <summary>Returns whether the injector has rejected the resource, or is late with its result.</summary>
+    public bool IsOverdue(DateTimeOffset now) => IsSynced is false || (IsSynced is null && now - Since >= MaxSyncTime);
 
     public bool Matches(MeshEntry? entry) =>
         entry is not null && (!Kind.HasSameFields || ResourceSpec.FindDifferences(this, entry).Count == 0);

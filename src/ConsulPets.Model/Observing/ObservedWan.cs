@@ -18,6 +18,9 @@ internal sealed record ObservedWan(
     /// </summary>
     public IReadOnlyDictionary<string, string> Failures { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The datacenters that respond, but have no leader. Only read by the check.</summary>
+    public IReadOnlyList<string> Leaderless { get; init; } = [];
+
     /// <summary>
     /// The other datacenters, sorted by name. The primary is one of them even if no server has joined it.
     /// </summary>
@@ -40,7 +43,9 @@ internal sealed record ObservedWan(
             ? Members.Where(member => member.Datacenter == datacenter)
             : Members.Where(member => member.Datacenter != Datacenter);
         ConsulMemberStatus[] statuses = [.. servers.Select(static member => member.Status)];
-        bool hasFailedServer = statuses.Contains(ConsulMemberStatus.Failed);
+        bool hasFailedServer = statuses.Any(static status =>
+            status is not (ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving or ConsulMemberStatus.Left)
+        );
         if (statuses.Contains(ConsulMemberStatus.Alive))
         {
             return hasFailedServer && isRemote ? WanStatus.Degraded : WanStatus.Connected;
@@ -73,7 +78,23 @@ internal sealed record ObservedWan(
 /// <param name="Error">
 /// Why the last attempt has failed. Null if it has succeeded, and empty if Consul does not report the reason.
 /// </param>
-internal sealed record ObservedReplication(string Primary, string? Error);
+internal sealed record ObservedReplication(string Primary, string? Error)
+{
+    // Without changes, each attempt waits up to ten minutes in a blocking query.
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan MaxStartTime = TimeSpan.FromMinutes(2);
+
+    /// <summary>Null if no attempt has succeeded.</summary>
+    public DateTimeOffset? LastSuccess { get; init; }
+
+    /// <summary>Returns whether the last attempt has succeeded a short time ago, or the leader can be new.</summary>
+    public bool IsHealthy(PetSetObservation set)
+    {
+        bool hasSucceeded = set.ObservedAt - LastSuccess < MaxPause;
+        bool isStarting = set.ObservedAt - set.LastServerChange < MaxStartTime;
+        return Error is null && (hasSucceeded || isStarting);
+    }
+}
 
 internal enum WanStatus
 {

@@ -19,7 +19,7 @@ internal static class ServicePodCheck
 
         bool isAnyPodReady = view.RequirePods().Any(static pod => pod is { IsReady: true, IsTerminating: false });
         string detail = $"The {failure.Workload} cannot create a Pod: {LogExcerpt.Quote(failure.Message)}";
-        if (isAnyPodReady && view.Set.ObservedAt - failure.Since < ObservedComponent.GracePeriod)
+        if (isAnyPodReady && view.Set.ObservedAt - failure.Since < PodHealth.GracePeriod)
         {
             return verdict with { Detail = $"{verdict.Detail} {detail}" };
         }

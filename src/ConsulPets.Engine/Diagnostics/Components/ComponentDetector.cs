@@ -24,9 +24,12 @@ internal sealed partial class ComponentDetector(ObservedWorkload set)
     public bool IsInRelease(JsonElement item) =>
         ReleaseSelector is not null
         && item.Namespace() == set.Namespace
-        && ReleaseLabels.All(key => item.Text("metadata", "labels", key) == set.TemplateLabels[key])
+        && HasReleaseLabels(item)
         && GetRole(item) != set.TemplateLabels.GetValueOrDefault("component", string.Empty)
         && !IsServer(item);
+
+    public bool HasReleaseLabels(JsonElement item) =>
+        ReleaseLabels.All(key => item.Text("metadata", "labels", key) == set.TemplateLabels.GetValueOrDefault(key));
 
     /// <summary>Returns whether a Pod runs only a part of Consul that registers no service for itself.</summary>
     public bool IsInfrastructure(JsonElement pod)

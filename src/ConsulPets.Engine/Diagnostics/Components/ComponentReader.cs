@@ -22,7 +22,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
 
     public static CreationFailure? FindCreationFailure(JsonElement deployment)
     {
-        JsonElement condition = PodStateReader.FindCondition(deployment, "ReplicaFailure");
+        JsonElement condition = deployment.Condition("ReplicaFailure");
         if (condition.Text("status") != "True" || condition.Text("reason") != "FailedCreate")
         {
             return null;
@@ -140,7 +140,14 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
                 }
             }
 
-            components[id] = component with { Replicas = replicas, CreationFailure = failure };
+            // Only the Pods with the labels of the release were read, so other Pods are not known to be missing.
+            bool hasListedPods = detector.HasReleaseLabels(workload.Template());
+            components[id] = component with
+            {
+                Replicas = replicas,
+                CreationFailure = failure,
+                LastChange = hasListedPods ? workload.LastWriteTime() : null,
+            };
         }
     }
 

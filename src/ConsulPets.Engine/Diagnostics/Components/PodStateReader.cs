@@ -19,10 +19,11 @@ internal sealed class PodStateReader(DateTimeOffset now)
             .. pod.Items("status", "initContainerStatuses"),
             .. pod.Items("status", "containerStatuses"),
         ];
-        container ??= statuses.FirstOrDefault(static status => !status.Is("ready")).TextOrNull("name");
+        string? unreadyContainer = statuses.FirstOrDefault(static status => !status.Is("ready")).TextOrNull("name");
+        container ??= unreadyContainer;
         container ??= pod.Items("spec", "containers").FirstOrDefault().Text("name");
         JsonElement containerStatus = statuses.FirstOrDefault(status => status.Text("name") == container);
-        JsonElement ready = FindCondition(pod, "Ready");
+        JsonElement ready = pod.Condition("Ready");
 
         // Without a readiness probe, a container that keeps crashing is ready for a moment after each start.
         bool keepsCrashing =
@@ -33,9 +34,28 @@ internal sealed class PodStateReader(DateTimeOffset now)
         bool isReady = ready.Text("status") == "True";
         MemoryKill[] kills = [.. statuses.Select(status => FindKill(pod, status)).OfType<MemoryKill>()];
 
-        // The control plane marks the Pods of a lost node as not ready, and leaves the status of their containers.
+        // The control plane marks the Pods of a lost node as not ready. Unlike the kubelet, it gives no reason.
         string? node = pod.TextOrNull("spec", "nodeName");
-        bool hasStaleStatus = !isReady && pod.Items("status", "containerStatuses").All(static item => item.Is("ready"));
+        bool isOnUnreadyNode =
+            node is not null
+            && unreadyContainer is null
+            && ready.Text("status") == "False"
+            && ready.Text("reason") == "";
+
+        string? unreadyReason = null;
+        if (isOnUnreadyNode)
+        {
+            unreadyReason = $"Kubernetes has lost contact with its node {node}";
+        }
+        else if (!isReady && statuses.Length > 0 && unreadyContainer is null)
+        {
+            unreadyReason = DescribeReadiness(pod, ready);
+        }
+
+        // A container that had to wait for its image needs its usual time to become ready.
+        DateTimeOffset since = readyChanged ?? pod.Created() ?? now;
+        DateTimeOffset? firstStart =
+            containerStatus.Count("restartCount") == 0 ? containerStatus.Time("state", "running", "startedAt") : null;
         return new PodState(pod.Namespace(), pod.Name(), pod.Uid(), container)
         {
             Problem = problem,
@@ -45,16 +65,18 @@ internal sealed class PodStateReader(DateTimeOffset now)
                 containerStatus.Find("state", "running") is not null
                 || FindTermination(containerStatus).ValueKind == JsonValueKind.Object,
             IsReady = isReady,
-            IsUnschedulable = FindCondition(pod, "PodScheduled").Text("status") == "False",
-            IsOnUnreadyNode = node is not null && hasStaleStatus,
+            IsUnschedulable = pod.Condition("PodScheduled").Text("status") == "False",
+            IsOnUnreadyNode = isOnUnreadyNode,
+            HasUnreadyContainer = unreadyContainer is not null,
+            UnreadyReason = unreadyReason,
             HasAgent = ComponentDetector.HasAgent(pod),
             Node = node,
             Address = pod.TextOrNull("status", "podIP"),
             NodeAddress = pod.TextOrNull("status", "hostIP"),
             Created = pod.Created() ?? now,
             HasEnded = pod.Text("status", "phase") is "Succeeded" or "Failed",
-            IsDeleting = pod.IsDeleting(),
-            Since = readyChanged ?? pod.Created() ?? now,
+            DeletionDeadline = pod.Time("metadata", "deletionTimestamp"),
+            Since = firstStart > since ? firstStart.Value : since,
             Owner = GetOwner(pod),
         };
     }
@@ -89,8 +111,19 @@ internal sealed class PodStateReader(DateTimeOffset now)
         return new MemoryKill(name, limit, isCurrent);
     }
 
-    public static JsonElement FindCondition(JsonElement item, string type) =>
-        item.Items("status", "conditions").FirstOrDefault(condition => condition.Text("type") == type);
+    private static string DescribeReadiness(JsonElement pod, JsonElement ready)
+    {
+        string? unmetGate = pod.Items("spec", "readinessGates")
+            .Select(static gate => gate.Text("conditionType"))
+            .FirstOrDefault(type => pod.Condition(type).Text("status") != "True");
+        if (unmetGate is not null)
+        {
+            return $"its readiness gate '{unmetGate}' is not satisfied";
+        }
+
+        string? reason = ready.TextOrNull("reason") is { } word ? $" ({PlainText.Sanitize(word)})" : null;
+        return $"its condition 'Ready' is {PlainText.Sanitize(ready.TextOrNull("status") ?? "missing")}{reason}";
+    }
 
     private static JsonElement FindTermination(JsonElement status) =>
         status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default;
@@ -108,7 +141,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
     private static bool WasLastRunShort(JsonElement status) =>
         status.Time("lastState", "terminated", "startedAt") is { } startTime
         && status.Time("lastState", "terminated", "finishedAt") is { } endTime
-        && endTime - startTime < ObservedComponent.GracePeriod;
+        && endTime - startTime < PodHealth.GracePeriod;
 
     private static WorkloadId GetOwner(JsonElement pod)
     {
@@ -125,7 +158,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
 
     private (string? Container, string? Problem) FindProblem(JsonElement pod)
     {
-        JsonElement scheduledCondition = FindCondition(pod, "PodScheduled");
+        JsonElement scheduledCondition = pod.Condition("PodScheduled");
         if (scheduledCondition.Text("status") == "False")
         {
             return (null, $"no node accepts it: {scheduledCondition.Text("message")}");

@@ -83,6 +83,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         )
         {
             WasConnected = peering.Text("Remote", "Datacenter").Length > 0,
+            Deleted = peering.Time("DeletedAt"),
         };
 
     private Task<string[]?> FindDeadGatewaysAsync(CancellationToken cancellationToken)

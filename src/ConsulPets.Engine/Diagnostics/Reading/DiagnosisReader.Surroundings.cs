@@ -14,6 +14,9 @@ namespace ConsulPets.Engine.Diagnostics;
 /// read.</content>
 internal sealed partial class DiagnosisReader
 {
+    // With Consul's default timers, followers wait up to ten seconds for a lost leader.
+    private static readonly TimeSpan MaxElectionTime = TimeSpan.FromSeconds(15);
+
     public async Task<PetSetSurroundings> ReadSurroundingsAsync(CancellationToken cancellationToken)
     {
         Task<JsonElement> workloadTask = ReadWorkloadAsync(cancellationToken);
@@ -135,13 +138,21 @@ internal sealed partial class DiagnosisReader
             ? TryReadAsync(() => ReadWanAsync(cluster.Agent(set), datacenter, cancellationToken))
             : Task.FromResult(new Reading<ObservedWan>(ObservedFailure.NotApplicable));
 
-    private static async Task<ObservedWan> ReadWanAsync(
+    private async Task<ObservedWan> ReadWanAsync(
         ConsulClient agent,
         string datacenter,
         CancellationToken cancellationToken
     )
     {
         ObservedWan wan = await agent.ReadWanAsync(datacenter, cancellationToken);
+        wan = await agent.ProbeDatacentersAsync(wan, cancellationToken);
+        if (wan.Leaderless.Count == 0)
+        {
+            return wan;
+        }
+
+        ReadAhead.DiscardPrefetchedResponses();
+        await Task.Delay(MaxElectionTime, cluster.Clock, cancellationToken);
         return await agent.ProbeDatacentersAsync(wan, cancellationToken);
     }
 

@@ -24,25 +24,26 @@ internal sealed record ObservedPeering(string Id, string Name, string State, IRe
     // The longest pause between two attempts of a peer is 64 seconds.
     private static readonly TimeSpan ReconnectTimeout = TimeSpan.FromMinutes(2);
 
+    // The leader deletes the imported nodes in small batches.
+    private static readonly TimeSpan MaxDeletionTime = TimeSpan.FromMinutes(30);
+
     public bool WasConnected { get; init; }
 
-    /// <summary>
-    /// Returns whether the peering should have a connection, and has none. A new leader reports PENDING until the peer
-    /// has dialed it.
-    /// </summary>
-    public bool IsDown(PetSetObservation set)
-    {
-        if (State is "FAILING" or "ESTABLISHING")
-        {
-            return true;
-        }
+    /// <summary>When its deletion began.</summary>
+    public DateTimeOffset? Deleted { get; init; }
 
-        if (State != "PENDING" || !WasConnected)
+    /// <summary>Returns whether the peering is not in its healthy state ACTIVE, and has no excuse.</summary>
+    public bool IsDown(PetSetObservation set) =>
+        State switch
         {
-            return false;
-        }
+            "ACTIVE" => false,
 
-        DateTimeOffset? lastHealthChange = set.Consul?.Health?.Max(static health => health.StableSince);
-        return lastHealthChange is not null && set.ObservedAt - lastHealthChange.Value > ReconnectTimeout;
-    }
+            // No peer has used the token yet, so nothing depends on the peering.
+            "PENDING" when !WasConnected => false,
+
+            // A new leader reports this state until the peer has dialed it.
+            "PENDING" => set.ObservedAt - set.LastServerChange > ReconnectTimeout,
+            "DELETING" when Deleted is { } start => set.ObservedAt - start > MaxDeletionTime,
+            _ => true,
+        };
 }

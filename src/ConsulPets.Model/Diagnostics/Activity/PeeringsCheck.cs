@@ -62,6 +62,17 @@ internal static class PeeringsCheck
 
     private static string DescribeReason(CheckSubject subject, ObservedPeering peering)
     {
+        if (peering.State == "TERMINATED")
+        {
+            return "The peer has deleted it. Delete it here too, and create a new peering if you still need one.";
+        }
+
+        // Only these states say that a connection is missing.
+        if (peering.State is not ("FAILING" or "ESTABLISHING" or "PENDING"))
+        {
+            return "The cause is not known.";
+        }
+
         if (subject.Surroundings.Activity.DeadGateways is [var gateway, ..])
         {
             return $"It needs a mesh gateway, but no instance of '{gateway}' is healthy. Test-ConsulService shows why.";

@@ -113,6 +113,17 @@ internal static class BackupChecks
                 : CheckVerdict.Warning($"The result of the last backup is missing. {newestBackup}", fix);
         }
 
+        if (backups.HasMissedRun(subject.Observation.ObservedAt))
+        {
+            return CheckVerdict.Warning(
+                "Kubernetes has not started the last backup that was due. "
+                    + $"The Events of the CronJob '{backups.CronJob}' can show why. {newestBackup}",
+                new Suggestion.Show(
+                    $"kubectl describe cronjob {backups.CronJob} --namespace {subject.Workload.Namespace}"
+                )
+            );
+        }
+
         if (backups is { LastRun: null, NewestTestedBackup: null })
         {
             return CheckVerdict.Warning(newestBackup, fix);

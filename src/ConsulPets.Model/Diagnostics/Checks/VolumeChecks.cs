@@ -44,7 +44,7 @@ internal static class VolumeChecks
         }
 
         ObservedClaim[] claims = [.. observation.Claims.Where(claim => IsUsed(claim, observation.Workload))];
-        ObservedClaim[] unboundClaims = [.. claims.Where(static claim => claim.Phase is "Pending" or "Lost")];
+        ObservedClaim[] unboundClaims = [.. claims.Where(static claim => claim.Phase != "Bound")];
         if (unboundClaims.Length > 0)
         {
             string[] states = [.. unboundClaims.Select(static claim => $"{claim.Name} is {claim.Phase}")];

@@ -56,14 +56,21 @@ internal static partial class WanChecks
         CheckVerdict gossipVerdict = CheckWanGossip(subject);
         if (
             gossipVerdict.Result == CheckResult.Failed
-            || FindReplicationStatus(subject) is not { Error: { } error, Primary: var primary }
+            || FindReplicationStatus(subject) is not { Primary: var primary } replication
+            || replication.IsHealthy(subject.Observation)
         )
         {
             return gossipVerdict.NameUnread("the replication of ACLs", subject.Surroundings.Replication);
         }
 
-        string reason = error.Length > 0 ? $" The error is: {LogTail.Quote(error)}" : string.Empty;
-        return subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
+        string? reason = replication.Error switch
+        {
+            null => " Consul reports no recent attempt to copy them.",
+            "" => null,
+            var error => $" The error is: {LogTail.Quote(error)}",
+        };
+        bool isDenied = subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
+        return isDenied && replication.Error is not null
             ? CheckVerdict.Failed(
                 $"The servers cannot get the ACLs of the primary datacenter {primary}, "
                     + $"so they cannot verify tokens.{reason} {ReplicationRemedy}",
@@ -123,6 +130,16 @@ internal static partial class WanChecks
                     + "certificates, and reach each other on port 8300.",
                 new Suggestion.Show($"Get-ConsulDatacenter {subject.Name}"),
                 failingDatacenters
+            );
+        }
+
+        if (wan.Leaderless is [_, ..] leaderless)
+        {
+            return CheckVerdict.Warning(
+                $"Gossip reaches {Phrases.List(leaderless)}, but its servers have no leader, so requests there fail. "
+                    + "Run Test-ConsulPetSet in that datacenter.",
+                new Suggestion.Show($"Get-ConsulDatacenter {subject.Name}"),
+                [.. leaderless]
             );
         }
 

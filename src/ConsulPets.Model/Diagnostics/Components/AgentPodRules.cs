@@ -22,7 +22,9 @@ internal sealed class AgentPodRules(PetSetObservation set)
 
         if (agent.IsRunning)
         {
-            pod = pod with { Container = agent.Name, Problem = agent.Problem, IsReady = agent.IsReady };
+            // Another container does not concern the agent, but a readiness gate or a lost node does.
+            bool isReady = agent.IsReady && (pod.IsReady || pod.HasUnreadyContainer || pod.IsApplication);
+            pod = pod with { Container = agent.Name, Problem = agent.Problem, IsReady = isReady };
             return IsLost(pod, agent) ? MarkAsLost(pod) : pod;
         }
 

@@ -108,9 +108,9 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
         }
 
         // While other Pods have a token, a later Job cannot explain an old fault.
-        bool isOlderThanJob = job.Pods.All(attempt => attempt.Created - pod.Since > ObservedComponent.GracePeriod);
+        bool isOlderThanJob = job.Pods.All(attempt => attempt.Created - pod.Since > PodHealth.GracePeriod);
         bool hasOwnCause = pod.Kill is not null || !pod.HasStarted || (isOlderThanJob && IsRoleWorking(component));
-        bool isOverdue = job.Pods.Any(attempt => now - attempt.Created >= ObservedComponent.GracePeriod);
+        bool isOverdue = job.Pods.Any(attempt => now - attempt.Created >= PodHealth.GracePeriod);
 
         // A Pod that has worked after the last attempt does not need the Job.
         bool hasNeverWorked = job.LivePods.Any() || job.Pods.Any(attempt => attempt.Since >= pod.Since);
@@ -136,11 +136,9 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
         }
 
         PodState[] pods = [.. component.LivePods];
-        bool isRejected =
-            component.CreationFailure is { } failure && now - failure.Since >= ObservedComponent.GracePeriod;
-        if (!isRejected && !pods.Any(pod => component.HasLastingFault(pod, now)))
+        if (!component.LacksPods(now) && !pods.Any(pod => component.HasLastingFault(pod, now)))
         {
-            if (pods.Any(static pod => pod is { HasApplication: true, IsWorking: false }))
+            if (pods.Any(static pod => pod is { IsApplication: true, IsWorking: false }))
             {
                 return ComponentHealth.ApplicationFault;
             }
@@ -160,7 +158,7 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
             return ComponentHealth.Down;
         }
 
-        return pods[0].HasApplication || component.IsOnLostNode(pods[0])
+        return pods[0].IsApplication || component.IsOnLostNode(pods[0])
             ? ComponentHealth.ApplicationFault
             : ComponentHealth.Degraded;
     }
@@ -195,14 +193,23 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
         }
 
         int podCount = Math.Max(component.Replicas ?? 0, component.LivePods.Count());
+        string summary =
+            $"The {component.Id} has {component.WorkingCount} of {Phrases.Count(podCount, "Pod")} working.";
+        if (pod is null)
+        {
+            return component.Pods.FirstOrDefault(static other => other.IsDeleting) is { } deletedPod
+                ? [summary, $"The Pod {deletedPod.Name} is being deleted, and has no replacement."]
+                : [summary, "Kubernetes has not created all its Pods."];
+        }
+
         string? exclusion = component.Role.EndsWith("gateway", StringComparison.Ordinal)
             ? components.Injector?.InjectorSettings?.DescribeExclusion(component.Id.Namespace)
             : null;
         return
         [
-            $"The {component.Id} has {component.WorkingCount} of {Phrases.Count(podCount, "Pod")} working.",
-            exclusion is null ? pod?.Describe() : $"The injector does not register it. {exclusion}",
-            pod?.Kill is { } kill && (kill.IsCurrent || pod.IsWorking) ? SuggestMoreMemory(kill, component.Role) : null,
+            summary,
+            exclusion is null ? pod.Describe() : $"The injector does not register it. {exclusion}",
+            pod.Kill is { } kill && (kill.IsCurrent || pod.IsWorking) ? SuggestMoreMemory(kill, component.Role) : null,
         ];
     }
 }

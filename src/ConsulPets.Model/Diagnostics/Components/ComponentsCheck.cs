@@ -142,5 +142,5 @@ internal static class ComponentsCheck
         && components
             .Items.Where(IsNeededForInjection)
             .SelectMany(static component => component.Pods)
-            .Any(pod => now - pod.Since < ObservedComponent.GracePeriod);
+            .Any(pod => now - pod.Since < PodHealth.GracePeriod);
 }

@@ -12,14 +12,11 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
     public const string Injector = "connect-injector";
     public const string Sync = "sync-catalog";
 
-    /// <summary>How long a rollout or a drain may leave a component without a working Pod.</summary>
-    public static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(2);
-
-    // A new node must become ready, and pull the image.
-    private static readonly TimeSpan MaxCreationTime = TimeSpan.FromMinutes(10);
-
     /// <summary>Null if only its Pods were read.</summary>
     public int? Replicas { get; init; }
+
+    /// <summary>When its specification or its status last changed. Null unless it and its Pods were read.</summary>
+    public DateTimeOffset? LastChange { get; init; }
 
     /// <summary>Why Kubernetes cannot create its Pods.</summary>
     public CreationFailure? CreationFailure { get; init; }
@@ -72,26 +69,34 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
             ?? pods.FirstOrDefault();
     }
 
-    /// <summary>
-    /// Returns whether one of its Pods has a fault that no rollout, drain, lost node, or application explains.
-    /// </summary>
+    /// <summary>Returns whether one of its Pods has a fault that is one of Consul, and that has lasted.</summary>
     public bool HasLastingFault(PodState pod, DateTimeOffset now)
     {
-        if (pod.HasApplicationFault)
+        if (pod.IsApplication && (pod.HasApplicationFault || WorkingCount > 0))
         {
             return false;
         }
 
-        // A DaemonSet cannot move its Pod to another node.
-        bool waitsForNode = IsOnLostNode(pod) || (pod.IsUnschedulable && Id.Kind != "DaemonSet");
-        if (WorkingCount > 0 && (waitsForNode || pod.HasApplication))
+        // A DaemonSet no longer wants a Pod on a node that has stopped, but cannot remove that Pod.
+        bool isSurplus = pod.IsOnUnreadyNode && WorkingCount >= Replicas;
+        if (isSurplus || (WorkingCount > 0 && IsUnreachableAgent(pod)))
         {
             return false;
         }
 
-        bool isBeingCreated = WorkingCount > 0 && pod is { HasStarted: false, Problem: null, IsLostAgent: false };
-        TimeSpan gracePeriod = isBeingCreated ? MaxCreationTime : GracePeriod;
-        return pod.Kill is not null || (!pod.IsWorking && now - pod.Since >= gracePeriod);
+        return PodHealth.HasLastingFault(pod, hasWorkingPeer: WorkingCount > 0, now);
+    }
+
+    /// <summary>Returns whether it has had fewer Pods than it wants for longer than the grace period.</summary>
+    public bool LacksPods(DateTimeOffset now)
+    {
+        if (CreationFailure is { } failure)
+        {
+            return now - failure.Since >= PodHealth.GracePeriod;
+        }
+
+        DateTimeOffset? lastChange = Pods.Select(static pod => pod.DeletionDeadline).Append(LastChange).Max();
+        return LastChange is not null && LivePods.Count() < Replicas && now - lastChange >= PodHealth.GracePeriod;
     }
 
     /// <summary>

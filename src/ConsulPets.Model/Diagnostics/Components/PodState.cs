@@ -17,7 +17,15 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
 
     public bool HasEnded { get; init; }
 
-    public bool IsDeleting { get; init; }
+    /// <summary>When the grace period of its deletion ends. Null if it is not being deleted.</summary>
+    public DateTimeOffset? DeletionDeadline { get; init; }
+
+    public bool IsDeleting => DeletionDeadline is not null;
+
+    /// <summary>What its status says if it is not ready, and no container explains that.</summary>
+    public string? UnreadyReason { get; init; }
+
+    public bool HasUnreadyContainer { get; init; }
 
     /// <summary>Whether the container has ever run.</summary>
     public bool HasStarted { get; init; }
@@ -38,8 +46,14 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
     /// <summary>Whether one of its containers runs an agent, which can belong to other servers.</summary>
     public bool HasAgent { get; init; }
 
-    /// <summary>Whether it is an application's Pod with a client agent for these servers.</summary>
+    /// <summary>Whether it has a client agent for these servers, and another container.</summary>
     public bool HasApplication { get; init; }
+
+    /// <summary>
+    /// Whether its agent serves only the application beside it. Agents for other Pods can also have another container,
+    /// such as a log shipper.
+    /// </summary>
+    public bool IsApplication => HasApplication && !Owner.RunsSharedAgents;
 
     /// <summary>Whether it runs a client agent that the servers do not list as alive.</summary>
     public bool IsLostAgent { get; init; }
@@ -63,6 +77,7 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
             { IsLostAgent: true } => $"The agent in the Pod {Name} runs, but is not a member.",
             { IsReady: true, Kill: { } kill } => $"In the Pod {Name}, the container '{kill.Container}' {kill} within "
                 + "the last hour.",
+            { UnreadyReason: { } reason } => $"The Pod {Name} is not ready, because {Phrases.EndWithPeriod(reason)}",
             _ => $"The Pod {Name} is not ready.",
         };
 }
@@ -76,6 +91,10 @@ internal sealed record MemoryKill(string Container, long? Limit, bool IsCurrent)
 
 internal sealed record WorkloadId(string Kind, string Namespace, string Name)
 {
+    /// <summary>Whether its kind or its name, such as consul-agent, says that its agents serve other Pods.</summary>
+    public bool RunsSharedAgents =>
+        Kind == "DaemonSet" || Name.Split('-') is [.., "consul", "agent" or "agents" or "client" or "clients"];
+
     public Suggestion SuggestDescribe() =>
         new Suggestion.Show($"kubectl describe {Kind} {Name} --namespace {Namespace}");
 

@@ -7,8 +7,6 @@ internal static class MeshCheck
 {
     public const string Name = "Mesh";
 
-    private static readonly TimeSpan MaxLeaseTakeoverTime = TimeSpan.FromMinutes(3);
-
     public static CheckVerdict Run(CheckSubject subject)
     {
         MeshFaults? faults = subject.Surroundings.Deep!.Mesh;
@@ -23,6 +21,12 @@ internal static class MeshCheck
         }
 
         string[] unreadParts = faults is null ? [] : [.. faults.View.UnreadParts.Select(static read => read.Part)];
+        CheckVerdict? unhealthyVerdict = faults is null ? null : MeshHealth.Check(faults.View, subject.Observation);
+        if (unhealthyVerdict is not null)
+        {
+            return unhealthyVerdict.NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
+        }
+
         if (faults is null || !faults.View.Injectors.Any())
         {
             string? scope = faults is { View.HasAllPods: false } ? "in this namespace " : null;
@@ -31,12 +35,7 @@ internal static class MeshCheck
                 .NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
         }
 
-        if (CheckResources(faults.View, subject.Observation) is { } unsyncedVerdict)
-        {
-            return unsyncedVerdict.NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
-        }
-
-        string[] notes = [.. faults.GetNotes(withResources: false)];
+        string[] notes = [.. MeshHealth.GetNotes(faults.View), .. faults.GetNotes(withResources: false)];
         string resources = faults.View is { Resources: { } customResources, Entries: not null }
             ? $" and {Phrases.Count(customResources.Count, "custom resource")}"
             : string.Empty;
@@ -61,60 +60,6 @@ internal static class MeshCheck
         }
 
         return null;
-    }
-
-    private static CheckVerdict? CheckResources(MeshView view, PetSetObservation set)
-    {
-        MeshResource[] resources =
-        [
-            .. (view.Resources ?? []).Where(resource => resource.IsSynced is false && !IsAppliedElsewhere(resource)),
-        ];
-        if (resources.Length == 0)
-        {
-            return SkipUncomparedResources(view);
-        }
-
-        MeshResource first = resources.FirstOrDefault(static resource => resource.HasConflict) ?? resources[0];
-        string[] names = [.. resources.Select(static resource => $"{resource}")];
-        string problem = $"The {first} is not synced ({first.Reason}), so its rules do not apply.";
-        string? others = resources.Length > 1 ? $" The same goes for {resources.Length - 1} more." : null;
-        if (first.HasConflict)
-        {
-            bool leavesGap = first.Kind == ResourceKind.Intentions && !EntryConflict.HasOtherOwner(first, view);
-            string? gap = leavesGap ? " From then until the sync, neither denies traffic." : null;
-            string advice = EntryConflict.Describe(first, view) + gap;
-            return CheckVerdict.Warning($"{problem}{others} {advice}", first.SuggestShow(), names);
-        }
-
-        // The injector tries again after an error of Consul.
-        bool isSettled = set
-            .Pods.Select(static pod => (DateTimeOffset?)(pod.RunningSince ?? pod.Created))
-            .Concat(view.Injectors.Select(static injector => injector.Started))
-            .All(start => start is { } startTime && view.Taken - startTime >= MaxLeaseTakeoverTime);
-        return isSettled
-            ? CheckVerdict.Warning($"{problem}{others} Its status has the error.", first.SuggestShow(), names)
-            : CheckVerdict.Skipped($"{problem}{others} A server or the injector has just started, so check again.");
-
-        // Federated clusters often get the same resources, and only one of them can write the entry.
-        bool IsAppliedElsewhere(MeshResource resource) =>
-            resource.HasConflict
-            && EntryConflict.HasOtherOwner(resource, view)
-            && resource.Matches(EntryConflict.FindEntry(resource, view));
-    }
-
-    private static CheckVerdict? SkipUncomparedResources(MeshView view)
-    {
-        string[] names =
-        [
-            .. (view.Resources ?? [])
-                .Where(static resource => resource is { IsSynced: false, Kind.HasSameFields: false })
-                .Select(static resource => $"{resource}"),
-        ];
-        return names.Length == 0
-            ? null
-            : CheckVerdict
-                .Skipped($"Another datacenter manages the entries of these resources: {Phrases.List(names)}.")
-                .NameUnread("whether it applies the same rules", isUnread: true);
     }
 
     private static CheckVerdict ReportFaults(MeshFaults faults, CheckSubject subject)
@@ -169,7 +114,7 @@ internal static class MeshCheck
 
         // Another restart would begin the wait again.
         bool haveJustStarted = view.Injectors.All(injector =>
-            injector.Started is { } startTime && view.Taken - startTime < MaxLeaseTakeoverTime
+            injector.Started is { } startTime && view.Taken - startTime < InjectorLease.MaxTakeoverTime
         );
         bool canSyncSoon = faults is { NeedsSync: true, IsInjectorBroken: false } && haveJustStarted;
         if (canSyncSoon && InjectorLease.FindReasonToWait(faults.Lease, view) is { } reason)

@@ -1,0 +1,144 @@
+using ConsulPets.Mesh;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>
+/// States what healthy means for the parts of a mesh: each custom resource is synced, and each API gateway and sidecar
+/// is ready. The check 'Components' judges the parts of the Helm release.
+/// </summary>
+internal static class MeshHealth
+{
+    /// <summary>Returns null if the mesh is healthy, or if only single applications are not.</summary>
+    public static CheckVerdict? Check(MeshView view, PetSetObservation set)
+    {
+        CheckVerdict? resources = CheckResources(view, set);
+        return resources is { Result: CheckResult.Warning } ? resources : CheckProxies(view) ?? resources;
+    }
+
+    public static IEnumerable<string> GetNotes(MeshView view)
+    {
+        if (FindBrokenSidecars(view) is [_, ..] sidecars)
+        {
+            yield return $"The sidecar is not ready in {MeshFaults.Describe(sidecars)}. Test-ConsulService shows why.";
+        }
+    }
+
+    private static MeshPod[] FindBrokenSidecars(MeshView view) =>
+        [.. view.Pods.Where(pod => pod is { Role: MeshRole.Sidecar, IsReady: false } && pod.IsOverdue(view.Taken))];
+
+    private static CheckVerdict? CheckProxies(MeshView view)
+    {
+        MeshPod[] gateways =
+        [
+            .. view
+                .Pods.Concat(view.Templates)
+                .Where(pod => pod.Role == MeshRole.ApiGateway && pod.IsOverdue(view.Taken)),
+        ];
+        if (gateways.Length > 0)
+        {
+            string names = Phrases.List(MeshFaults.GetWorkloadNames(gateways));
+            return Warn($"A Pod of these API gateways is missing or not ready: {names}.", gateways);
+        }
+
+        MeshPod[] sidecars = FindBrokenSidecars(view);
+        bool hasWorkingSidecar = view.Pods.Any(static pod => pod is { Role: MeshRole.Sidecar, IsReady: true });
+        bool isOneApplication = MeshFaults.GetWorkloadNames(sidecars).Length <= 1;
+        return hasWorkingSidecar || isOneApplication
+            ? null
+            : Warn($"No sidecar of the mesh is ready. That affects {MeshFaults.Describe(sidecars)}.", sidecars);
+
+        CheckVerdict Warn(string detail, MeshPod[] pods)
+        {
+            string kind = view.Templates.Contains(pods[0]) ? "Deployment" : "Pod";
+            var first = new WorkloadId(kind, pods[0].Id.Namespace, pods[0].Id.Name);
+            return CheckVerdict.Warning(detail, first.SuggestDescribe(), MeshFaults.GetWorkloadNames(pods));
+        }
+    }
+
+    private static CheckVerdict? CheckResources(MeshView view, PetSetObservation set)
+    {
+        MeshResource[] resources =
+        [
+            .. (view.Resources ?? []).Where(resource =>
+                resource.IsOverdue(view.Taken) && !IsAppliedElsewhere(resource)
+            ),
+        ];
+        if (resources.Length == 0)
+        {
+            return SkipUncomparedResources(view);
+        }
+
+        MeshResource first = resources.FirstOrDefault(static resource => resource.HasConflict) ?? resources[0];
+        string[] names = [.. resources.Select(static resource => $"{resource}")];
+        string? others = resources.Length > 1 ? $" Also not synced: {resources.Length - 1} more." : null;
+        string problem = Describe(first, view) + others;
+        if (first.HasConflict)
+        {
+            bool leavesGap = first.Kind == ResourceKind.Intentions && !EntryConflict.HasOtherOwner(first, view);
+            string? gap = leavesGap ? " From then until the sync, neither denies traffic." : null;
+            string advice = EntryConflict.Describe(first, view) + gap;
+            return CheckVerdict.Warning($"{problem} {advice}", first.SuggestShow(), names);
+        }
+
+        // The injector tries again after an error of Consul, and a new injector first waits for its Lease.
+        bool hasJustStarted = set
+            .Pods.Select(static pod => (DateTimeOffset?)(pod.RunningSince ?? pod.Created))
+            .Concat(view.Injectors.Select(static injector => injector.Started ?? injector.UnreadySince))
+            .Any(start => view.Taken - start < InjectorLease.MaxTakeoverTime);
+        if (hasJustStarted)
+        {
+            return CheckVerdict.Skipped($"{problem} A server or the injector has just started, so check again.");
+        }
+
+        if (first.IsSynced is false)
+        {
+            return CheckVerdict.Warning($"{problem} Its status has the error.", first.SuggestShow(), names);
+        }
+
+        return view.Injectors.FirstOrDefault() is { Id: var injector }
+            ? CheckVerdict.Warning(
+                $"{problem} The cause is not known. Search the log of the injector for its name.",
+                new Suggestion.Show($"kubectl logs {injector.Name} --tail 200 --namespace {injector.Namespace}"),
+                names
+            )
+            : CheckVerdict.Warning($"{problem} Found no Pod of the injector.", first.SuggestShow(), names);
+
+        // Federated clusters often get the same resources, and only one of them can write the entry.
+        bool IsAppliedElsewhere(MeshResource resource) =>
+            resource.HasConflict
+            && EntryConflict.HasOtherOwner(resource, view)
+            && resource.Matches(EntryConflict.FindEntry(resource, view));
+    }
+
+    private static string Describe(MeshResource resource, MeshView view)
+    {
+        if (resource.IsDeleting)
+        {
+            return $"The deletion of the {resource} does not finish, so its rules can still apply.";
+        }
+
+        if (resource.IsSynced is false)
+        {
+            return $"The {resource} is not synced ({resource.Reason}), so its rules do not apply.";
+        }
+
+        string problem = $"The injector has not set the condition 'Synced' of the {resource}";
+        bool lacksRules = view.Entries is not null && !resource.Matches(EntryConflict.FindEntry(resource, view));
+        return lacksRules ? $"{problem}, and its rules do not apply." : $"{problem}.";
+    }
+
+    private static CheckVerdict? SkipUncomparedResources(MeshView view)
+    {
+        string[] names =
+        [
+            .. (view.Resources ?? [])
+                .Where(static resource => resource is { IsSynced: false, Kind.HasSameFields: false })
+                .Select(static resource => $"{resource}"),
+        ];
+        return names.Length == 0
+            ? null
+            : CheckVerdict
+                .Skipped($"Another datacenter manages the entries of these resources: {Phrases.List(names)}.")
+                .NameUnread("whether it applies the same rules", isUnread: true);
+    }
+}
