@@ -23,6 +23,40 @@ public sealed class ComponentsScenario
         set.Shell.Ok("Restart-ConsulPetSet consul @kube -Force -WhatIf");
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Log_shipper_does_not_hide_the_crashing_agents_of_a_DaemonSet(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Get(cluster), "shipper", "-Replicas 1");
+        set.Ns.Api.Create(
+            $$"""
+            apiVersion: apps/v1
+            kind: DaemonSet
+            metadata: { name: agents }
+            spec:
+              selector: { matchLabels: { app: agents } }
+              template:
+                metadata: { labels: { app: agents } }
+                spec:
+                  terminationGracePeriodSeconds: 1
+                  containers:
+                    - name: consul
+                      image: "{{set.Ns.Cluster.ConsulImage}}"
+                      env: [{ name: NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }]
+                      command: [sh, -ec]
+                      args:
+                        - |
+                          [ "$NODE" = node-1 ] || extra=-config-file=/missing.hcl
+                          exec consul agent $extra -data-dir=/tmp/data -retry-join=consul -hcl=disable_update_check=true
+                    - { name: shipper, image: "{{set.Ns.Cluster.ConsulImage}}", command: [sleep, "3600"] }
+            """
+        );
+
+        Assert.Matches(
+            "1 of 3 Pods working.*missing.hcl",
+            set.Shell.WaitForCheck("Components", "Warning", targets: ["agents"]).Text("Detail")
+        );
+    }
+
     private static void AddAgent(BrokenSet set, string name, string option) =>
         set.Ns.Api.Create(
             $"""

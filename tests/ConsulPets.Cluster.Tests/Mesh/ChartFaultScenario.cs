@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Text.Json.Nodes;
 using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
@@ -148,6 +149,61 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
             "True",
             steps.Run("Invoke-ConsulApi 'connect/intentions/check?source=edge&destination=api'")[0].Text("Allowed")
         );
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Intention_that_the_injector_cannot_apply_is_named(ClusterKind cluster)
+    {
+        const string Role = "clusterrole consul-connect-injector";
+        using var ns = new TestNamespace(cluster, "unapplied");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        var kubectl = new Kubectl(ns);
+        chart.InstallRelease(NoTransparentProxy);
+        JsonNode role = JsonNode.Parse(kubectl.Run($"get {Role} -o json"))!;
+        foreach (JsonNode? rule in role["rules"]!.AsArray())
+        {
+            rule!["resources"]?.AsArray().RemoveAll(static name => $"{name}".Split('/')[0] == "serviceintentions");
+        }
+
+        role["rules"]!
+            .AsArray()
+            .Add(
+                JsonNode.Parse(
+                    """{"apiGroups":["consul.hashicorp.com"],"resources":["serviceintentions"],"verbs":["list","watch"]}"""
+                )
+            );
+        kubectl.Run("replace --field-manager=helm -f -", role.ToJsonString());
+        chart.StartApplications(
+            """
+            apiVersion: consul.hashicorp.com/v1alpha1
+            kind: ServiceIntentions
+            metadata: { name: api }
+            spec: { destination: { name: api }, sources: [{ name: web, action: deny }] }
+            """
+        );
+
+        steps.WaitForFirst(TestDeep, "^Mesh: Warning: .*'Synced' of the ServiceIntentions .*/api.*do not apply");
+
+        chart.Upgrade("--force-conflicts");
+        kubectl.Run("delete pod -l component=connect-injector");
+        steps.WaitForCure("Test-ConsulService api");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Readiness_gate_that_is_never_satisfied_is_named(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "gate");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        chart.InstallRelease();
+
+        new Kubectl(ns).Run(
+            "patch deployment consul-connect-injector -p "
+                + """{"spec":{"template":{"spec":{"readinessGates":[{"conditionType":"example.com/lb"}]}}}}"""
+        );
+
+        steps.WaitForFirst(TestSet, "^Components: Warning: .*1 of 2 Pods working.*readiness gate 'example.com/lb'");
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]

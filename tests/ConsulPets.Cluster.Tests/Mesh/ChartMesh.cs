@@ -73,9 +73,9 @@ internal sealed partial class ChartMesh : IDisposable
     }
 
     /// <summary>Installs three secured servers, gateways, and applications.</summary>
-    public void Install()
+    public void Install(params string[] options)
     {
-        InstallRelease("--values", GetFixturePath("values.yaml"));
+        InstallRelease(["--values", GetFixturePath("values.yaml"), .. options]);
         kubectl.Run($"create namespace {Apps}");
         KubectlInApps($"apply -f {GetFixturePath("resources.yaml")} -f {GetFixturePath("apps.yaml")}");
         Wait.Until(

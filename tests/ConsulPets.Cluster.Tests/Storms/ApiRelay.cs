@@ -27,6 +27,9 @@ internal enum ApiFailure
 
     /// <summary>The API server does not get the request, and the response says that a webhook is down.</summary>
     WebhookDown,
+
+    /// <summary>The API server does not get the request, and the response says that a permission is missing.</summary>
+    Forbidden,
 }
 
 internal sealed record ApiRequest(string Method, string Path, string Query, string Body)
@@ -94,6 +97,9 @@ internal sealed class ApiRelay : IDisposable
     /// </summary>
     public Func<ApiRequest, Action?> OnRequest { get; set; } = static _ => null;
 
+    /// <summary>Called with the whole response, so no request may open a stream.</summary>
+    public Action<ApiRequest, ApiResponse>? OnResponse { get; init; }
+
     public void Dispose()
     {
         application.StopAsync(new CancellationToken(canceled: true)).GetAwaiter().GetResult();
@@ -124,6 +130,10 @@ internal sealed class ApiRelay : IDisposable
         {
             ApiFailure.UnknownRefusal => (403, """{"message":"a rule","details":{"causes":[{"reason":"Future"}]}}"""),
             ApiFailure.WebhookDown => (500, """{"message":"failed calling webhook \"policy\": timeout"}"""),
+            ApiFailure.Forbidden => (
+                403,
+                """{"kind":"Status","reason":"Forbidden","message":"it is forbidden: User \"a\" cannot get resource"}"""
+            ),
             _ => null,
         };
         if (refusal is var (code, status))
@@ -135,7 +145,10 @@ internal sealed class ApiRelay : IDisposable
 
         if (failure != ApiFailure.Refused)
         {
-            var transformer = new ResponseTransformer(OnRequest(request), forwardsResponse: failure == ApiFailure.None);
+            var transformer = new ResponseTransformer(OnRequest(request), forwardsResponse: failure == ApiFailure.None)
+            {
+                OnResponse = OnResponse is null ? null : response => OnResponse(request, response),
+            };
             var requestConfig = new ForwarderRequestConfig
             {
                 ActivityTimeout = Wait.Timeout,
@@ -167,6 +180,8 @@ internal sealed class ApiRelay : IDisposable
 
     private sealed class ResponseTransformer(Action? onAccepted, bool forwardsResponse) : HttpTransformer
     {
+        public Action<ApiResponse>? OnResponse { get; init; }
+
         public override async ValueTask TransformRequestAsync(
             HttpContext httpContext,
             HttpRequestMessage proxyRequest,
@@ -176,6 +191,10 @@ internal sealed class ApiRelay : IDisposable
         {
             await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
             proxyRequest.Headers.Host = null;
+            if (OnResponse is not null)
+            {
+                proxyRequest.Headers.AcceptEncoding.Clear();
+            }
         }
 
         public override async ValueTask<bool> TransformResponseAsync(
@@ -187,6 +206,12 @@ internal sealed class ApiRelay : IDisposable
             if (proxyResponse is not null && proxyResponse.StatusCode < HttpStatusCode.MultipleChoices)
             {
                 onAccepted?.Invoke();
+            }
+
+            if (proxyResponse is not null && OnResponse is not null)
+            {
+                string body = await proxyResponse.Content.ReadAsStringAsync(cancellationToken);
+                OnResponse(new ApiResponse((int)proxyResponse.StatusCode, body));
             }
 
             return forwardsResponse && await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);

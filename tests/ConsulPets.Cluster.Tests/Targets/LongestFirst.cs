@@ -1,4 +1,5 @@
 using System.Globalization;
+using ConsulPets.Cluster.Tests.Diagnostics;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
@@ -26,6 +27,7 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
         nameof(DefaultChartScenario),
         nameof(ChartFaultScenario),
         nameof(DrainScenario),
+        nameof(HealthyInstallationScenario),
         nameof(ExistingEntryScenario),
         nameof(UIScenario),
     ];

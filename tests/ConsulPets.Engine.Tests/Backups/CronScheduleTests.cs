@@ -21,4 +21,16 @@ public class CronScheduleTests
                 .FindNextRun(schedule, zone, Thursday)
                 ?.UtcDateTime.ToString("MM-dd HH:mm", CultureInfo.InvariantCulture)
         );
+
+    [Theory]
+    [InlineData("0 3 * * *", "UTC", 20.0)]
+    [InlineData("0 3 * * *", null, 24.0)]
+    [InlineData("0 * * * *", null, 1.0)]
+    [InlineData("@every 1h", null, null)]
+    public void Run_is_due_when_it_is_due_in_each_possible_time_zone(string schedule, string? zone, double? hours)
+    {
+        var lastRun = new DateTimeOffset(2026, 1, 1, 7, 0, 0, TimeSpan.Zero);
+
+        Assert.Equal(hours, (CronSchedule.FindDueTime(schedule, zone, lastRun) - lastRun)?.TotalHours);
+    }
 }

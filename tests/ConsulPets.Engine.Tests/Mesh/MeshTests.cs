@@ -13,6 +13,11 @@ public class MeshTests : RecordedMeshTest
 
     private JsonNode Sidecar => Pods["web"]["status"]!["containerStatuses"]![0]!;
 
+    private DateTimeOffset InjectorStart =>
+        Pods["injector"]["status"]!["containerStatuses"]![0]!["state"]!["running"]![
+            "startedAt"
+        ]!.GetValue<DateTimeOffset>();
+
     [Fact]
     public Task Recorded_mesh_passes() => AssertAsync("Passed", Healthy);
 
@@ -391,6 +396,75 @@ public class MeshTests : RecordedMeshTest
             """{"conditions":[{"type":"Synced","status":"False","reason":"ConsulAgentError"}]}"""
         );
         Assert.Equal(expected, (await CheckAsync(minutes)).Result);
+    }
+
+    [Theory]
+    [InlineData("{}", "has not set the condition 'Synced' of the .*rules do not apply.*log of the injector")]
+    [InlineData("""{"conditions":[{"type":"Synced","status":"Unknown"}]}""", "has not set the condition 'Synced'")]
+    [InlineData(
+        """{"conditions":[{"type":"Synced","status":"Unknown","reason":"ConsulAgentError"}]}""",
+        @"not synced \(ConsulAgentError\)"
+    )]
+    public async Task Resource_without_a_result_is_a_warning(string status, string expected)
+    {
+        Resources[0]["status"] = JsonNode.Parse(status);
+        Entries.Remove(Entry(Resources[0]));
+
+        CheckVerdict verdict = await CheckAsync(minutes: 1_000_000);
+
+        Assert.Matches($"^Warning .*{expected}", $"{verdict.Result} {verdict.Detail}");
+    }
+
+    [Fact]
+    public Task New_resource_has_time_to_sync()
+    {
+        Resources[0]["status"] = null;
+        Resources[0]["metadata"]!["creationTimestamp"] = InjectorStart.AddMinutes(59);
+        return AssertAsync("Passed", Healthy);
+    }
+
+    [Theory]
+    [InlineData("finalizers.consul.hashicorp.com", "^Warning The deletion .* does not finish")]
+    [InlineData("example.com/other", "^Passed")]
+    public async Task Deletion_that_waits_for_the_injector_is_a_warning(string finalizer, string expected)
+    {
+        Resources[0]["metadata"]!["deletionTimestamp"] = InjectorStart;
+        Resources[0]["metadata"]!["finalizers"] = new JsonArray(finalizer);
+
+        CheckVerdict verdict = await CheckAsync(minutes: 1_000_000);
+
+        Assert.Matches(expected, $"{verdict.Result} {verdict.Detail}");
+    }
+
+    [Theory]
+    [InlineData("edge", 59, "^Passed .*resources.$")]
+    [InlineData("edge", 50, "^Warning A Pod of these API gateways .*: chart-app/edge")]
+    [InlineData("web", 59, "^Passed .*resources.$")]
+    [InlineData("web", 50, "^Passed .*sidecar is not ready in 1 Pod of chart-app/web")]
+    public async Task Unready_gateway_is_a_warning_and_one_application_is_a_note(string pod, int since, string expected)
+    {
+        MarkUnready(Pods[pod], InjectorStart.AddMinutes(since));
+
+        CheckVerdict verdict = await CheckAsync();
+
+        Assert.Matches(expected, $"{verdict.Result} {verdict.Detail}");
+    }
+
+    [Fact]
+    public Task Mesh_without_a_ready_sidecar_is_a_warning()
+    {
+        MarkUnready(Pods["web"], InjectorStart);
+        Pods["web"]["status"]!["containerStatuses"]![0]!["state"] = null;
+        Pods["api"] = JsonNode.Parse($"{Pods["web"]}".Replace("\"web-", "\"api-", StringComparison.Ordinal))!;
+        return AssertAsync("Warning", "No sidecar of the mesh is ready");
+    }
+
+    private static void MarkUnready(JsonNode pod, DateTimeOffset since)
+    {
+        pod["status"]!["containerStatuses"]![0]!["ready"] = false;
+        pod["status"]!["conditions"] = JsonNode.Parse(
+            $$"""[{"type":"Ready","status":"False","lastTransitionTime":"{{since:O}}"}]"""
+        );
     }
 
     private JsonObject Entry(JsonNode resource) =>

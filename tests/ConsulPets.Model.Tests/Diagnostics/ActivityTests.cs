@@ -101,6 +101,9 @@ public class ActivityTests
     [InlineData("PENDING", "Warning: ", true)]
     [InlineData("FAILING", "Warning: .*is FAILING.*\"connection refused\".*10.0.0.1:8503")]
     [InlineData("ESTABLISHING", "Warning: .*connection refused")]
+    [InlineData("TERMINATED", "Warning: .*The peer has deleted it")]
+    [InlineData("DELETING", "Warning: .*is DELETING.*not known")]
+    [InlineData("SUSPENDED", "Warning: .*is SUSPENDED.*not known")]
     public void Peering_without_a_connection_has_the_error_of_the_leader(
         string state,
         string expected,
@@ -121,6 +124,14 @@ public class ActivityTests
             expected,
             $"{Healthy.WithSurroundings(read => read with { Serving = log, Activity = activity })["Peerings"]}"
         );
+    }
+
+    [Fact]
+    public void Peering_has_time_for_its_deletion()
+    {
+        PetSetObservation set = Healthy.Observation;
+
+        Assert.False(new ObservedPeering("a1", "east", "DELETING", []) { Deleted = set.ObservedAt }.IsDown(set));
     }
 
     [Theory]

@@ -41,6 +41,26 @@ public class BackupChecksTests
             null
         ),
         ["recent"] = (Good, CheckResult.Passed, "5 hours old", null),
+        ["not started"] = (
+            Good with
+            {
+                IdleSince = Given.Now.AddHours(-26),
+                DueTime = Given.Now.AddHours(-2),
+            },
+            CheckResult.Warning,
+            "has not started the last backup that was due",
+            "kubectl describe cronjob consul-backup --namespace default"
+        ),
+        ["an hour late after the end of daylight saving time"] = (
+            Good with
+            {
+                IdleSince = Given.Now.AddHours(-25),
+                DueTime = Given.Now.AddHours(-1),
+            },
+            CheckResult.Passed,
+            "5 hours old",
+            null
+        ),
         ["in the cluster"] = (
             Good with
             {

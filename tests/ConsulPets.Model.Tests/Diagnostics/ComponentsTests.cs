@@ -42,8 +42,54 @@ public sealed class ComponentsTests
         );
         AssertDeep("^Passed .*not ready yet", Agents(Working, Broken with { IsOnUnreadyNode = true }));
         AssertDeep("^Passed", Agents(Working, Pod(isReady: false, seconds: 300) with { HasStarted = false }));
-        AssertDeep("^Skipped .*check again", Injector(Broken with { IsDeleting = true }, Pod(isReady: false, 5)));
+        AssertDeep("^Skipped .*check again", Injector(Broken with { DeletionDeadline = Now }, Pod(isReady: false, 5)));
         AssertDeep("^Skipped .*check again", Injector() with { Replicas = 1 });
+    }
+
+    [Fact]
+    public void Excuse_ends()
+    {
+        PodState waiting = Pod(isReady: false, seconds: 1800);
+
+        AssertDeep("^Warning .*1 of 2 Pods", Injector(Working, waiting with { IsUnschedulable = true }));
+        AssertDeep("^Warning .*1 of 2 Pods", Injector(Working, waiting with { IsOnUnreadyNode = true }));
+        AssertDeep("^Warning .*1 of 2 Pods", Injector(Working, Broken with { HasStarted = false }));
+    }
+
+    [Fact]
+    public void Pod_that_its_DaemonSet_no_longer_wants_on_a_stopped_node_is_no_fault()
+    {
+        PodState stopped = Pod(isReady: false, seconds: 100_000) with { IsOnUnreadyNode = true };
+
+        AssertDeep("^Passed", Agents(Working, stopped) with { Replicas = 1 });
+    }
+
+    [Theory]
+    [InlineData("DaemonSet", "agents", "^Warning .*1 of 2 Pods")]
+    [InlineData("StatefulSet", "prod-consul-client", "^Warning .*1 of 2 Pods")]
+    [InlineData("Deployment", "consul-demo", "^Passed .*Test-ConsulService")]
+    public void Second_container_makes_no_application_of_shared_agents(string kind, string name, string expected) =>
+        AssertDeep(expected, WithAgents(kind, name, Working, Broken with { HasApplication = true }));
+
+    [Theory]
+    [InlineData(119, "^Passed", "^Skipped")]
+    [InlineData(120, "^Warning .*1 of 2 Pods working. Kubernetes has not created", "^Failed .*0 of 2 Pods")]
+    public void Missing_Pod_counts_two_minutes_after_the_last_change(int seconds, string withOnePod, string withNone)
+    {
+        ObservedComponent injector = Injector() with { Replicas = 2, LastChange = Now.AddSeconds(-seconds) };
+
+        AssertDeep(withOnePod, injector with { Pods = [Working] });
+        AssertDeep(withNone, injector);
+    }
+
+    [Theory]
+    [InlineData(-600, "^Passed")]
+    [InlineData(120, "^Warning .*is being deleted, and has no replacement")]
+    public void Pod_that_does_not_end_counts_after_its_own_grace_period(int secondsOverdue, string expected)
+    {
+        PodState deleted = Working with { DeletionDeadline = Now.AddSeconds(-secondsOverdue) };
+
+        AssertDeep(expected, Agents(Working, deleted) with { Replicas = 2, LastChange = Now.AddHours(-1) });
     }
 
     [Fact]
@@ -67,7 +113,7 @@ public sealed class ComponentsTests
             Evaluate(
                 isDeep: true,
                 new("demo", false, "x509"),
-                Injector(Working, Broken with { IsDeleting = true })
+                Injector(Working, Broken with { DeletionDeadline = Now })
             ).Result
         );
 
@@ -76,8 +122,8 @@ public sealed class ComponentsTests
     {
         AssertDeep("^Passed .*scaled to zero", Injector() with { Replicas = 0 });
         AssertDeep("^Passed .*no part waits", Job(Broken with { HasEnded = true }), Injector(Working));
-        AssertDeep("^Passed .*Test-ConsulService", Agents(Working, Broken with { HasApplication = true }));
-        AssertDeep("^Passed", Agents(Broken with { HasApplication = true, HasApplicationFault = true }));
+        AssertDeep("^Passed .*Test-ConsulService", Shop(Working, Broken with { HasApplication = true }));
+        AssertDeep("^Passed", Shop(Broken with { HasApplication = true, HasApplicationFault = true }));
     }
 
     [Fact]
@@ -192,8 +238,15 @@ public sealed class ComponentsTests
     private static ObservedComponent Injector(params PodState[] pods) =>
         Component("injector", ObservedComponent.Injector, pods);
 
-    private static ObservedComponent Agents(params PodState[] pods) =>
-        new(new("DaemonSet", "demo", "agents"), ObservedComponent.Client, pods);
+    private static ObservedComponent Agents(params PodState[] pods) => WithAgents("DaemonSet", "agents", pods);
+
+    private static ObservedComponent Shop(params PodState[] pods) => WithAgents("Deployment", "shop", pods);
+
+    private static ObservedComponent WithAgents(string kind, string name, params PodState[] pods)
+    {
+        var id = new WorkloadId(kind, "demo", name);
+        return new(id, ObservedComponent.Client, [.. pods.Select(pod => pod with { Owner = id })]);
+    }
 
     private static ObservedComponent Job(PodState attempt) =>
         new(new("Job", "demo", "init"), ObservedComponent.AclJob, [attempt]);

@@ -7,6 +7,8 @@ public class NetworkChecksTests
     [Theory]
     [InlineData("dc1", "Alive Left", "Connected", "Passed")]
     [InlineData("dc1", "Alive Failed", "Degraded", "Warning")]
+    [InlineData("dc1", "Alive Leaving", "Connected", "Passed")]
+    [InlineData("dc1", "Alive None", "Degraded", "Warning")]
     [InlineData("dc1", "Failed Left", "Disconnected", "Failed")]
     [InlineData("dc1", "Left", "Left", "Warning")]
     [InlineData("dc2", "Left", "Left", "Failed")]
@@ -33,6 +35,20 @@ public class NetworkChecksTests
             result,
             CheckInput.Healthy().WithSurroundings(around => around with { Wan = new(wan) })["Wan"].Result
         );
+    }
+
+    [Theory]
+    [InlineData(11, 60, true)]
+    [InlineData(30, 60, false)]
+    [InlineData(null, 60, false)]
+    [InlineData(null, 1, true)]
+    public void Replication_needs_a_recent_success_or_a_new_leader(int? successAge, int leaderAge, bool isHealthy)
+    {
+        PetSetObservation set = Given.Healthy();
+        set = set with { ObservedAt = set.LastServerChange!.Value.AddMinutes(leaderAge) };
+        DateTimeOffset? lastSuccess = successAge is { } age ? set.ObservedAt.AddMinutes(-age) : null;
+
+        Assert.Equal(isHealthy, new ObservedReplication("dc2", null) { LastSuccess = lastSuccess }.IsHealthy(set));
     }
 
     [Fact]
