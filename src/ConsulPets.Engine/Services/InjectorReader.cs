@@ -45,11 +45,14 @@ internal sealed class InjectorReader(ServiceReads reads)
 
     public async Task<Dictionary<ResourceKind, Reading<MeshResource[]>>> ReadResourcesAsync(
         string service,
+        ServicePods pods,
         Reading<MeshPod[]> injectors,
         bool withIntentions
     )
     {
-        if (injectors.IfRead() is [] || !ServiceDiscoveryCheck.IsDnsLabel(service))
+        // An injector without Pods applies no resource, which only matters to a service that it has injected.
+        bool usesInjector = injectors.IfRead() is not [] || pods.Found.Any(static pod => pod.IsInjected);
+        if (!usesInjector || !ServiceDiscoveryCheck.IsDnsLabel(service))
         {
             return [];
         }
@@ -66,7 +69,7 @@ internal sealed class InjectorReader(ServiceReads reads)
         return kinds.Zip(lists).ToDictionary();
     }
 
-    // Only the resource for intentions can have another name than its service.
+    // Only the resource for intentions can have another name than its service, or apply to several services.
     private async Task<Reading<MeshResource[]>> ListKindAsync(ResourceKind kind, string service)
     {
         var resource = new KubernetesResource(ResourceKind.Group, ResourceKind.Version, kind.Plural, kind.Name);
@@ -78,10 +81,6 @@ internal sealed class InjectorReader(ServiceReads reads)
             return isKindUnknown ? new(Array.Empty<MeshResource>()) : new(failure);
         }
 
-        MeshResource[] resources =
-        [
-            .. items.Select(item => MeshResourceReader.Read(kind, item)).Where(item => item.Entry == service),
-        ];
-        return new(resources);
+        return new(items.Select(item => MeshResourceReader.Read(kind, item)).ToArray());
     }
 }

@@ -205,6 +205,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     {
         var resources = new InjectorReader(reads).ReadResourcesAsync(
             catalog.Name,
+            pods,
             injectors,
             withIntentions: sourceId is not null
         );

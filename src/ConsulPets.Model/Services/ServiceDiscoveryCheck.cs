@@ -65,10 +65,22 @@ internal static class ServiceDiscoveryCheck
 
     public static CheckVerdict? CheckResourceSync(ServiceView view, IEnumerable<MeshResource> resources)
     {
-        MeshResource? resource = resources.FirstOrDefault(static resource => resource.IsSynced is false);
+        // The entry of a resource whose deletion is stuck still applies, and the checks read that entry.
+        MeshResource? resource = resources.FirstOrDefault(resource =>
+            !resource.IsDeleting && resource.IsOverdue(view.Set.ObservedAt)
+        );
         if (resource is null)
         {
             return null;
+        }
+
+        if (resource.IsSynced is null)
+        {
+            return CheckVerdict.Failed(
+                $"The {resource} is not synced, because the injector has reported no result for it. "
+                    + "So Consul can have other rules.",
+                view.SuggestMeshTest()
+            );
         }
 
         string problem = $"The {resource} is not synced ({resource.Reason}), so Consul does not apply it.";

@@ -9,9 +9,6 @@ internal static class ServicePodCheck
 {
     private const string InjectAnnotation = "consul.hashicorp.com/connect-inject";
 
-    // A Deployment waits this long for a new Pod by default. Kubernetes evicts the Pods of a lost node in half the time.
-    private static readonly TimeSpan MaxReplacementTime = TimeSpan.FromMinutes(10);
-
     public static CheckVerdict Run(ServiceView view)
     {
         CheckVerdict verdict = CheckPods(view);
@@ -101,14 +98,12 @@ internal static class ServicePodCheck
         return null;
     }
 
-    /// <summary>A healthy Pod is ready. Returns whether this one may be unready while another Pod serves.</summary>
-    private static bool IsExcused(PodState pod, DateTimeOffset now)
-    {
-        bool isStarting = now - pod.Created < MaxReplacementTime;
-        bool awaitsEviction = pod.IsOnUnreadyNode && now - pod.Since < MaxReplacementTime;
-        bool hasJustFailed = now - pod.Since < ObservedComponent.GracePeriod;
-        return isStarting || awaitsEviction || hasJustFailed;
-    }
+    /// <summary>
+    /// A healthy Pod is ready. Returns whether this one may be unready while another Pod serves: for the reasons in
+    /// <see cref="PodHealth"/>, or because it is new, since an application can start more slowly than a part of Consul.
+    /// </summary>
+    private static bool IsExcused(PodState pod, DateTimeOffset now) =>
+        now - pod.Created < PodHealth.MaxCreationTime || !PodHealth.HasLastingFault(pod, hasWorkingPeer: true, now);
 
     private static CheckVerdict DescribeFault(ServiceView view, ServicePod faultyPod, ServicePod[] pods)
     {

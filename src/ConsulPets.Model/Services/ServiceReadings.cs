@@ -7,7 +7,7 @@ namespace ConsulPets.Services;
 /// The results of all readers for one service. The links see them through a <see cref="ServiceView"/>.
 /// </summary>
 /// <param name="Injectors">The Pods of the injector in the namespace of the servers.</param>
-/// <param name="Resources">The custom resources for this service.</param>
+/// <param name="Resources">The custom resources for this service, and all those for intentions.</param>
 /// <param name="Access">Null without -From.</param>
 /// <param name="CatalogNames">The names to suggest for a missing service. An empty list proves nothing.</param>
 internal sealed record ServiceReadings(

@@ -156,7 +156,8 @@ internal sealed class ServiceView
         [
             .. readings
                 .Resources.Where(static pair => pair.Key != ResourceKind.Intentions)
-                .SelectMany(pair => evidence.RequireOrSkip(pair.Value) ?? []),
+                .SelectMany(pair => evidence.RequireOrSkip(pair.Value) ?? [])
+                .Where(resource => resource.Entry == Name),
         ];
 
     /// <summary>Returns whether all config entries were read that can send requests elsewhere.</summary>

@@ -51,7 +51,10 @@ internal static class SourceServiceChecks
             verdict = CheckDialedName(view, source, intentions) ?? verdict;
         }
 
-        CheckVerdict? syncFault = ServiceDiscoveryCheck.CheckResourceSync(view, view.IntentionResources);
+        CheckVerdict? syncFault = ServiceDiscoveryCheck.CheckResourceSync(
+            view,
+            view.IntentionResources.Where(CanDecide)
+        );
         if (syncFault is null)
         {
             return verdict;
@@ -62,6 +65,12 @@ internal static class SourceServiceChecks
             Result = verdict.Result == CheckResult.Passed ? CheckResult.Warning : verdict.Result,
             Detail = $"{syncFault.Detail} {verdict.Detail}",
         };
+
+        // An intention for a name takes precedence over one for all names.
+        bool CanDecide(MeshResource resource) =>
+            resource.Entry == "*"
+                ? intentionsByName.Any(pair => FindRule(source, pair.Value)?.Destination != pair.Key)
+                : resource.Entry == view.Name || intentionsByName.ContainsKey(resource.Entry);
     }
 
     public static CheckVerdict CheckUpstream(ServiceView view, SourceView source)

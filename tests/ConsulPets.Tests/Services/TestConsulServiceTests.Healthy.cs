@@ -25,7 +25,7 @@ public sealed partial class TestConsulServiceTests
 
     [Theory]
     [InlineData(6, "Passed")]
-    [InlineData(11, "Warning")]
+    [InlineData(31, "Warning")]
     public void Pod_on_a_lost_node_may_wait_for_its_eviction(int unreadyFor, string expected)
     {
         AddSecondPod("False", age: 60, unreadyFor, areContainersReady: true);
@@ -78,6 +78,64 @@ public sealed partial class TestConsulServiceTests
     {
         Answer("health/connect/web", $"[{SidecarOfNoInstance}]");
         First("Registration: Failed: .*has no sidecar proxy");
+    }
+
+    [Theory]
+    [InlineData(null, 60, "Failed: .*is not synced")]
+    [InlineData("Unknown", 60, "Failed: .*is not synced")]
+    [InlineData(null, 0, "Passed")]
+    [InlineData("True", 60, "Passed")]
+    public void Resource_may_be_unsynced_only_while_it_is_new(string? synced, int age, string expected)
+    {
+        AddInjector();
+        AddResource("serviceresolvers", "web", synced, age);
+        Assert.Matches($"Discovery: {expected}", Results("web"));
+    }
+
+    [Theory]
+    [InlineData("web", null, "web", "Warning: .*is not synced")]
+    [InlineData("*", "False", "*", "Warning: .*is not synced")]
+    [InlineData("*", "False", "web", "Passed")]
+    [InlineData("db", "False", "*", "Passed")]
+    public void Unsynced_intention_counts_if_it_can_decide(string entry, string? synced, string rule, string expected)
+    {
+        AddInjector();
+        AddResource("serviceintentions", entry, synced, age: 60);
+        Answer(
+            "connect/intentions/match",
+            $$"""{"web":[{"SourceName":"web","DestinationName":"{{rule}}","Action":"allow"}]}"""
+        );
+        Assert.Matches($"Intention: {expected}", Results("web -From web"));
+    }
+
+    [Fact]
+    public void Unsynced_intention_of_the_target_of_a_redirect_counts()
+    {
+        AddInjector();
+        AddResource("serviceintentions", "db", "False", age: 60);
+        Answer("discovery-chain/sql", RedirectToDb);
+        Answer("connect/intentions/match", """{"db":[{"SourceName":"web","Action":"allow"}]}""");
+        Assert.Matches("Intention: Warning: .*is not synced", Results("sql -From web"));
+    }
+
+    [Fact]
+    public void Resource_of_an_injected_service_counts_although_the_injector_has_no_Pod()
+    {
+        AddResource("serviceresolvers", "web", "False", age: 60);
+        First("Discovery: Failed: .*is not synced");
+    }
+
+    private void AddResource(string plural, string service, string? synced, int age)
+    {
+        string condition = $$"""{ "type": "Synced", "status": "{{synced}}" }""";
+        string list = $$"""
+            { "items": [{ "metadata": { "name": "web", "namespace": "shop", "creationTimestamp": "{{GetMinutesAgo(
+                age
+            )}}" },
+                          "spec": { "destination": { "name": "{{service}}" } },
+                          "status": { "conditions": [{{(synced is null ? null : condition)}}] } }] }
+            """;
+        Server.On("GET", $".*/{plural}", 200, list);
     }
 
     private void LeaveOnlyProxy(string proxy)
