@@ -46,7 +46,7 @@ internal static class HostRules
 
     public static string DescribeRefusal(string name) =>
         $"The host name '{name}' is refused, because a web page can use a public name to reach this port "
-        + "(DNS rebinding), and Consul does not require a token. Use 127.0.0.1 or localhost.";
+        + "(DNS rebinding), and Consul has not confirmed that it requires a token. Use 127.0.0.1 or localhost.";
 
     private static string GetName(string authority)
     {

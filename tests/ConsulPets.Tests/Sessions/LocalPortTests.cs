@@ -67,6 +67,17 @@ public sealed class LocalPortTests : FakePortTest
     }
 
     [Fact]
+    public async Task Refusal_does_not_claim_that_ACLs_are_off_if_Consul_has_not_answered()
+    {
+        Consul.DropConnection(int.MaxValue, "GET", "/v1/operator/raft/configuration");
+        using TcpClient client = Open();
+
+        await SendAsync(client, Foreign);
+
+        Assert.Matches("(?s)^HTTP/1.1 403 .*Consul has not confirmed", await ReadAsync(client, "localhost"));
+    }
+
+    [Fact]
     public async Task Client_can_wait_for_permission_to_send_its_body()
     {
         using TcpClient client = Open();
