@@ -77,6 +77,9 @@ internal sealed class PetSetSession : IDisposable
 
     public Guid Owner => request.Owner;
 
+    /// <summary>The runspace that has last shown the UI. It can list and close the session, as the owner can.</summary>
+    public Guid? ShownIn { get; set; }
+
     public string Namespace => request.Workload.Namespace;
 
     public string PetSet => request.Workload.Name;

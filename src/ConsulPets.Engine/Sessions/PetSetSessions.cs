@@ -15,18 +15,19 @@ internal static class PetSetSessions
     private static readonly List<PetSetSession> RecentSessions = [];
     private static int lastId;
 
-    public static IReadOnlyList<PetSetSession> List(Guid owner)
+    /// <summary>Returns the sessions that a runspace has opened, or whose UI it has shown.</summary>
+    public static IReadOnlyList<PetSetSession> List(Guid runspace)
     {
         lock (Gate)
         {
-            return OpenSessions.FindAll(session => session.Owner == owner);
+            return OpenSessions.FindAll(session => IsListedIn(session, runspace));
         }
     }
 
     /// <summary>Lets the sessions of Show-ConsulUI notice a switch of the context.</summary>
     public static void CheckContext(Guid owner)
     {
-        foreach (PetSetSession session in List(owner))
+        foreach (PetSetSession session in ListOwned(owner))
         {
             session.Request.ContextWatch?.Check();
         }
@@ -35,7 +36,7 @@ internal static class PetSetSessions
     /// <summary>Returns the default session, as of the last <see cref="CheckContext"/>.</summary>
     public static PetSetSession? FindDefault(Guid owner)
     {
-        IReadOnlyList<PetSetSession> sessions = List(owner);
+        IReadOnlyList<PetSetSession> sessions = ListOwned(owner);
         int? id = DefaultSession.Find([.. sessions.Select(ToCandidate)]);
         return sessions.FirstOrDefault(session => session.Id == id);
 
@@ -50,18 +51,19 @@ internal static class PetSetSessions
     }
 
     /// <summary>Returns the session that was opened last, or whose UI was shown after that.</summary>
-    public static PetSetSession? FindMostRecent(Guid owner)
+    public static PetSetSession? FindMostRecent(Guid runspace)
     {
         lock (Gate)
         {
-            return RecentSessions.FindLast(session => session.Owner == owner);
+            return RecentSessions.FindLast(session => IsListedIn(session, runspace));
         }
     }
 
-    public static void MarkAsShown(PetSetSession session)
+    public static void MarkAsShown(PetSetSession session, Guid runspace)
     {
         lock (Gate)
         {
+            session.ShownIn = runspace;
             if (RecentSessions.Remove(session))
             {
                 RecentSessions.Add(session);
@@ -167,7 +169,7 @@ internal static class PetSetSessions
     /// </summary>
     public static void ReleasePorts(Guid owner)
     {
-        foreach (PetSetSession session in List(owner))
+        foreach (PetSetSession session in ListOwned(owner))
         {
             if (session.HasSetEnvironment)
             {
@@ -197,4 +199,10 @@ internal static class PetSetSessions
         session?.Dispose();
         return session;
     }
+
+    private static IReadOnlyList<PetSetSession> ListOwned(Guid owner) =>
+        [.. List(owner).Where(session => session.Owner == owner)];
+
+    private static bool IsListedIn(PetSetSession session, Guid runspace) =>
+        session.Owner == runspace || session.ShownIn == runspace;
 }

@@ -137,6 +137,24 @@ public sealed class ShowConsulUITests : FakePortTest, IDisposable
         Assert.Equal("west", Target);
     }
 
+    [Theory]
+    [InlineData("Get-ConsulSession $session.Id | Disconnect-ConsulPetSet")]
+    [InlineData("Disconnect-ConsulPetSet -All")]
+    [InlineData("Disconnect-ConsulPetSet")]
+    public void UI_of_a_session_from_an_ended_runspace_can_be_closed_and_keeps_the_default(string close)
+    {
+        using (var loop = new Shell(kubeConfig: Server.KubeConfig))
+        {
+            Shell.Set("session", loop.Ok("Connect-ConsulPetSet consul -Context north -LocalPort 0").Output[0]);
+        }
+
+        int port = GetPort(Shell.Ok("Show-ConsulUI -Session $session"));
+
+        Assert.Equal("east", Target);
+        Shell.Ok(close);
+        Assert.False(IsListening(port));
+    }
+
     private void Use(string context, string entries = "")
     {
         File.WriteAllText(Current, $"current-context: {context}\n{entries}");

@@ -25,7 +25,7 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
 
         await OnPipelineThreadAsync(RunspacePorts.CloseWithRunspace);
         PetSetSession session = await GetSessionAsync(cluster, workload);
-        PetSetSessions.MarkAsShown(session);
+        PetSetSessions.MarkAsShown(session, RunspaceId);
         string address = $"{session.Port!.Address}/";
         string lead = Browser.TryOpen(address) ? "Opened" : "In a browser on this computer, open";
         await NotifyAsync($"{lead} {address} for {workload.FullName}.");
