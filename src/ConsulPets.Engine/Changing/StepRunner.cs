@@ -66,13 +66,7 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
             cancellationToken,
             lease.LossToken
         );
-        RequestPrecondition.Set(() =>
-        {
-            if (lease.HasExpired)
-            {
-                throw CreateLeaseLostError();
-            }
-        });
+        RequestPrecondition.Set(() => lease.HasExpired ? CreateLeaseLostError() : null);
         try
         {
             if (lease.IsTakenOver)

@@ -6,11 +6,21 @@ namespace ConsulPets.Engine.Kubernetes;
 /// </summary>
 internal static class RequestPrecondition
 {
-    private static readonly AsyncLocal<Action?> Current = new();
+    private static readonly AsyncLocal<Func<ConsulPetsException?>?> Current = new();
 
     /// <summary>Sets the check for the rest of the calling async method, and for everything that it calls.</summary>
-    public static void Set(Action check) => Current.Value = check;
+    /// <param name="check">Returns the refusal, or null.</param>
+    public static void Set(Func<ConsulPetsException?> check) => Current.Value = check;
+
+    /// <summary>Returns the error that a request would get now. Null if requests are allowed.</summary>
+    public static ConsulPetsException? FindRefusal() => Current.Value?.Invoke();
 
     /// <exception cref="ConsulPetsException">The check refuses the request.</exception>
-    public static void Enforce() => Current.Value?.Invoke();
+    public static void Enforce()
+    {
+        if (FindRefusal() is { } refusal)
+        {
+            throw refusal;
+        }
+    }
 }

@@ -7,6 +7,9 @@ internal sealed class BorrowedSettingsTracker(ClusterConnection cluster, Observe
 {
     private BorrowedSettings settings = new();
 
+    /// <summary>Whether another command can have taken over, and can be using the settings.</summary>
+    public bool HasLostLease { get; set; }
+
     public void Record(OperationObservation observation) => settings = settings.After(observation);
 
     public void Record(StepOutcome outcome) => settings = settings.After(outcome);
@@ -15,7 +18,8 @@ internal sealed class BorrowedSettingsTracker(ClusterConnection cluster, Observe
     public async Task<IEnumerable<string>> GetWarningsAsync(bool hasFailed)
     {
         IEnumerable<string> warnings = settings.GetSelectorWarnings(workload, await ReadSelectorsAsync());
-        return hasFailed ? warnings.Concat(settings.GetFailureWarnings(workload)) : warnings;
+        string[] allWarnings = [.. warnings, .. hasFailed ? settings.GetFailureWarnings(workload) : []];
+        return HasLostLease && allWarnings.Length > 0 ? [BorrowedSettings.GetLostLeaseWarning(workload)] : allWarnings;
     }
 
     private async Task<TemporarySelector[]> ReadSelectorsAsync()

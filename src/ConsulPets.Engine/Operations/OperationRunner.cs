@@ -80,6 +80,11 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                     cancellationToken
                 );
             }
+            finally
+            {
+                // The error does not always show this, for example if the Lease is lost during a rollback.
+                borrowed.HasLostLease = RequestPrecondition.FindRefusal() is { ErrorId: ErrorId.LeaseLost };
+            }
 
             // A run that pauses after its canary, or that repairs a server for another operation, releases nothing.
             if (shouldReconnect)

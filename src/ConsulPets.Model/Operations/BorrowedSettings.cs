@@ -111,6 +111,18 @@ internal sealed record BorrowedSettings
         return warnings;
     }
 
+    /// <summary>Returns the warning that replaces all others, whose fixes could disturb the next holder.</summary>
+    public static string GetLostLeaseWarning(ObservedWorkload workload) =>
+        Advice
+            .Run(
+                "The command lost its lock before it restored its temporary settings, so one server can get all "
+                    + "requests of a Service, and 'CleanupDeadServers' can be off. Do not restore these settings "
+                    + "yourself, because another command may be using them. If no other command is running, run "
+                    + "your command again. To check the pet set",
+                $"Test-ConsulPetSet {workload.Name}"
+            )
+            .Format(workload.Scope);
+
     private static string CreateReturnPatch()
     {
         var metadata = new JsonObject
