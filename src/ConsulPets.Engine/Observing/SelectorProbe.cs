@@ -12,6 +12,9 @@ internal sealed class SelectorProbe(ClusterConnection cluster, ObservedWorkload 
 
     private readonly TemporarySelectorReader reader = new(cluster, workload);
 
+    /// <summary>Called if no selected server has responded, before a second request confirms the outage.</summary>
+    public Action? OnMissedRequest { get; init; }
+
     /// <summary>Returns null if each temporary selector leads to a working Pod, or if that is not known.</summary>
     public async Task<SelectorOutage?> FindOutageAsync(CancellationToken cancellationToken)
     {
@@ -46,6 +49,7 @@ internal sealed class SelectorProbe(ClusterConnection cluster, ObservedWorkload 
         Dictionary<string, bool> responses = await AskAsync(endpoints, FirstTimeout, cancellationToken);
         if (responses.Count > 0 && !responses.ContainsValue(true))
         {
+            OnMissedRequest?.Invoke();
             responses = await AskAsync(pods.Where(static pod => pod.Running), SecondTimeout, cancellationToken);
         }
 

@@ -81,7 +81,7 @@ internal sealed class OperationLoop(
         try
         {
             await using IAsyncDisposable? watch = rollout.Observation.Services is { Leavable.Count: > 0 }
-                ? selectorWatch.Start()
+                ? selectorWatch.Start(leaseToken)
                 : null;
             await rollout.Checks.RunUnderLeaseAsync(rollout.Findings, leaseToken);
             await writer.PrepareAsync(workload, leaseToken);
@@ -252,7 +252,7 @@ internal sealed class OperationLoop(
 
         var view = new OperationView(operation, observation);
         var precondition = new StopPrecondition(cluster, observer, view, step.Target);
-        writer.CanStopServer = async token => await precondition.HoldsAsync(token) && !selectorWatch.HasOutcomes;
+        writer.CanStopServer = async token => await precondition.HoldsAsync(token) && selectorWatch.AllowsStop;
         await rollout.Checks.RunBeforeStepAsync(view, step, cancellationToken);
         OnStep?.Invoke(step);
 

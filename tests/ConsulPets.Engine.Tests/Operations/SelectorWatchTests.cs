@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Threading.Channels;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Operations;
 using static ConsulPets.Engine.Tests.Kubernetes.FakeClusterFixture;
@@ -20,7 +21,7 @@ public sealed class SelectorWatchTests : FakeClusterTest
         ClusterConnection cluster = Lab.Cluster with { OnWritten = _ => written.TrySetResult() };
         var watch = new SelectorWatch(cluster, await Lab.WorkloadAsync());
 
-        await using (watch.Start())
+        await using (watch.Start(Token))
         {
             await written.Task.WaitAsync(DeadlineClock.HangLimit);
         }
@@ -28,6 +29,81 @@ public sealed class SelectorWatchTests : FakeClusterTest
         StepOutcome outcome = Assert.Single(watch.TakeOutcomes());
         Assert.Equal(["consul-1"], outcome.FailedServers);
         Assert.DoesNotContain("pod-name", $"{Lab.Set.Cluster.Find("default", "services", "consul-client")}");
+    }
+
+    [Fact]
+    public async Task No_server_may_stop_from_the_first_missed_request_until_a_selected_server_responds()
+    {
+        DeadlineClock.Use().Expire(TimeSpan.FromMilliseconds(400));
+        Select("consul-1");
+        var watch = new SelectorWatch(Lab.Cluster, await Lab.WorkloadAsync());
+        var verdicts = Channel.CreateUnbounded<bool>();
+        Lab.Set.DeadPods.Add("consul-1");
+
+        // The first request belongs to the confirmation of the outage, and the second to the next probe.
+        Lab.Server.On("GET", ".*consul-0:.*/v1/status/leader", call =>
+        {
+            verdicts.Writer.TryWrite(watch.AllowsStop);
+            Select("consul-0");
+            return call.AnswerAsync(200, "\"\"");
+        });
+
+        await using (watch.Start(Token))
+        {
+            Assert.Equal((false, true), (await ReadAsync(), await ReadAsync()));
+        }
+
+        Task<bool> ReadAsync() => verdicts.Reader.ReadAsync().AsTask().WaitAsync(DeadlineClock.HangLimit);
+    }
+
+    [Fact]
+    public async Task Watch_ends_with_the_Lease()
+    {
+        DeadlineClock.Use().Expire(TimeSpan.FromMilliseconds(400));
+        Select("consul-1");
+        using var lease = new CancellationTokenSource();
+        var aborted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Lab.Server.On("GET", LeaderOfSelectedServer, async call =>
+        {
+            using CancellationTokenRegistration registration = call.Context.RequestAborted.Register(aborted.SetResult);
+            await lease.CancelAsync();
+            await aborted.Task;
+        });
+
+        await using (new SelectorWatch(Lab.Cluster, await Lab.WorkloadAsync()).Start(lease.Token))
+        {
+            await aborted.Task.WaitAsync(DeadlineClock.HangLimit);
+        }
+    }
+
+    [Theory]
+    [InlineData(true, "another command may be using them", "kubectl patch")]
+    [InlineData(false, "kubectl patch", "another command")]
+    public async Task Failed_command_suggests_restoring_a_selector_only_if_it_has_kept_its_Lease(
+        bool losesLease,
+        string expected,
+        string unexpected
+    )
+    {
+        var clock = TestClock.Frozen();
+        DeadlineClock.Use(clock);
+        Select("consul-1");
+        List<string> warnings = [];
+        var runner = new OperationRunner(Lab.Cluster) { OnFailureWarning = warnings.Add, OnObserved = Interrupt };
+        PreparedRollout rollout = await Lab.PrepareAsync(GivenOperation.Request(OperationKind.Restart));
+
+        await FailsAsync(losesLease ? ErrorId.LeaseLost : ErrorId.KubernetesInvalid, () =>
+            runner.RunAsync(rollout, TimeSpan.Zero, Token)
+        );
+
+        Assert.Contains(expected, Assert.Single(warnings), StringComparison.Ordinal);
+        Assert.DoesNotContain(unexpected, warnings[0], StringComparison.Ordinal);
+
+        void Interrupt(OperationObservation observation, OperationDecision decision)
+        {
+            Lab.Server.On("PATCH", ".*", static call => call.StatusAsync(422, "Invalid", "no"));
+            clock.Freeze(TimeSpan.FromSeconds(losesLease ? 15 : 0), isAsleep: false);
+        }
     }
 
     [Fact]

@@ -12,12 +12,15 @@ internal sealed class SelectorWatch(ClusterConnection cluster, ObservedWorkload 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(400);
 
     private readonly ConcurrentQueue<StepOutcome> outcomes = new();
+    private volatile bool suspectsOutage;
 
-    /// <summary>Whether it has restored a selector since the last call of <see cref="TakeOutcomes"/>.</summary>
-    public bool HasOutcomes => !outcomes.IsEmpty;
+    /// <summary>
+    /// False while the selected servers seem to be down, and until the planner knows of a restored selector.
+    /// </summary>
+    public bool AllowsStop => !suspectsOutage && outcomes.IsEmpty;
 
-    /// <summary>Watches until the result is disposed.</summary>
-    public IAsyncDisposable Start() => new RunningWatch(this);
+    /// <summary>Watches until the result is disposed, or the Lease is lost.</summary>
+    public IAsyncDisposable Start(CancellationToken leaseToken) => new RunningWatch(this, leaseToken);
 
     /// <summary>Returns the writes that the planner does not know yet.</summary>
     public IEnumerable<StepOutcome> TakeOutcomes()
@@ -47,7 +50,10 @@ internal sealed class SelectorWatch(ClusterConnection cluster, ObservedWorkload 
 
     private async Task RestoreIfNeededAsync(CancellationToken cancellationToken)
     {
-        if (await new SelectorProbe(cluster, workload).FindOutageAsync(cancellationToken) is not { } outage)
+        var probe = new SelectorProbe(cluster, workload) { OnMissedRequest = () => suspectsOutage = true };
+        SelectorOutage? outage = await probe.FindOutageAsync(cancellationToken);
+        suspectsOutage = outage is not null;
+        if (outage is null)
         {
             return;
         }
@@ -63,10 +69,14 @@ internal sealed class SelectorWatch(ClusterConnection cluster, ObservedWorkload 
 
     private sealed class RunningWatch : IAsyncDisposable
     {
-        private readonly CancellationTokenSource stopSource = new();
+        private readonly CancellationTokenSource stopSource;
         private readonly Task watchTask;
 
-        public RunningWatch(SelectorWatch watch) => watchTask = watch.WatchAsync(stopSource.Token);
+        public RunningWatch(SelectorWatch watch, CancellationToken leaseToken)
+        {
+            stopSource = CancellationTokenSource.CreateLinkedTokenSource(leaseToken);
+            watchTask = watch.WatchAsync(stopSource.Token);
+        }
 
         public async ValueTask DisposeAsync()
         {
