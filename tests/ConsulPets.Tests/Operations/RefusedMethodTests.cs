@@ -1,5 +1,9 @@
 using System.Management.Automation;
+using System.Net;
+using System.Net.WebSockets;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Operations;
 
@@ -10,6 +14,7 @@ public sealed class RefusedMethodTests : RevisionsTest
         "Update-ConsulPetSet consul -StartGuard:$false -Resources @{ requests = @{ memory = '8Gi' } }";
     private const string Resize = ".*/pods/[^/]+/resize";
     private const string Patch = ".*/pods/[^/]+";
+    private const string Self = ".*consul-2:.*/v1/agent/self";
     private const string Denied = "User \"alice\" cannot patch resource \"pods/resize\"";
 
     public override async Task InitializeAsync()
@@ -91,6 +96,32 @@ public sealed class RefusedMethodTests : RevisionsTest
         Refused("Restart-ConsulPetSet consul -InPlace", "KubernetesBusy");
     }
 
+    [Theory]
+    [InlineData(403, "ACL not found", 0, false)]
+    [InlineData(403, "ACL not found", 2, false)]
+    [InlineData(403, "ACL not found", int.MaxValue, true)]
+    [InlineData(429, "Too many connections", 2, false)]
+    public void Failed_request_to_a_server_leads_to_a_new_Pod_only_if_it_keeps_failing(
+        int code,
+        string text,
+        int failures,
+        bool needsNewPod
+    )
+    {
+        AnswerCommands(lostCommands: 0);
+        Server.FailNext(failures, "GET", Self, code, text);
+        AssertMethodOfRestart(needsNewPod);
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(int.MaxValue, true)]
+    public void Lost_command_leads_to_a_new_Pod_only_if_it_keeps_failing(int lostCommands, bool needsNewPod)
+    {
+        AnswerCommands(lostCommands);
+        AssertMethodOfRestart(needsNewPod);
+    }
+
     [Fact]
     public void Denied_patch_does_not_hide_that_the_node_is_too_small()
     {
@@ -125,6 +156,32 @@ public sealed class RefusedMethodTests : RevisionsTest
 
         Assert.Contains("with a new Pod", question, StringComparison.Ordinal);
         Assert.Contains("unless an autoscaler adds", question, StringComparison.Ordinal);
+    }
+
+    private void AssertMethodOfRestart(bool needsNewPod)
+    {
+        Set.Consul.Settings["SkipLeaveOnInt"] = true;
+        Shell.Set("token", new NetworkCredential(null, "new").SecurePassword);
+        string plan = Shell.Show("Restart-ConsulPetSet consul @kube -InPlace -Token $token -WhatIf");
+        bool keepsPods = Regex.Count(plan, "restart Consul inside") == 3;
+        Assert.True(keepsPods != needsNewPod, plan);
+    }
+
+    private void AnswerCommands(int lostCommands)
+    {
+        Server.On("GET", ".*/exec", AnswerAsync);
+
+        async Task AnswerAsync(FakeCall call)
+        {
+            using WebSocket socket = await call.Context.WebSockets.AcceptWebSocketAsync("v4.channel.k8s.io");
+            if (Interlocked.Decrement(ref lostCommands) < 0)
+            {
+                byte[] status = [3, .. """{"status":"Success"}"""u8];
+                await socket.SendAsync(status, WebSocketMessageType.Binary, endOfMessage: true, default);
+            }
+
+            await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, default);
+        }
     }
 
     private void Refuse(string path, int code, string message, string? cause = null, string? field = null)

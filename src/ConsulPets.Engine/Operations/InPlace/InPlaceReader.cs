@@ -15,6 +15,10 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     // A server that does not respond would otherwise delay each step for the others.
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(3);
 
+    // How long a failure must last before it can cost a server its Pod. A follower learns of a new token late.
+    private static readonly TimeSpan ConfirmationTime = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ConfirmationPause = TimeSpan.FromMilliseconds(500);
+
     private readonly ConcurrentDictionary<string, (ObservedPod Pod, PodChange Change)> changesByUid = new(
         StringComparer.Ordinal
     );
@@ -96,7 +100,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         try
         {
             Sources sources = await sourcesTask;
-            PodChange change = await DetermineChangeAsync(workload, pod, sources, cancellationToken);
+            PodChange change = await DetermineWithRetriesAsync(workload, pod, sources, cancellationToken);
             changesByUid[pod.Uid] = (pod, change);
         }
         catch (ConsulPetsException exception)
@@ -116,11 +120,57 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         }
     }
 
+    private async Task<PodChange> DetermineWithRetriesAsync(
+        ObservedWorkload workload,
+        ObservedPod pod,
+        Sources sources,
+        CancellationToken cancellationToken
+    )
+    {
+        long? failingSince = null;
+        while (true)
+        {
+            try
+            {
+                return await DetermineChangeAsync(workload, pod, sources, cancellationToken);
+            }
+            catch (ConsulPetsException exception) when (NeedsConfirmation(exception, pod))
+            {
+                failingSince ??= cluster.Clock.GetTimestamp();
+                if (cluster.Clock.GetElapsedTime(failingSince.Value) >= ConfirmationTime)
+                {
+                    throw;
+                }
+
+                cluster.OnDetail?.Invoke($"{pod.Name}: trying again: {exception.Message}");
+            }
+
+            await Task.Delay(ConfirmationPause, cluster.Clock, cancellationToken);
+        }
+    }
+
+    // Returns whether a failure would lead to a new Pod although it can pass. A server that is starting, or that has
+    // failed before, must not delay the others.
+    private bool NeedsConfirmation(ConsulPetsException exception, ObservedPod pod)
+    {
+        if (!pod.Ready || failureTimesByUid.ContainsKey(pod.Uid))
+        {
+            return false;
+        }
+
+        // In the middle of a change, the planner itself waits for a server that does not respond.
+        bool hasNotResponded = IsCommandLost(exception) || (exception.IsTemporary && IsAboutServer(exception));
+        return exception.ErrorId == ErrorId.ConsulPermissionDenied
+            || (hasNotResponded && pod.LastInPlaceChange is not { IsComplete: false });
+    }
+
+    private static bool IsCommandLost(ConsulPetsException exception) =>
+        exception is { ErrorId: ErrorId.PodCommandFailed, ExitCode: null or 137 };
+
     // In the middle of a change, a command also fails without an exit code if the change has stopped the container.
     private static bool IsObstacle(ConsulPetsException exception, ObservedPod pod)
     {
-        bool isCommandLost = exception is { ErrorId: ErrorId.PodCommandFailed, ExitCode: null or 137 };
-        if (isCommandLost && pod.LastInPlaceChange is { IsComplete: false })
+        if (IsCommandLost(exception) && pod.LastInPlaceChange is { IsComplete: false })
         {
             return false;
         }
