@@ -147,6 +147,7 @@ internal sealed partial class RecordedCluster : IAsyncDisposable
     private Task AnswerAsync(FakeCall call)
     {
         string request = $"{call.Request.Method} {call.Request.Path}{Uri.UnescapeDataString(call.Request.Query)}";
+        request = NodeFilterPattern().Replace(request, string.Empty);
         if (recording.Responses.TryGetValue(request, out ApiResponse? response))
         {
             return call.AnswerAsync(response.Status, changedBodies.GetValueOrDefault(request, response.Body));
@@ -159,6 +160,10 @@ internal sealed partial class RecordedCluster : IAsyncDisposable
 
     [GeneratedRegex("(?<=/proxy/)v1/.*")]
     private static partial Regex EndpointPattern();
+
+    // One batch has all nodes of a recording, in random order.
+    [GeneratedRegex("filter=Node matches [^&]+&")]
+    private static partial Regex NodeFilterPattern();
 
     // These times advance while an installation is healthy.
     [GeneratedRegex("""(?<="(LastSuccess|LastHeartbeat|lastHeartbeatTime)": ?")[^"]+""")]
