@@ -31,7 +31,10 @@ internal sealed partial class ConsulClient
         DateTimeOffset lastError = status.Time("LastError") ?? DateTimeOffset.MinValue;
         DateTimeOffset lastSuccess = status.Time("LastSuccess") ?? DateTimeOffset.MinValue;
         string? error = lastError > lastSuccess ? SecretPatterns.Hide(status.Text("LastErrorMessage")) : null;
-        return new ObservedReplication(status.Text("SourceDatacenter"), error) { LastSuccess = lastSuccess };
+        return new ObservedReplication(status.Text("SourceDatacenter"), error)
+        {
+            LastSuccess = lastSuccess.Year > 1 ? lastSuccess : null,
+        };
     }
 
     /// <summary>

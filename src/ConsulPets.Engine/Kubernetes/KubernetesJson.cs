@@ -37,6 +37,17 @@ internal static class KubernetesJson
     public static JsonElement Condition(this JsonElement item, string type) =>
         item.Items("status", "conditions").FirstOrDefault(condition => condition.Text("type") == type);
 
+    /// <summary>
+    /// Returns whether the control plane has marked a Pod as not ready. Unlike the kubelet, it gives no reason.
+    /// </summary>
+    public static bool IsOnLostNode(this JsonElement pod)
+    {
+        JsonElement ready = pod.Condition("Ready");
+        return ready.Text("status") == "False"
+            && ready.Text("reason").Length == 0
+            && pod.Items("status", "containerStatuses").All(static container => container.Is("ready"));
+    }
+
     /// <summary>Returns the Pod template of a workload.</summary>
     public static JsonElement Template(this JsonElement workload) => workload.Find("spec", "template") ?? default;
 

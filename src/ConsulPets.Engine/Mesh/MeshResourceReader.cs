@@ -36,20 +36,18 @@ internal static class MeshResourceReader
 
     public static MeshResource Read(ResourceKind kind, JsonElement item)
     {
-        // A terminating gateway has a second condition for its ACLs.
-        JsonElement syncCondition = item.Items("status", "conditions")
-            .Where(static condition => condition.Text("type") == "ConsulACLsSynced")
-            .FirstOrDefault(static condition => condition.Text("status") != "True", item.Condition("Synced"));
+        JsonElement syncCondition = item.Condition("Synced");
         string? entryName =
             kind == ResourceKind.Intentions
                 ? item.Text("spec", "destination", "name")
                 : item.TextOrNull("spec", "deployment", "gatewayName");
         string specJson = item.Find("spec")?.GetRawText() ?? "{}";
         JsonObject spec = JsonNode.Parse(specJson) as JsonObject ?? [];
-        string reason = PlainText.Sanitize(syncCondition.Text("reason"));
+        string status = syncCondition.Text("status");
+        string reason = status == "True" ? string.Empty : PlainText.Sanitize(syncCondition.Text("reason"));
 
         // After a failed update, the injector reports the status Unknown with a reason.
-        bool? isSynced = syncCondition.Text("status") switch
+        bool? isSynced = status switch
         {
             _ when item.IsDeleting() => null,
             "True" => true,

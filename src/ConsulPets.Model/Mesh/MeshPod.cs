@@ -34,7 +34,6 @@ internal sealed record MeshWorkload(string Namespace, string Kind, string Name)
 internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role, string Servers)
 {
     private static readonly TimeSpan MaxStartupTime = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan MaxCreationTime = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(10);
 
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
@@ -71,6 +70,9 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// <remarks>For a template, the last change of a Deployment that has too few ready Pods.</remarks>
     public DateTimeOffset? UnreadySince { get; init; }
 
+    /// <summary>Whether no node accepts the Pod, or Kubernetes has lost contact with its node.</summary>
+    public bool LacksNode { get; init; }
+
     /// <summary>Whether the Pod is terminating or has ended.</summary>
     public bool IsTerminating { get; init; }
 
@@ -91,25 +93,6 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// <summary>Returns whether the process has had the time to log in.</summary>
     public bool HasFinishedStartup(DateTimeOffset now) =>
         !IsTerminating && Started is { } startTime && (IsReady || now - startTime > MaxStartupTime);
-
-    /// <summary>
-    /// Returns whether the Pod has not been ready for longer than its start can take. Until its process first runs, the
-    /// Pod can wait for a node and an image.
-    /// </summary>
-    public bool IsOverdue(DateTimeOffset now)
-    {
-        if (IsTerminating || UnreadySince is not { } since)
-        {
-            return false;
-        }
-
-        return (Restarts, Started) switch
-        {
-            (0, null) => now - since >= MaxCreationTime,
-            (0, { } startTime) => now - since >= MaxStartupTime && now - startTime >= MaxStartupTime,
-            _ => now - since >= MaxStartupTime,
-        };
-    }
 
     public bool Matches(NamedPod? pod)
     {

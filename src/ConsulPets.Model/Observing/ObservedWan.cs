@@ -87,12 +87,17 @@ internal sealed record ObservedReplication(string Primary, string? Error)
     /// <summary>Null if no attempt has succeeded.</summary>
     public DateTimeOffset? LastSuccess { get; init; }
 
-    /// <summary>Returns whether the last attempt has succeeded a short time ago, or the leader can be new.</summary>
+    /// <summary>Without a replication token, the servers ask the primary about each token instead.</summary>
+    public bool HasNeverTried => Error is null && LastSuccess is null;
+
+    /// <summary>Returns whether the last attempt, if there was one, has succeeded a short time ago.</summary>
     public bool IsHealthy(PetSetObservation set)
     {
-        bool hasSucceeded = set.ObservedAt - LastSuccess < MaxPause;
+        bool isLate = set.ObservedAt - LastSuccess >= MaxPause;
+
+        // A server that leads again still reports the last success of its earlier term.
         bool isStarting = set.ObservedAt - set.LastServerChange < MaxStartTime;
-        return Error is null && (hasSucceeded || isStarting);
+        return Error is null && (!isLate || isStarting);
     }
 }
 

@@ -29,9 +29,8 @@ internal sealed record PetSetObservation
     /// <summary>Null if no server responded.</summary>
     public ObservedConsul? Consul { get; init; }
 
-    /// <summary>When the health of a server last changed, which includes an election. Else when one started.</summary>
-    public DateTimeOffset? LastServerChange =>
-        Consul?.Health?.Max(static health => health.StableSince) ?? Pods.Max(static pod => pod.RunningSince);
+    /// <summary>When the health of a server last changed, which includes an election.</summary>
+    public DateTimeOffset? LastServerChange => Consul?.Health?.Max(static health => health.StableSince);
 
     public bool HasClientAgents => Consul is not null && Consul.Members.Any(static member => !member.IsServer);
 

@@ -96,7 +96,7 @@ internal static partial class ApiRecorder
             body = body.Replace(encodedEntry, hiddenEntry, StringComparison.Ordinal);
         }
 
-        return TokenOrSignaturePattern().Replace(body, "hidden");
+        return IdentifierPattern().Replace(body, "hidden");
     }
 
     [GeneratedRegex(@"[\w+/=-]{32,}")]
@@ -105,6 +105,8 @@ internal static partial class ApiRecorder
     [GeneratedRegex(@"/(exec|portforward|log)\b|/secrets.*helm")]
     private static partial Regex StreamOrReleasePattern();
 
-    [GeneratedRegex("""(?<="SecretID": ?"|"ServiceAccountJWT": ?"[\w-]+\.[\w-]+\.)[\w-]+""")]
-    private static partial Regex TokenOrSignaturePattern();
+    [GeneratedRegex(
+        """(?<="(SecretID|machineID|systemUUID|bootID)": ?"|"ServiceAccountJWT": ?"[\w-]+\.[\w-]+\.)[\w-]+"""
+    )]
+    private static partial Regex IdentifierPattern();
 }

@@ -227,8 +227,10 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
         {
             while (!maintenance.IsCompleted)
             {
-                IEnumerable<PSObject> checks = steps.Run(TestDeep);
-                foreach (PSObject check in checks.Where(static check => check.Text("Name") is "Components" or "Mesh"))
+                IEnumerable<PSObject> checks = steps
+                    .Run(TestDeep)
+                    .Where(static check => check.Text("Name") is "Components" or "Mesh" or "MeshCA");
+                foreach (PSObject check in checks)
                 {
                     output.WriteLine($"{DateTime.UtcNow:T} {check}");
                     alarms.AddRange(check.Text("Result") is "Passed" or "Skipped" ? [] : [$"{check}"]);

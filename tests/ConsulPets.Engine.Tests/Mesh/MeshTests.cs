@@ -450,11 +450,44 @@ public class MeshTests : RecordedMeshTest
         Assert.Matches(expected, $"{verdict.Result} {verdict.Detail}");
     }
 
+    [Theory]
+    [InlineData(31, "Passed")]
+    [InlineData(30, "Warning")]
+    public async Task Second_gateway_Pod_can_wait_for_a_node(int since, string expected)
+    {
+        Pods["second"] = Pods["edge"].DeepClone();
+        Pods["second"]["metadata"]!["name"] = "edge-2";
+        Pods["second"]["metadata"]!["creationTimestamp"] = InjectorStart.AddMinutes(since);
+        Pods["second"]["status"] = JsonNode.Parse("""{"conditions":[{"type":"PodScheduled","status":"False"}]}""");
+
+        Assert.Equal(expected, (await CheckAsync()).Result);
+    }
+
+    [Fact]
+    public async Task Deletion_that_Consul_refuses_has_its_error_in_the_status()
+    {
+        Resources[0]["metadata"]!["deletionTimestamp"] = InjectorStart;
+        Resources[0]["status"] = JsonNode.Parse(
+            """{"conditions":[{"type":"Synced","status":"False","reason":"ConsulAgentError"}]}"""
+        );
+
+        Assert.Matches("deletion .* Its status has the error", (await CheckAsync(minutes: 1_000_000)).Detail);
+    }
+
+    [Fact]
+    public Task Applications_that_wait_for_a_node_are_no_fault_of_the_mesh()
+    {
+        Pods["web"]["status"] = JsonNode.Parse("""{"conditions":[{"type":"PodScheduled","status":"False"}]}""");
+        Pods["api"] = JsonNode.Parse($"{Pods["web"]}".Replace("\"web-", "\"api-", StringComparison.Ordinal))!;
+        return AssertAsync("Passed", "Found no fault");
+    }
+
     [Fact]
     public Task Mesh_without_a_ready_sidecar_is_a_warning()
     {
         MarkUnready(Pods["web"], InjectorStart);
         Pods["web"]["status"]!["containerStatuses"]![0]!["state"] = null;
+        Sidecar["restartCount"] = 5;
         Pods["api"] = JsonNode.Parse($"{Pods["web"]}".Replace("\"web-", "\"api-", StringComparison.Ordinal))!;
         return AssertAsync("Warning", "No sidecar of the mesh is ready");
     }
@@ -463,7 +496,7 @@ public class MeshTests : RecordedMeshTest
     {
         pod["status"]!["containerStatuses"]![0]!["ready"] = false;
         pod["status"]!["conditions"] = JsonNode.Parse(
-            $$"""[{"type":"Ready","status":"False","lastTransitionTime":"{{since:O}}"}]"""
+            $$"""[{"type":"Ready","status":"False","reason":"ContainersNotReady","lastTransitionTime":"{{since:O}}"}]"""
         );
     }
 

@@ -127,6 +127,20 @@ public class ActivityTests
     }
 
     [Fact]
+    public void Peering_can_be_reconnecting_if_the_time_of_the_last_election_is_not_known()
+    {
+        PetSetObservation set = Healthy.Observation;
+        var container = new ObservedContainer(set.Pods[0].Container, true, set.ObservedAt.AddDays(-1), 0, null, null);
+        set = set with
+        {
+            Consul = set.Consul! with { Health = null },
+            Pods = [set.Pods[0] with { Containers = [container] }],
+        };
+
+        Assert.False(new ObservedPeering("a1", "east", "PENDING", []) { WasConnected = true }.IsDown(set));
+    }
+
+    [Fact]
     public void Peering_has_time_for_its_deletion()
     {
         PetSetObservation set = Healthy.Observation;

@@ -47,6 +47,19 @@ public sealed class ComponentsTests
     }
 
     [Fact]
+    public void Log_does_not_explain_a_readiness_gate()
+    {
+        PodState gated = Broken with { UnreadyReason = "its readiness gate 'lb' is not satisfied" };
+        var complaint = new Complaint(new LogLine(ConsulLogLevel.Error, "no license"), 1);
+        ObservedComponent injector = Injector(Working, gated) with { Explanation = new(gated, [], [complaint]) };
+
+        CheckVerdict verdict = Evaluate(isDeep: false, null, injector);
+
+        Assert.EndsWith("its readiness gate 'lb' is not satisfied.", verdict.Detail, StringComparison.Ordinal);
+        Assert.Empty(verdict.Logs);
+    }
+
+    [Fact]
     public void Excuse_ends()
     {
         PodState waiting = Pod(isReady: false, seconds: 1800);
@@ -62,11 +75,13 @@ public sealed class ComponentsTests
         PodState stopped = Pod(isReady: false, seconds: 100_000) with { IsOnUnreadyNode = true };
 
         AssertDeep("^Passed", Agents(Working, stopped) with { Replicas = 1 });
+        AssertDeep("^Passed", Agents(Working, stopped) with { Replicas = null });
     }
 
     [Theory]
     [InlineData("DaemonSet", "agents", "^Warning .*1 of 2 Pods")]
     [InlineData("StatefulSet", "prod-consul-client", "^Warning .*1 of 2 Pods")]
+    [InlineData("Deployment", "consul-agent-pool", "^Warning .*1 of 2 Pods")]
     [InlineData("Deployment", "consul-demo", "^Passed .*Test-ConsulService")]
     public void Second_container_makes_no_application_of_shared_agents(string kind, string name, string expected) =>
         AssertDeep(expected, WithAgents(kind, name, Working, Broken with { HasApplication = true }));

@@ -40,9 +40,9 @@ public class NetworkChecksTests
     [Theory]
     [InlineData(11, 60, true)]
     [InlineData(30, 60, false)]
-    [InlineData(null, 60, false)]
-    [InlineData(null, 1, true)]
-    public void Replication_needs_a_recent_success_or_a_new_leader(int? successAge, int leaderAge, bool isHealthy)
+    [InlineData(30, 1, true)]
+    [InlineData(null, 60, true)]
+    public void Replication_that_has_worked_needs_a_recent_success(int? successAge, int leaderAge, bool isHealthy)
     {
         PetSetObservation set = Given.Healthy();
         set = set with { ObservedAt = set.LastServerChange!.Value.AddMinutes(leaderAge) };

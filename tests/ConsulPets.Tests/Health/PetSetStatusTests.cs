@@ -28,7 +28,7 @@ public sealed class PetSetStatusTests
         [@"^Node: status\.(?!conditions( is|\.Ready))"] = "If it harms a server, the Pod of that server shows it.",
 
         [@"lastSyncedTime"] = "The injector syncs a resource only after a change.",
-        [@"ConsulACLsSynced is missing"] = "Without ACLs, and in older charts, a gateway lacks this condition.",
+        [@"ConsulACLsSynced"] = "If the injector cannot write the ACLs of a gateway, it also sets Synced to False.",
         [@"^CronJob/.*: status\.last"] = "The schedule has changed since, so no run is due. A tested backup exists.",
 
         [@"^v1/operator/(autopilot/configuration|keyring)|ca/configuration|SerialNumber"] = "It is a setting.",

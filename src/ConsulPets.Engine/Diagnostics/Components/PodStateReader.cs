@@ -34,14 +34,8 @@ internal sealed class PodStateReader(DateTimeOffset now)
         bool isReady = ready.Text("status") == "True";
         MemoryKill[] kills = [.. statuses.Select(status => FindKill(pod, status)).OfType<MemoryKill>()];
 
-        // The control plane marks the Pods of a lost node as not ready. Unlike the kubelet, it gives no reason.
         string? node = pod.TextOrNull("spec", "nodeName");
-        bool isOnUnreadyNode =
-            node is not null
-            && unreadyContainer is null
-            && ready.Text("status") == "False"
-            && ready.Text("reason") == "";
-
+        bool isOnUnreadyNode = node is not null && pod.IsOnLostNode();
         string? unreadyReason = null;
         if (isOnUnreadyNode)
         {

@@ -54,6 +54,14 @@ internal static partial class WanChecks
     public static CheckVerdict CheckWan(CheckSubject subject)
     {
         CheckVerdict gossipVerdict = CheckWanGossip(subject);
+        if (gossipVerdict.Result == CheckResult.Passed && FindReplicationStatus(subject) is { HasNeverTried: true })
+        {
+            const string Note =
+                "The servers have not copied the ACLs, so they need the primary datacenter to verify tokens. "
+                + "Copying needs the setting 'acl.tokens.replication'.";
+            return gossipVerdict with { Detail = $"{gossipVerdict.Detail} {Note}", IsNotable = true };
+        }
+
         if (
             gossipVerdict.Result == CheckResult.Failed
             || FindReplicationStatus(subject) is not { Primary: var primary } replication

@@ -78,8 +78,8 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
         }
 
         // A DaemonSet no longer wants a Pod on a node that has stopped, but cannot remove that Pod.
-        bool isSurplus = pod.IsOnUnreadyNode && WorkingCount >= Replicas;
-        if (isSurplus || (WorkingCount > 0 && IsUnreachableAgent(pod)))
+        bool hasAllPods = Replicas is null ? Id.Kind == "DaemonSet" : WorkingCount >= Replicas;
+        if (WorkingCount > 0 && ((pod.IsOnUnreadyNode && hasAllPods) || IsUnreachableAgent(pod)))
         {
             return false;
         }

@@ -51,7 +51,9 @@ internal sealed record PodExplanation(
     /// <summary>Returns a finding about the Pod with its cure, and as much evidence as fits.</summary>
     public CheckVerdict AddTo(CheckVerdict verdict)
     {
-        if (Pod.Kill is { } kill && (kill.IsCurrent || Pod.IsWorking))
+        // The status has the cause, so an unrelated complaint would only mislead.
+        bool wasKilled = Pod.Kill is { } kill && (kill.IsCurrent || Pod.IsWorking);
+        if (wasKilled || Pod is { UnreadyReason: not null, IsLostAgent: false })
         {
             return verdict with { Fix = DescribePod };
         }

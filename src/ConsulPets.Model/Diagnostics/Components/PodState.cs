@@ -93,7 +93,9 @@ internal sealed record WorkloadId(string Kind, string Namespace, string Name)
 {
     /// <summary>Whether its kind or its name, such as consul-agent, says that its agents serve other Pods.</summary>
     public bool RunsSharedAgents =>
-        Kind == "DaemonSet" || Name.Split('-') is [.., "consul", "agent" or "agents" or "client" or "clients"];
+        Kind == "DaemonSet"
+        || Name.Contains("consul-agent", StringComparison.Ordinal)
+        || Name.Contains("consul-client", StringComparison.Ordinal);
 
     public Suggestion SuggestDescribe() =>
         new Suggestion.Show($"kubectl describe {Kind} {Name} --namespace {Namespace}");

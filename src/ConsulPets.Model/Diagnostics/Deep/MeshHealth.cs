@@ -23,17 +23,53 @@ internal static class MeshHealth
         }
     }
 
+    // A sidecar that has never started waits for its Pod, which is not a fault of the mesh.
     private static MeshPod[] FindBrokenSidecars(MeshView view) =>
-        [.. view.Pods.Where(pod => pod is { Role: MeshRole.Sidecar, IsReady: false } && pod.IsOverdue(view.Taken))];
+        [
+            .. view
+                .Pods.Where(static pod => pod is { Role: MeshRole.Sidecar, IsReady: false } && HasStarted(pod))
+                .Where(pod => HasLastingFault(pod, hasWorkingPeer: true, view.Taken)),
+        ];
+
+    private static IEnumerable<MeshPod> FindBrokenGateways(MeshView view)
+    {
+        IEnumerable<MeshPod> gateways = view
+            .Pods.Concat(view.Templates)
+            .Where(static pod => pod is { Role: MeshRole.ApiGateway, IsTerminating: false });
+        foreach (IGrouping<MeshWorkload, MeshPod> gateway in gateways.GroupBy(static pod => pod.Workload))
+        {
+            // A template only stands for a missing Pod, and an unready Pod has the better reason.
+            MeshPod[] pods = [.. gateway.Except(view.Templates)];
+            bool hasWorkingPod = pods.Any(static pod => pod.UnreadySince is null);
+            IEnumerable<MeshPod> candidates = pods.Any(static pod => pod.UnreadySince is not null) ? pods : gateway;
+            if (candidates.FirstOrDefault(pod => HasLastingFault(pod, hasWorkingPod, view.Taken)) is { } broken)
+            {
+                yield return broken;
+            }
+        }
+    }
+
+    private static bool HasStarted(MeshPod pod) => pod.Started is not null || pod.Restarts > 0;
+
+    private static bool HasLastingFault(MeshPod pod, bool hasWorkingPeer, DateTimeOffset now)
+    {
+        if (pod.IsTerminating || pod.UnreadySince is not { } since)
+        {
+            return false;
+        }
+
+        var state = new PodState(pod.Id.Namespace, pod.Id.Name, string.Empty, string.Empty)
+        {
+            HasStarted = HasStarted(pod),
+            IsOnUnreadyNode = pod.LacksNode,
+            Since = pod.Restarts == 0 && pod.Started > since ? pod.Started.Value : since,
+        };
+        return PodHealth.HasLastingFault(state, hasWorkingPeer, now);
+    }
 
     private static CheckVerdict? CheckProxies(MeshView view)
     {
-        MeshPod[] gateways =
-        [
-            .. view
-                .Pods.Concat(view.Templates)
-                .Where(pod => pod.Role == MeshRole.ApiGateway && pod.IsOverdue(view.Taken)),
-        ];
+        MeshPod[] gateways = [.. FindBrokenGateways(view)];
         if (gateways.Length > 0)
         {
             string names = Phrases.List(MeshFaults.GetWorkloadNames(gateways));
@@ -43,7 +79,7 @@ internal static class MeshHealth
         MeshPod[] sidecars = FindBrokenSidecars(view);
         bool hasWorkingSidecar = view.Pods.Any(static pod => pod is { Role: MeshRole.Sidecar, IsReady: true });
         bool isOneApplication = MeshFaults.GetWorkloadNames(sidecars).Length <= 1;
-        return hasWorkingSidecar || isOneApplication
+        return hasWorkingSidecar || isOneApplication || !view.HasAllPods
             ? null
             : Warn($"No sidecar of the mesh is ready. That affects {MeshFaults.Describe(sidecars)}.", sidecars);
 
@@ -90,7 +126,7 @@ internal static class MeshHealth
             return CheckVerdict.Skipped($"{problem} A server or the injector has just started, so check again.");
         }
 
-        if (first.IsSynced is false)
+        if (first.Reason is [_, ..])
         {
             return CheckVerdict.Warning($"{problem} Its status has the error.", first.SuggestShow(), names);
         }
