@@ -81,6 +81,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             {
                 Deep = deepResults,
                 WriteProbes = await new WriteProbe(cluster, observation).RunAsync(cancellationToken),
+                Signing = await new SigningProbe(cluster, observation).RunAsync(surroundings.MeshCA, cancellationToken),
             };
         }
 

@@ -36,7 +36,7 @@ internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Actio
     private string? expectedChecksums;
     private long archiveSize = 2 * BlockBytes;
     private string? datacenter;
-    private string? caProvider;
+    private MeshCASettings? caSettings;
     private Version? newestVersion;
     private int serviceCount;
 
@@ -230,7 +230,7 @@ internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Actio
             }
             else if (type == SnapshotRecordType.MeshCAConfiguration)
             {
-                reader.ReadFields(name => name == "Provider" ? caProvider = reader.ReadText() : null);
+                caSettings = MeshCAJson.ParseSettings(JsonSerializer.SerializeToElement(reader.ReadJson()));
             }
             else if (type == SnapshotRecordType.ConfigEntry)
             {
@@ -332,7 +332,7 @@ internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Actio
             Records = recordCounts,
             EntryKinds = entryKinds,
             Services = serviceCount,
-            CAProvider = caProvider,
+            CASettings = caSettings,
             Problem = problem,
         };
 }

@@ -59,12 +59,6 @@ internal sealed record LeaderLog(
     double OldestAge
 );
 
-/// <param name="Root">Null if the mesh is on, but has no CA.</param>
-/// <param name="Intermediates">The intermediate certificates of the active root, including expired ones.</param>
-internal sealed record ObservedMeshCA(MeshCertificate? Root, IReadOnlyList<MeshCertificate> Intermediates);
-
-internal sealed record MeshCertificate(string PublicKey, DateTimeOffset NotBefore, DateTimeOffset NotAfter);
-
 /// <summary>
 /// How the servers connect to the Vault that is the CA of their service mesh. It contains no credentials.
 /// </summary>

@@ -35,7 +35,9 @@ internal sealed record SnapshotContent
     /// The provider of the service mesh's CA: <see cref="BuiltInCA"/>, <c>vault</c>, or <c>aws-pca</c>. Null if there
     /// is none.
     /// </summary>
-    public string? CAProvider { get; init; }
+    public string? CAProvider => CASettings?.Provider;
+
+    public MeshCASettings? CASettings { get; init; }
 
     /// <summary>Why the snapshot cannot be used, as part of a sentence. Null if it is complete and unchanged.</summary>
     public string? Problem { get; init; }

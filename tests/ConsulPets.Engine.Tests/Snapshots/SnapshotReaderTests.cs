@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using ConsulPets.Engine.Snapshots;
 using ConsulPets.Snapshots;
@@ -38,6 +39,17 @@ public sealed class SnapshotReaderTests
                     .Select(static pair => $"{SnapshotRecordType.GetName(pair.Key)} {pair.Value}")
             )
         );
+    }
+
+    [Fact]
+    public async Task Settings_of_the_mesh_CA_have_the_same_hashes_as_in_the_API()
+    {
+        var api = JsonElement.Parse("""{"Provider":"consul","Config":{"leaf_cert_ttl":"72h","PrivateKey":""}}""");
+
+        MeshCASettings saved = (await ReadAsync(Recorded)).CASettings!;
+
+        Assert.Equal("consul", saved.Provider);
+        Assert.Contains(Assert.Single(MeshCAJson.ParseSettings(api)!.Hashes), saved.Hashes);
     }
 
     [Fact]

@@ -6,6 +6,10 @@ internal sealed class LogCoverage(PetSetObservation set, ServerReadings<LogTail>
     /// <summary>The servers whose logs were read, and have nothing below warnings.</summary>
     public string[] ServersWithOnlyWarnings => FindServersWithLevel("WARN");
 
+    /// <summary>The servers whose logs were read, and are known to have the lines of the level INFO.</summary>
+    public string[] ServersWithInfo =>
+        [.. FindServersWithLevel("INFO"), .. FindServersWithLevel("DEBUG"), .. FindServersWithLevel("TRACE")];
+
     // Consul accepts both "err" and "error".
     private string[] ServersWithOnlyErrors => FindServersWithLevel("ERR");
 

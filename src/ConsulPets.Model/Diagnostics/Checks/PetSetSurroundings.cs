@@ -92,6 +92,9 @@ internal sealed record PetSetSurroundings
     /// <summary>Only read if there is a leader, and if the service mesh is on.</summary>
     public Reading<ObservedMeshCA> MeshCA { get; init; } = new(ObservedFailure.NotApplicable);
 
+    /// <summary>The requests for a mesh certificate. Null without -Deep, or if the service mesh is off.</summary>
+    public SigningTrial? Signing { get; init; }
+
     public UnfinishedRotations Rotations { get; init; } = new();
 
     /// <summary>The certificates that the servers use.</summary>

@@ -35,6 +35,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     /// <summary>Returns whether a line of a log is worth parsing.</summary>
     public static bool IsWorthParsing(string line) =>
         !RoutineLevelPattern().IsMatch(line)
+        || MeshCALog.ShowsStart(line)
         || RecoveryMessages.Any(text => line.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Returns the warnings and errors that are about the present state of a server.</summary>
@@ -48,11 +49,11 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
                 break;
             }
 
-            // Consul logs the test write of a rollout if the ACLs deny it.
-            if (
-                line.Level >= ConsulLogLevel.Warning
-                && !line.Text.Contains(WriteProbeResult.Key, StringComparison.Ordinal)
-            )
+            // Consul logs the module's own test writes and requests for certificates if they fail.
+            bool isAboutProbe =
+                line.Text.Contains(WriteProbeResult.Key, StringComparison.Ordinal)
+                || line.Text.Contains(SigningAttempt.ServicePrefix, StringComparison.Ordinal);
+            if (line.Level >= ConsulLogLevel.Warning && !isAboutProbe)
             {
                 lines.Add(line);
             }

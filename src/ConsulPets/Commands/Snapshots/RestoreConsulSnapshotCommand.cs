@@ -3,6 +3,7 @@ using System.Management.Automation;
 using System.Text.RegularExpressions;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Backups;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Snapshots;
 using ConsulPets.Formatting;
 using ConsulPets.Hosting;
@@ -21,6 +22,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     private IReadOnlyList<ObservedSession> sessions = [];
     private RestoredMesh? mesh;
     private EndedTokens? endedTokens;
+    private RestoredCA? meshCA;
 
     private const string ByPath = "Path";
     private const string ByBackup = "Backup";
@@ -180,12 +182,14 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         sessions = isResuming ? [] : await cluster.ReadSessionsAsync(set, StopToken) ?? [];
         mesh = new RestoredMesh(cluster, set);
         endedTokens = new EndedTokens(cluster, set);
+        meshCA = new RestoredCA(cluster, set);
         IReadOnlyList<string> meshNotes = isResuming ? [] : await mesh.PlanAsync(request, StopToken);
         string?[] notes =
         [
             RestoreRules.DescribeVersionGap(request.Snapshot, set),
             RestoreRules.DescribeSessionImpact(sessions),
             isResuming ? null : await endedTokens.PlanAsync(request, StopToken),
+            isResuming ? null : await meshCA.PlanAsync(request.Snapshot, StopToken),
             .. meshNotes,
         ];
         return await ConfirmAsync(plan, question, notes.OfType<string>(), []);
@@ -311,6 +315,11 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         foreach (string line in lines.OfType<string>())
         {
             await NotifyAsync(line);
+        }
+
+        if (await meshCA!.FindWarningAsync(restorer.RestoredSet!, StopToken) is { } warning)
+        {
+            await WarnAsync(warning);
         }
 
         if (PassThru && restorer.PreviousSnapshot is { } previousSnapshot)

@@ -1,0 +1,82 @@
+using System.Text.Json;
+
+namespace ConsulPets.Engine.Consul;
+
+/// <content>Requests that show whether the CA of the service mesh signs.</content>
+internal sealed partial class ConsulClient
+{
+    /// <summary>Returns the configuration of the mesh CA; null if the mesh is off.</summary>
+    public async Task<MeshCASettings?> FindMeshCASettingsAsync(CancellationToken cancellationToken) =>
+        await IsMeshOffAsync(cancellationToken)
+            ? null
+            : MeshCAJson.ParseSettings(
+                await GetAsync("v1/connect/ca/configuration", "operator:write", cancellationToken)
+            );
+
+    /// <summary>Requests a certificate for a service, and discards it with its key.</summary>
+    /// <param name="service">A name that the server has no certificate for, because it would return that one.</param>
+    /// <param name="hasAcls">False if the ACLs are known to be off.</param>
+    public async Task<SigningAttempt> RequestCertificateAsync(
+        string service,
+        bool hasAcls,
+        CancellationToken cancellationToken
+    )
+    {
+        var denial = new SigningAttempt(
+            SigningResult.Denied,
+            $"the token lacks service:write for the prefix '{SigningAttempt.ServicePrefix}'"
+        );
+        if (hasAcls && await LacksServiceWriteAsync(service, cancellationToken))
+        {
+            return denial;
+        }
+
+        string path = $"v1/agent/connect/ca/leaf/{service}";
+        ProbeResponse response = await SendProbeAsync(HttpMethod.Get, path, null, cancellationToken);
+        if (response.Error is not null)
+        {
+            // A server that has stopped, or that waits for a leader, does not respond either.
+            ProbeResponse leader = await SendProbeAsync(HttpMethod.Get, "v1/status/leader", null, cancellationToken);
+            bool hasLeader = leader.Status == 200 && leader.Text.Contains(':', StringComparison.Ordinal);
+            return hasLeader && response.Error.InnerException is OperationCanceledException
+                ? new(SigningResult.TimedOut)
+                : new(SigningResult.NotAsked, $"{Name} did not respond");
+        }
+
+        if (AgentConnection.IsEndpointBlocked(response.Text))
+        {
+            return new(SigningResult.Denied, "'http_config.block_endpoints' blocks the request");
+        }
+
+        return response.Status switch
+        {
+            200 when response.Text.Contains("BEGIN CERTIFICATE", StringComparison.Ordinal) => new(SigningResult.Signed),
+            200 => new(SigningResult.Failed, "a response without a certificate"),
+            401 or 403 => denial,
+            404 => new(SigningResult.Denied, $"{Name} does not have the endpoint"),
+            _ => new(SigningResult.Failed, SecretPatterns.Hide(JoinLines(response.Text))),
+        };
+
+        static string JoinLines(string text) =>
+            string.Join(' ', text.Split([' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    // A denied request would appear as a failed renewal in the server's log and metrics.
+    private async Task<bool> LacksServiceWriteAsync(string service, CancellationToken cancellationToken)
+    {
+        var permission = new
+        {
+            Resource = "service",
+            Segment = service,
+            Access = "write",
+        };
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(new[] { permission });
+        ProbeResponse response = await SendProbeAsync(
+            HttpMethod.Post,
+            "v1/internal/acl/authorize",
+            body,
+            cancellationToken
+        );
+        return response.Status == 200 && response.Text.Contains("\"Allow\":false", StringComparison.Ordinal);
+    }
+}

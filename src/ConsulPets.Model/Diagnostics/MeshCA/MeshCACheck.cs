@@ -1,0 +1,208 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>
+/// The CA of the service mesh is healthy if it has a root, if its certificates do not expire soon, and if it signs.
+/// Only a <see cref="SigningTrial"/> can show that it signs. Without one, the logs can show that it does not.
+/// </summary>
+internal static class MeshCACheck
+{
+    private const string Harm = "No service can get a mesh certificate";
+    private const string Runbook = "See docs/runbooks/mesh-ca.md in the module folder.";
+
+    // A new leader tries to start the CA again after 2, 6, and 14 seconds.
+    private static readonly TimeSpan MaxStartTime = TimeSpan.FromSeconds(20);
+
+    public static CheckVerdict Run(CheckSubject subject)
+    {
+        CheckVerdict certificates = CheckCertificates(subject);
+        if (certificates.Result == CheckResult.Failed)
+        {
+            return certificates;
+        }
+
+        SigningTrial? trial = subject.Surroundings.Signing;
+        if (trial?.Fault is { } fault)
+        {
+            return ReportFault(subject, fault, trial.Settings);
+        }
+
+        if (certificates.Result == CheckResult.Skipped)
+        {
+            return certificates;
+        }
+
+        if (trial is { IsSigned: true })
+        {
+            return certificates with { Detail = $"{certificates.Detail} The CA has signed a new certificate." };
+        }
+
+        string reason = trial?.Obstacle ?? "that needs -Deep";
+        return CheckLogs(subject, certificates).NameUnread($"whether the CA signs, because {reason}", isUnread: true);
+    }
+
+    private static CheckVerdict CheckCertificates(CheckSubject subject)
+    {
+        if (!subject.Surroundings.MeshCA.TryGet(out ObservedMeshCA? ca, out _))
+        {
+            return subject.Surroundings.MeshCA.Failure switch
+            {
+                null when subject.HasLeader => CheckVerdict.Skipped("The service mesh is off."),
+                { ErrorId: ErrorId.ConsulRequestFailed } failure => CheckVerdict.Failed(
+                    $"{Harm}. {failure.Message}",
+                    null
+                ),
+                var failure => CapacityChecks.SkipAsUnreadable("the mesh CA", failure),
+            };
+        }
+
+        if (ca.Root is null)
+        {
+            return ReportMissingRoot(subject);
+        }
+
+        const string RootAdvice =
+            "Consul never renews a root certificate. "
+            + "Rotate it with 'consul connect ca set-config' and a new key or root.";
+        DateTimeOffset now = subject.Observation.ObservedAt;
+        List<CheckVerdict> verdicts = [CheckExpiry("root", ca.Root, RootAdvice, now)];
+
+        // After a rotation, the list also has the new root, signed by the previous one. That copy lasts a week, and is
+        // never renewed.
+        MeshCertificate? intermediate = ca
+            .Intermediates.Where(certificate => certificate.PublicKey != ca.Root.PublicKey)
+            .MaxBy(static certificate => certificate.NotBefore);
+        if (intermediate is not null)
+        {
+            const string IntermediateAdvice = "Consul has not renewed it. Check the leader's log and the CA provider.";
+            verdicts.Add(CheckExpiry("intermediate", intermediate, IntermediateAdvice, now));
+        }
+
+        CheckVerdict? failedVerdict = verdicts.Find(static verdict => verdict.Result == CheckResult.Failed);
+        CheckVerdict? warning = verdicts.Find(static verdict => verdict.Result == CheckResult.Warning);
+        string details = string.Join(' ', verdicts.Select(static verdict => verdict.Detail));
+        return failedVerdict ?? warning ?? CheckVerdict.Passed(details);
+    }
+
+    private static CheckVerdict CheckExpiry(string kind, MeshCertificate certificate, string advice, DateTimeOffset now)
+    {
+        TimeSpan remainingTime = certificate.NotAfter - now;
+        string name = $"The {kind} certificate of the mesh";
+        string date = FormattableString.Invariant($"{certificate.NotAfter.UtcDateTime:yyyy-MM-dd}");
+        if (remainingTime <= TimeSpan.Zero)
+        {
+            return CheckVerdict.Failed($"{name} expired on {date}. {advice}", null);
+        }
+
+        // Consul renews an intermediate after half of its lifetime, and some last only hours.
+        TimeSpan lifetime = certificate.NotAfter - certificate.NotBefore;
+        bool expiresSoon = remainingTime.TotalDays < 30 && remainingTime < lifetime / 10;
+        return expiresSoon
+            ? CheckVerdict.Warning($"{name} expires on {date}. {advice}", null)
+            : CheckVerdict.Passed($"{name} is valid until {date}.");
+    }
+
+    private static CheckVerdict ReportMissingRoot(CheckSubject subject)
+    {
+        LogLine? error = new MeshCALog(subject).FindStartErrors().LastOrDefault();
+        bool hasJustStarted = !subject.Observation.Pods.Any(pod => subject.Clues.IsAtLeastAMinuteAgo(pod.RunningSince));
+        if (hasJustStarted && error is null)
+        {
+            return CheckVerdict.Skipped("The service mesh has no CA yet.");
+        }
+
+        string? quotation = error is null ? null : $"The leader logs: {LogTail.Quote(error.Text)} ";
+        return CheckVerdict.Failed(
+            $"{Harm}, because the mesh has no CA. {quotation}"
+                + "Correct 'connect.ca_provider' and 'connect.ca_config', or make the provider reachable.",
+            error is null ? new Suggestion.Show($"Get-ConsulPetLog {subject.Name} -Level Error -Tail 20") : null
+        );
+    }
+
+    private static CheckVerdict ReportFault(CheckSubject subject, SigningAttempt fault, MeshCASettings? settings)
+    {
+        if (fault.Result == SigningResult.TimedOut)
+        {
+            return CheckVerdict.Failed(
+                $"{Harm}, because the CA does not respond. Check that the servers can reach its provider. {Runbook}",
+                null
+            );
+        }
+
+        // If the CA has not started, only the log says why.
+        LogLine? startError = new MeshCALog(subject).FindStartErrors().LastOrDefault();
+        string error = startError?.Text ?? fault.Message;
+        string finding = $"{Harm}. {(startError is null ? "Consul returns" : "The leader logs")}: {QuoteError(error)}";
+        if (error.Contains("Vault is sealed", StringComparison.Ordinal))
+        {
+            string? delay = startError is null ? null : " The leader then starts the CA within five minutes.";
+            return CheckVerdict.Failed($"{finding} Unseal Vault.{delay}", null);
+        }
+
+        if (settings is { HasVaultToken: true } && error.Contains("Code: 403", StringComparison.Ordinal))
+        {
+            return CheckVerdict.Failed(
+                $"{finding} Give Consul a valid Vault token with the policy for its PKI paths.",
+                SuggestNewToken(subject.Name)
+            );
+        }
+
+        return CheckVerdict.Failed($"{finding} {Runbook}", null);
+    }
+
+    // The other settings stay, and the token appears neither in the command nor in the history.
+    private static Suggestion.Sequence SuggestNewToken(string set)
+    {
+        ShellCommand read = $"Invoke-ConsulApi connect/ca/configuration {set} -OutVariable ca";
+        ShellCommand edit = $"ForEach-Object {{ $_.Config.Token = Read-Host 'Vault token' -MaskInput }}";
+
+        // With the index in the body, Consul can refuse the request because of a write that it makes first.
+        ShellCommand body = $"@{{ Provider = 'vault'; Config = $ca[0].Config }}";
+        ShellCommand write = $"Invoke-ConsulApi connect/ca/configuration {set} -Method Put -Body {body}";
+        return new([new Suggestion.Show($"{read} | {edit}"), new Suggestion.Configure(write)]);
+    }
+
+    // Consul logs nothing if Vault is unsealed, or if a request succeeds. So a single error is only a note.
+    private static CheckVerdict CheckLogs(CheckSubject subject, CheckVerdict certificates)
+    {
+        var log = new MeshCALog(subject);
+        Suggestion? fix = subject.Surroundings.Signing is null
+            ? new Suggestion.Show($"Test-ConsulPetSet {subject.Name} -Deep")
+            : null;
+        LogLine[] startErrors = log.FindStartErrors();
+        bool isStartOverdue =
+            startErrors is [var first, ..] && subject.Observation.ObservedAt - first.Time > MaxStartTime;
+        if (isStartOverdue && log.CanShowStart())
+        {
+            return CheckVerdict.Failed($"{Harm}. The leader logs: {QuoteError(startErrors[^1].Text)} {Runbook}", fix);
+        }
+
+        if (log.FindRepeatedError() is { } repeatedError)
+        {
+            return CheckVerdict.Warning(
+                $"Requests for mesh certificates keep failing: {QuoteError(repeatedError.Text)} {Runbook}",
+                fix
+            );
+        }
+
+        if (log.FindLastError() is not { } lastError)
+        {
+            return certificates;
+        }
+
+        if (log.HasStartError && certificates.Result == CheckResult.Passed)
+        {
+            return CheckVerdict.Skipped(
+                $"The last known start of the mesh CA has failed: {QuoteError(lastError.Text)}"
+            );
+        }
+
+        return certificates with
+        {
+            Detail = $"{certificates.Detail} The CA has failed in the last minutes: {QuoteError(lastError.Text)}",
+            IsNotable = true,
+        };
+    }
+
+    private static string QuoteError(string line) =>
+        LogTail.Quote(line.Split(" error=", 2)[^1].Split(" total_failures=")[0].Trim(' ', '"'));
+}
