@@ -48,7 +48,7 @@ internal static partial class ApiRecorder
 
         string[] secrets = [.. responses.Where(IsSecret).SelectMany(static pair => FindSecrets(pair.Value.Body))];
         var recording = new ApiRecording(DateTimeOffset.UtcNow, ns.Name, set, []);
-        foreach ((string request, ApiResponse response) in responses)
+        foreach ((string request, ApiResponse response) in responses.Where(static pair => !IsCertificate(pair.Key)))
         {
             string body = Hide(response.Body, secrets);
             Assert.DoesNotContain("PRIVATE KEY", body, StringComparison.Ordinal);
@@ -62,6 +62,9 @@ internal static partial class ApiRecorder
     // The Secrets of Helm are large, and contain the values of the chart.
     private static bool CanReplay(ApiRequest request) =>
         !request.IsWrite && !StreamOrReleasePattern().IsMatch(request.Path + request.Query);
+
+    // The name of the service is random, and the response has a private key.
+    private static bool IsCertificate(string request) => request.Contains("/ca/leaf/", StringComparison.Ordinal);
 
     private static bool IsSecret(KeyValuePair<string, ApiResponse> pair) =>
         pair.Key.Contains("/secrets", StringComparison.Ordinal);
@@ -93,7 +96,7 @@ internal static partial class ApiRecorder
             }
 
             string hiddenEntry = Convert.ToBase64String(Encoding.UTF8.GetBytes(entry));
-            body = body.Replace(encodedEntry, hiddenEntry, StringComparison.Ordinal);
+            body = body.Replace($"\"{encodedEntry}\"", $"\"{hiddenEntry}\"", StringComparison.Ordinal);
         }
 
         return IdentifierPattern().Replace(body, "hidden");
