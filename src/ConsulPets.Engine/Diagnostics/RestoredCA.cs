@@ -19,7 +19,7 @@ internal sealed class RestoredCA(ClusterConnection cluster, PetSetObservation se
         );
         string? note = RestoredCARules.DescribePlan(settings, snapshot);
         keepsSettings = note is null && snapshot.Checksum is not null;
-        return note;
+        return note is null ? null : $"{note} {RestoredCARules.DescribeOldServers(set)}".TrimEnd();
     }
 
     /// <summary>Returns the warning for a CA that does not sign. Null if it signs, or cannot be tried.</summary>

@@ -66,11 +66,24 @@ internal static class SourceServiceChecks
             Detail = $"{syncFault.Detail} {verdict.Detail}",
         };
 
-        // An intention for a name takes precedence over one for all names.
-        bool CanDecide(MeshResource resource) =>
-            resource.Entry == "*"
+        bool CanDecide(MeshResource resource)
+        {
+            if (resource.Entry == view.Name)
+            {
+                return true;
+            }
+
+            // Another datacenter can manage the same rules. The check 'Mesh' compares them.
+            if (resource.HasConflict)
+            {
+                return false;
+            }
+
+            // An intention for a name takes precedence over one for all names.
+            return resource.Entry == "*"
                 ? intentionsByName.Any(pair => FindRule(source, pair.Value)?.Destination != pair.Key)
-                : resource.Entry == view.Name || intentionsByName.ContainsKey(resource.Entry);
+                : intentionsByName.ContainsKey(resource.Entry);
+        }
     }
 
     public static CheckVerdict CheckUpstream(ServiceView view, SourceView source)

@@ -482,12 +482,14 @@ public class MeshTests : RecordedMeshTest
         return AssertAsync("Passed", "Found no fault");
     }
 
-    [Fact]
-    public Task Mesh_without_a_ready_sidecar_is_a_warning()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public Task Mesh_without_a_ready_sidecar_is_a_warning(int restarts)
     {
         MarkUnready(Pods["web"], InjectorStart);
         Pods["web"]["status"]!["containerStatuses"]![0]!["state"] = null;
-        Sidecar["restartCount"] = 5;
+        Sidecar["restartCount"] = restarts;
         Pods["api"] = JsonNode.Parse($"{Pods["web"]}".Replace("\"web-", "\"api-", StringComparison.Ordinal))!;
         return AssertAsync("Warning", "No sidecar of the mesh is ready");
     }

@@ -136,9 +136,14 @@ public sealed class MeshCATests
     {
         var snapshot = new SnapshotContent { Checksum = "1", CASettings = Settings(provider) };
         Assert.Equal(hasNote, RestoredCARules.DescribePlan(new(CheckInput.Forbidden), snapshot) is not null);
-        Assert.Equal(hasNote, RestoredCARules.DescribePlan(new(Settings(provider)), new()) is not null);
         Assert.Null(RestoredCARules.DescribePlan(new(ObservedFailure.NotApplicable), snapshot));
     }
+
+    [Theory]
+    [InlineData("vault", "provider and credentials of the mesh CA. If the restored")]
+    [InlineData("consul", "If the backup is from a time with another provider")]
+    public void Plan_for_a_backup_says_that_the_provider_can_change(string provider, string expected) =>
+        Assert.Matches(expected, $"{RestoredCARules.DescribePlan(new(Settings(provider)), new())}");
 
     [Theory]
     [InlineData("token", true, "Read-Host 'Vault token'")]

@@ -109,6 +109,15 @@ public sealed partial class TestConsulServiceTests
     }
 
     [Fact]
+    public void Intention_for_all_services_can_belong_to_another_datacenter()
+    {
+        AddInjector();
+        AddResource("serviceintentions", "*", "False", age: 60, reason: "ExternallyManagedConfigError");
+        Answer("connect/intentions/match", """{"web":[{"SourceName":"web","DestinationName":"*","Action":"allow"}]}""");
+        Assert.Matches("Intention: Passed", Results("web -From web"));
+    }
+
+    [Fact]
     public void Unsynced_intention_of_the_target_of_a_redirect_counts()
     {
         AddInjector();
@@ -125,15 +134,16 @@ public sealed partial class TestConsulServiceTests
         First("Discovery: Failed: .*is not synced");
     }
 
-    private void AddResource(string plural, string service, string? synced, int age)
+    private void AddResource(string plural, string service, string? synced, int age, string reason = "")
     {
-        string condition = $$"""{ "type": "Synced", "status": "{{synced}}" }""";
+        string? condition = synced is null
+            ? null
+            : $$"""{ "type": "Synced", "status": "{{synced}}", "reason": "{{reason}}" }""";
+        string created = GetMinutesAgo(age);
         string list = $$"""
-            { "items": [{ "metadata": { "name": "web", "namespace": "shop", "creationTimestamp": "{{GetMinutesAgo(
-                age
-            )}}" },
+            { "items": [{ "metadata": { "name": "web", "namespace": "shop", "creationTimestamp": "{{created}}" },
                           "spec": { "destination": { "name": "{{service}}" } },
-                          "status": { "conditions": [{{(synced is null ? null : condition)}}] } }] }
+                          "status": { "conditions": [{{condition}}] } }] }
             """;
         Server.On("GET", $".*/{plural}", 200, list);
     }

@@ -49,6 +49,24 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     }
 
     [Theory]
+    [InlineData("1.8.7:abc", true)]
+    [InlineData("1.21.4:abc", false)]
+    public void Plan_says_that_Consul_1_8_needs_its_CA_to_keep_a_leader(string build, bool isNoted)
+    {
+        Set.Consul.Members[0] = Set.Consul.Members[0] with { Build = build };
+        Set.Consul.Settings["ConnectEnabled"] = true;
+        Server.On("GET", ".*/connect/ca/configuration", 200, """{"Provider":"vault","Config":{"Token":"a"}}""");
+
+        string plan = Shell.Show(
+            "[ConsulPets.ConsulBackup]@{ Name = 'old.snap'; PetSet = 'consul'; Namespace = 'default' } | "
+                + "Restore-ConsulSnapshot @kube -WhatIf"
+        );
+
+        Assert.Contains("mesh CA", plan, StringComparison.Ordinal);
+        Assert.Equal(isNoted, plan.Contains("cannot keep a leader", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("dc1", "ends each ACL token")]
     [InlineData("east", "ends each local ACL token")]
     public void Restore_ends_global_tokens_only_in_the_primary_datacenter(string primary, string note)

@@ -23,11 +23,12 @@ internal static class MeshHealth
         }
     }
 
-    // A sidecar that has never started waits for its Pod, which is not a fault of the mesh.
+    // A Pod that has never had a node is not a fault of the mesh.
     private static MeshPod[] FindBrokenSidecars(MeshView view) =>
         [
             .. view
-                .Pods.Where(static pod => pod is { Role: MeshRole.Sidecar, IsReady: false } && HasStarted(pod))
+                .Pods.Where(static pod => pod is { Role: MeshRole.Sidecar, IsReady: false })
+                .Where(static pod => HasStarted(pod) || !pod.LacksNode)
                 .Where(pod => HasLastingFault(pod, hasWorkingPeer: true, view.Taken)),
         ];
 

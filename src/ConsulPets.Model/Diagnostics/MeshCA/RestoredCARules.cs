@@ -41,7 +41,8 @@ internal static class RestoredCARules
         {
             return IsExternal(settings)
                 ? $"The restore brings back the backup's provider and credentials of the mesh CA. {Risk}"
-                : null;
+                : "If the backup is from a time with another provider of the mesh CA, such as Vault, the restore "
+                    + "brings that provider back.";
         }
 
         if (saved is null)
@@ -77,6 +78,15 @@ internal static class RestoredCARules
             _ => "settings",
         };
         return $"The restore changes the {changedPart} with which Consul uses the mesh CA '{saved.Provider}'. {Risk}";
+    }
+
+    /// <summary>Returns the note for servers that give up their leadership if they cannot start the CA.</summary>
+    public static string? DescribeOldServers(PetSetObservation set)
+    {
+        bool hasOldServer = (set.Consul?.Members ?? []).Any(static member =>
+            member.IsServer && ConsulBuild.Parse(member.Build)?.Number < new Version(1, 9)
+        );
+        return hasOldServer ? "Consul 1.8 cannot keep a leader if the restored CA does not start." : null;
     }
 
     /// <summary>Returns the warning for a CA that does not sign after the restore.</summary>
