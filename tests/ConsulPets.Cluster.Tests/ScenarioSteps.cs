@@ -272,6 +272,16 @@ public static class ScenarioSteps
         string secret = Guid.NewGuid().ToString();
         ns.Consul("consul-0", "acl", "policy", "create", "-name", name, "-rules", rules);
         ns.Consul("consul-0", "acl", "token", "create", "-policy-name", name, "-secret", secret);
+
+        // A follower rejects a token until it has applied the entry.
+        string[] servers =
+        [
+            .. ns.Api.Names("pods").Where(static pod => pod.TrimEnd("0123456789".ToCharArray()) == "consul-"),
+        ];
+        Wait.Until(
+            () => servers.All(server => ns.Api.ConsulStatus(server, "acl/token/self?stale", secret) == 200),
+            "a server does not know the new token"
+        );
         return secret;
     }
 
