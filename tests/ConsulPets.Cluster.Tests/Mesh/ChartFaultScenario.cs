@@ -170,7 +170,8 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
             .AsArray()
             .Add(
                 JsonNode.Parse(
-                    """{"apiGroups":["consul.hashicorp.com"],"resources":["serviceintentions"],"verbs":["list","watch"]}"""
+                    """{"apiGroups":["consul.hashicorp.com"],"resources":["serviceintentions"],"""
+                        + """ "verbs":["list","watch"]}"""
                 )
             );
         kubectl.Run("replace --field-manager=helm -f -", role.ToJsonString());

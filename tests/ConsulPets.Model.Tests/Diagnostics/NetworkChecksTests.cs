@@ -52,6 +52,25 @@ public class NetworkChecksTests
     }
 
     [Fact]
+    public void Datacenter_that_responds_without_a_leader_is_a_warning()
+    {
+        ObservedMember west = Given.Member("west.dc2") with
+        {
+            Tags = new Dictionary<string, string> { ["dc"] = "dc2" },
+        };
+        var wan = new ObservedWan("dc1", "dc1", ["west"], [Given.Member("consul-0.dc1"), west])
+        {
+            Leaderless = ["dc2"],
+        };
+
+        ConsulPetSetCheck check = CheckInput.Healthy().WithSurroundings(around => around with { Wan = new(wan) })[
+            "Wan"
+        ];
+
+        Assert.Matches("Warning: Gossip reaches dc2, but its servers have no leader", $"{check}");
+    }
+
+    [Fact]
     public void Leader_on_the_host_network_has_the_name_of_its_Pod()
     {
         PetSetObservation set = Given
