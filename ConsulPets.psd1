@@ -56,6 +56,7 @@
         'Restart-ConsulPetSet'
         'Restore-ConsulSnapshot'
         'Resume-ConsulPetSet'
+        'Get-ConsulDiagnostic'
         'Save-ConsulDiagnostic'
         'Save-ConsulSnapshot'
         'Set-ConsulAutopilot'

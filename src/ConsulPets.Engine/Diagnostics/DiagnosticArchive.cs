@@ -11,13 +11,12 @@ namespace ConsulPets.Engine.Diagnostics;
 /// The content of a diagnostic file. It stays in memory until all secrets are known, and reaches the disk only through
 /// the filter.
 /// </summary>
-internal sealed class DiagnosticArchive
+internal sealed class DiagnosticArchive(SecretFilter filter)
 {
     private static readonly JsonSerializerOptions IndentedJson = new(JsonObjects.Readable) { WriteIndented = true };
 
     private readonly ConcurrentDictionary<string, JsonNode?> objects = new();
     private readonly ConcurrentDictionary<string, string> texts = new();
-    private readonly ConcurrentBag<string> secrets = [];
     private readonly ConcurrentBag<string> missingParts = [];
 
     /// <param name="file">A name that ends with .yaml or .json.</param>
@@ -26,17 +25,23 @@ internal sealed class DiagnosticArchive
     public void Add(string file, IEnumerable<string> lines) =>
         texts[file] = string.Concat(lines.Select(static line => line + "\n"));
 
-    /// <summary>Adds a value that no file may contain.</summary>
-    public void Hide(string secret) => secrets.Add(secret);
-
     public void AddMissing(string part, string reason) => missingParts.Add($"{part}: {reason}");
 
     /// <returns>The parts that are missing.</returns>
-    public string[] Write(Stream target, string headline, CancellationToken cancellationToken)
+    public string[] Write(
+        Stream target,
+        string headline,
+        DiagnosticSummary summary,
+        CancellationToken cancellationToken
+    )
     {
-        var filter = new SecretFilter();
-        secrets.ToList().ForEach(filter.AddSecret);
-        objects.Values.ToList().ForEach(filter.Learn);
+        HashSet<string> consulContainers = summary.Installation.GetConsulContainerNames();
+        foreach (JsonNode? item in objects.Values)
+        {
+            filter.Learn(item);
+            SettingReader.HideArguments(item, consulContainers);
+        }
+
         string[] missingLines = [.. missingParts.Order(StringComparer.Ordinal).Select(filter.Clean)];
         const string Legend =
             $"Secrets are replaced by {SecretPatterns.Hidden}. UUIDs that could be ACL tokens are numbered, "
@@ -53,6 +58,11 @@ internal sealed class DiagnosticArchive
         );
 
         using var zip = new ZipArchive(target, ZipArchiveMode.Create, leaveOpen: true);
+        using (var writer = new StreamWriter(zip.CreateEntry("summary.md").Open()))
+        {
+            writer.Write(summary.Render([]));
+        }
+
         foreach (string file in texts.Keys.Concat(objects.Keys).Order(StringComparer.Ordinal))
         {
             cancellationToken.ThrowIfCancellationRequested();

@@ -1,18 +1,17 @@
 using System.Text.Json;
+using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>
 /// Saves the state and the logs of a set. Each part is read on its own, and a part that fails is listed as missing.
 /// </summary>
-internal sealed class DiagnosticSaver(
-    ClusterConnection cluster,
-    ObservedWorkload set,
-    CancellationToken cancellationToken
-)
+internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
 {
-    private readonly DiagnosticArchive archive = new();
-    private readonly KubernetesApi api = cluster.Api;
+    private readonly DiagnosticArchive archive = new(reads.Filter);
+    private readonly ClusterConnection cluster = reads.Cluster;
+    private readonly KubernetesApi api = reads.Cluster.Api;
+    private readonly CancellationToken cancellationToken = reads.StopToken;
 
     /// <param name="token">The user's own ACL token, which the file must not contain either.</param>
     public async Task<ConsulDiagnostic> SaveAsync(string path, bool overwrites, string? token)
@@ -27,8 +26,8 @@ internal sealed class DiagnosticSaver(
             );
         }
 
-        archive.Hide(token ?? string.Empty);
-        string version = typeof(DiagnosticSaver).Assembly.GetName().Version!.ToString(3);
+        reads.Filter.AddSecret(token ?? string.Empty);
+        string version = DiagnosticSummary.ModuleVersion;
         string headline = FormattableString.Invariant(
             $"{set.Kind} {set.FullName}, saved at {cluster.Clock.GetUtcNow():u} by ConsulPets {version}."
         );
@@ -38,9 +37,9 @@ internal sealed class DiagnosticSaver(
             async temporaryPath =>
             {
                 using FileStream file = UserFile.CreateSecret(temporaryPath);
-                await CollectAsync();
+                DiagnosticSummary summary = await CollectAsync();
                 cluster.OnWaiting?.Invoke("removing secrets");
-                return archive.Write(file, headline, cancellationToken);
+                return archive.Write(file, headline, summary, cancellationToken);
             },
             ErrorId.DiagnosticUnwritable,
             "Specify a file in an existing folder that you can write to and that has enough space."
@@ -57,22 +56,23 @@ internal sealed class DiagnosticSaver(
         };
     }
 
-    private async Task CollectAsync()
+    private async Task<DiagnosticSummary> CollectAsync()
     {
         cluster.OnWaiting?.Invoke("reading objects, logs, and the state of each server");
-        JsonElement workload = default;
+        DiagnosticTarget target = await DiagnosticTarget.FromPetSetAsync(cluster, set, cancellationToken);
+        var summary = new DiagnosticSummary(reads, target);
+        await summary.ReadAsync();
+        AddChecks(summary);
+        AddComponents(summary);
+
+        JsonElement workload = target.Json;
         JsonElement[] pods = [];
-        Task workloadTask = AddObjectsAsync(KubernetesResource.FromKind(set.Kind), async () =>
-        {
-            workload = await cluster.GetAsync(set, cancellationToken);
-            return [workload];
-        });
-        Task podsTask = AddObjectsAsync(KubernetesResource.Pods, async () =>
+        archive.Add($"kubernetes/{KubernetesResource.FromKind(set.Kind).Plural}/{set.Name}.yaml", workload);
+        await AddObjectsAsync(KubernetesResource.Pods, async () =>
         {
             pods = [.. await LogSource.ListPodsAsync(api, set, cancellationToken)];
             return pods;
         });
-        await Task.WhenAll(workloadTask, podsTask);
         if (pods.Length < set.Replicas)
         {
             archive.AddMissing(
@@ -90,10 +90,6 @@ internal sealed class DiagnosticSaver(
                 JsonSerializer.SerializeToElement(new { spec = new { template = pod } })
             )),
         ];
-        IEnumerable<string> secrets = references
-            .SelectMany(static item => item.Secrets)
-            .Append(set.Credentials.Token?.Name)
-            .OfType<string>();
         LogSource[] sources = [.. pods.SelectMany(LogSource.FromPod)];
         IEnumerable<string> configMaps = references.SelectMany(static item => item.ConfigMaps);
         IEnumerable<LogSource> startedContainers = sources.Where(static source => source.HasLog);
@@ -102,24 +98,56 @@ internal sealed class DiagnosticSaver(
         );
         IEnumerable<LogSource> consulContainers = sources.Where(static source => source.IsConsul);
         await Task.WhenAll([
-            TryAddAsync("checks.txt", AddChecksAsync),
-            TryAddAsync("events.txt", () =>
-                AddEventsAsync(item => BelongsToSet(item.Text("involvedObject", "name"), sources))
-            ),
+            TryAddAsync("events.txt", () => AddEventsAsync(summary.Installation, sources)),
             AddMatchingObjectsAsync(KubernetesResource.Claims, claim =>
                 BelongsToSet(claim.Text("metadata", "name"), sources)
             ),
             AddMatchingObjectsAsync(KubernetesResource.Services, template.IsServedBy),
             TryAddAsync("kubernetes/poddisruptionbudgets", () => AddBudgetsAsync(template)),
             .. configMaps.Distinct().Select(AddConfigMapAsync),
-            .. secrets.Distinct().Select(HideSecretAsync),
             .. startedContainers.Select(source => AddLogAsync(source, isPrevious: false)),
             .. restartedContainers.Select(source => AddLogAsync(source, isPrevious: true)),
             .. consulContainers.Select(source =>
                 TryAddAsync($"servers/{source.Name}", () => AddServerStateAsync(source.Pod))
             ),
         ]);
+        return summary;
     }
+
+    private void AddComponents(DiagnosticSummary summary)
+    {
+        foreach (InstalledWorkload workload in summary.Installation.Workloads.Skip(1))
+        {
+            WorkloadId id = workload.Id;
+            string folder = $"components/{id.Namespace}/{id.Kind.ToLowerInvariant()}-{id.Name}";
+            if (workload.Json.ValueKind == JsonValueKind.Object)
+            {
+                archive.Add($"{folder}/{id.Kind.ToLowerInvariant()}.yaml", workload.Json);
+            }
+
+            foreach (InstalledPod pod in workload.Pods.Intersect(summary.ExamplePods))
+            {
+                archive.Add($"{folder}/{pod.State.Name}/pod.yaml", pod.Json);
+            }
+
+            foreach (ComponentLog log in summary.Logs.Where(log => log.Pod.State.Owner == id))
+            {
+                string file = NameLog($"{folder}/{log.Pod.State.Name}", log.Container.Text("name"), log.IsPrevious);
+                archive.Add(file, log.Content.Lines.Select(FormatLine));
+            }
+        }
+
+        foreach (JsonElement service in summary.Installation.Services)
+        {
+            archive.Add($"kubernetes/services/{service.Name()}.yaml", service);
+        }
+    }
+
+    private static string NameLog(string folder, string container, bool isPrevious) =>
+        isPrevious ? $"{folder}/{container}.previous.log" : $"{folder}/{container}.log";
+
+    private static string FormatLine((DateTimeOffset Time, string Text) line) =>
+        FormattableString.Invariant($"{line.Time.UtcDateTime:o} {line.Text}");
 
     private bool BelongsToSet(string name, LogSource[] sources)
     {
@@ -132,16 +160,21 @@ internal sealed class DiagnosticSaver(
         return prefixes.Any(prefix => PodNaming.ParseOrdinal(name, prefix) is not null);
     }
 
-    private async Task AddChecksAsync()
+    private void AddChecks(DiagnosticSummary summary)
     {
-        IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster).RunAsync(set, cancellationToken);
-        IEnumerable<string> lines = checks
-            .Select(static check => check.WithoutLogs())
+        if (summary.Checks.Count == 0)
+        {
+            archive.AddMissing("checks.txt", "The checks could not run. For the reason, see summary.md.");
+            return;
+        }
+
+        IEnumerable<string> lines = summary
+            .Checks.Select(static check => check.WithoutLogs())
             .Select(static check => check.Fix is null ? $"{check}" : $"{check}\n  Fix: {check.Fix}");
         archive.Add("checks.txt", lines);
     }
 
-    private async Task AddEventsAsync(Func<JsonElement, bool> belongsToSet)
+    private async Task AddEventsAsync(Installation installation, LogSource[] sources)
     {
         IReadOnlyList<JsonElement> events = await api.ListAsync(
             KubernetesResource.Events,
@@ -150,17 +183,20 @@ internal sealed class DiagnosticSaver(
             null,
             cancellationToken
         );
-        archive.Add("events.txt", events.Where(belongsToSet).OrderBy(GetEventTime).Select(DescribeEvent));
+        IEnumerable<string> lines = events
+            .Where(item => BelongsToSet(item.Text("involvedObject", "name"), sources))
+            .UnionBy(installation.Warnings, static item => item.Uid())
+            .OrderBy(EventFacts.GetTime)
+            .Select(item => DescribeEvent(item, installation));
+        archive.Add("events.txt", lines);
     }
 
-    private static DateTimeOffset? GetEventTime(JsonElement item) =>
-        item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created();
-
-    private static string DescribeEvent(JsonElement item)
+    private static string DescribeEvent(JsonElement item, Installation installation)
     {
         string subject = $"{item.Text("type")} {item.Text("involvedObject", "name")} {item.Text("reason")}";
         long count = item.Number("count") ?? 1;
-        return FormattableString.Invariant($"{GetEventTime(item):u} {subject} (x{count}): {item.Text("message")}");
+        string message = EventFacts.GetMessage(item, installation.Pods);
+        return FormattableString.Invariant($"{EventFacts.GetTime(item):u} {subject} (x{count}): {message}");
     }
 
     private async Task AddBudgetsAsync(TemplateReferences template)
@@ -179,32 +215,9 @@ internal sealed class DiagnosticSaver(
             ]
         );
 
-    // Secrets are read only to recognize their values in other places. The Secret of a ServiceAccount also contains the
-    // name of the namespace.
-    private async Task HideSecretAsync(string name)
-    {
-        try
-        {
-            JsonElement secret = await api.FindAsync(KubernetesResource.Secrets, set.Namespace, name, cancellationToken)
-                ?? default;
-            foreach (string entry in secret.Map("data").Keys.Where(static entry => entry != "namespace"))
-            {
-                archive.Hide(SecretData.FindEntry(secret, entry) ?? string.Empty);
-            }
-        }
-        catch (ConsulPetsException exception)
-        {
-            cluster.OnDetail?.Invoke(
-                $"Cannot read the Secret '{name}', so the file hides its values only where their names or "
-                    + $"formats show that they are secret. {exception.Message}"
-            );
-        }
-    }
-
     private async Task AddLogAsync(LogSource source, bool isPrevious)
     {
-        string suffix = isPrevious ? ".previous" : string.Empty;
-        string file = $"servers/{source.Pod.Name}/{source.Container}{suffix}.log";
+        string file = NameLog($"servers/{source.Pod.Name}", source.Container, isPrevious);
         if (!source.IsConsul)
         {
             string command = set.Scope.FormatCommand(
@@ -229,7 +242,7 @@ internal sealed class DiagnosticSaver(
                 )
             )
             {
-                lines.Add(FormattableString.Invariant($"{time.UtcDateTime:o} {text}"));
+                lines.Add(FormatLine((time, text)));
             }
         });
         archive.Add(file, lines);

@@ -18,6 +18,12 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
 
     public long? Number { get; init; }
 
+    /// <summary>For example, <c>deployed</c> or <c>failed</c>.</summary>
+    public string? Status { get; init; }
+
+    /// <summary>The name and the version of the chart.</summary>
+    public string? Chart { get; init; }
+
     /// <summary>The version of HashiCorp's chart. Null for any other chart, also for one that includes it.</summary>
     public string? ChartVersion { get; init; }
 
@@ -105,6 +111,8 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
         return new HelmRevision(secret.Created(), release.Text("manifest"), release.Find("config") ?? default)
         {
             Number = release.Number("version"),
+            Status = release.Text("info", "status"),
+            Chart = $"{chart.Text("name")}-{chart.Text("version")}",
             ChartVersion = isOfficial ? chart.Text("version") : null,
         };
     }

@@ -42,6 +42,17 @@ internal sealed partial class SecretFilter
     /// <summary>Remembers the secrets and the IDs in an object.</summary>
     public void Learn(JsonNode? node) => Map(node, string.Empty, LearnField);
 
+    /// <summary>Remembers the values that are not visible.</summary>
+    public void Learn(IEnumerable<Setting> settings)
+    {
+        foreach (Setting setting in settings.Where(static setting => !setting.IsVisible))
+        {
+            LearnField(IsSecret(setting.Path, setting.Value!) ? setting.Path : FreeTextField, setting.Value!);
+        }
+    }
+
+    public static bool IsVisibleAnnotation(string name) => KnownNamePattern().IsMatch($"annotations:{name}");
+
     private string LearnField(string name, string value)
     {
         if (name is "uid" or "ID" or "id" or "NodeID")
@@ -189,8 +200,10 @@ internal sealed partial class SecretFilter
     // The annotations, variables, and files that describe only the set. Their values are still searched for secrets.
     [GeneratedRegex(
         @"^annotations:(consulpets\.io/|(meta\.)?helm\.sh/|(pv|volume|volume\.beta)\.kubernetes\.io/"
+            + @"|consul\.hashicorp\.com/(connect-|consul-k8s-|gateway-|kubernetes-|mesh-|transparent-proxy)"
             + @"|kubectl\.kubernetes\.io/restartedAt$)"
-            + @"|^env:(CONSUL_(BIND_INTERFACE|CACERT|HTTP_ADDR|LOCAL_CONFIG|TLS_SERVER_NAME)|GOMAXPROCS|GOMEMLIMIT)$"
+            + "|^env:(CONSUL_(BIND_INTERFACE|CACERT(_FILE)?|HTTP_ADDR|LOCAL_CONFIG|TLS_SERVER_NAME|ADDRESSES|FULLNAME"
+            + "|(LOGIN_)?DATACENTER|LOGIN_AUTH_METHOD|(GRPC|HTTP)_PORT)|GOMAXPROCS|GOMEMLIMIT)$"
             + @"|^data:.*\.(hcl|json|sh)$"
     )]
     private static partial Regex KnownNamePattern();

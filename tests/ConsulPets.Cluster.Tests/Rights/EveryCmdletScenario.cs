@@ -297,6 +297,11 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         );
         Assert.Equal("True", One(shell, "Test-ConsulService consul -PetSet $set @kube -Quiet").ToString());
         Assert.NotEmpty(Ok(shell, "Test-ConsulQuorum $set @kube").Output);
+        Assert.Contains(
+            "container consul: ready",
+            $"{One(shell, "Get-ConsulDiagnostic $set @kube")}",
+            StringComparison.Ordinal
+        );
         Assert.Empty(Ok(shell, "Find-StalePet $set @kube -IntervalSeconds 2").Output);
     }
 

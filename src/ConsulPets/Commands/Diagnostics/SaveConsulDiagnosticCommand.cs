@@ -31,11 +31,8 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
         string action = $"Save the state and the logs of {set.FullName} to '{path}'";
         if (await ConfirmAsync(action, $"{action}?"))
         {
-            var saver = new DiagnosticSaver(
-                WithProgress(cluster, $"Saving the state of {set.FullName}"),
-                set,
-                StopToken
-            );
+            var reads = new PageReads(WithProgress(cluster, $"Saving the state of {set.FullName}"), StopToken);
+            var saver = new DiagnosticSaver(reads, set);
             ConsulDiagnostic diagnostic = await saver.SaveAsync(path, Force, FindToken());
             if (diagnostic.Missing.Length > 0)
             {

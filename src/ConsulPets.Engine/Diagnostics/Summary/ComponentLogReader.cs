@@ -1,0 +1,116 @@
+using System.Globalization;
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>One run of a container of Consul, and its log.</summary>
+internal sealed record ComponentLog(InstalledPod Pod, JsonElement Container, bool IsPrevious, ContainerLines Content);
+
+/// <summary>Reads the logs of Consul's own containers, and no others.</summary>
+internal sealed class ComponentLogReader(PageReads reads)
+{
+    private const int MaxTailLines = 5000;
+    private const int MaxBytes = 4 << 20;
+
+    public async Task<ComponentLog[]> ReadAsync(IEnumerable<InstalledPod> pods)
+    {
+        var runs = new List<Task<ComponentLog>>();
+        foreach (InstalledPod pod in pods)
+        {
+            foreach (JsonElement container in pod.Containers)
+            {
+                runs.AddRange(ReadRuns(pod, container));
+            }
+        }
+
+        return await Task.WhenAll(runs);
+    }
+
+    private IEnumerable<Task<ComponentLog>> ReadRuns(InstalledPod pod, JsonElement container)
+    {
+        JsonElement status = pod.FindStatus(container);
+        bool isRunning = status.Find("state", "running") is not null;
+        JsonElement? end = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
+        bool hasFailed = end?.Count("exitCode") is not (null or 0);
+        bool isFinishedInit = !isRunning && !hasFailed && status.Is("ready");
+        if (isFinishedInit || (!isRunning && end is null))
+        {
+            yield break;
+        }
+
+        if (!pod.IsConsul(container))
+        {
+            if (!status.Is("ready"))
+            {
+                string part = $"Log of '{container.Text("name")}' in {pod.State.Name}";
+                reads.AddUnread(part, "The container is not a program of Consul.");
+            }
+
+            yield break;
+        }
+
+        // For a container that waits for its next start, the node returns the run that has ended.
+        yield return ReadRunAsync(pod, container, isPrevious: false, hasFailed: hasFailed && !isRunning);
+        if (isRunning && end is not null)
+        {
+            yield return ReadRunAsync(pod, container, isPrevious: true, hasFailed);
+        }
+    }
+
+    // The newest lines come first, so that a timeout loses only the older ones.
+    private async Task<ComponentLog> ReadRunAsync(
+        InstalledPod pod,
+        JsonElement container,
+        bool isPrevious,
+        bool hasFailed
+    )
+    {
+        string name = container.Text("name");
+        string part = $"Log of '{name}' in {pod.State.Name}";
+        var source = new LogSource(WorkloadReader.ParsePod(pod.Json), name, IsInit: false, Status: default);
+        var newestLines = new List<(DateTimeOffset Time, string Text)>();
+        var olderLines = new List<(DateTimeOffset Time, string Text)>();
+        await reads.TryAsync(part, async token =>
+        {
+            await ReadLinesAsync(newestLines, ("tailLines", MaxTailLines), token);
+            if (newestLines.Count >= MaxTailLines)
+            {
+                await ReadLinesAsync(olderLines, ("limitBytes", MaxBytes), token);
+            }
+        });
+
+        if (olderLines is [.., var lastLine] && lastLine.Time < newestLines[0].Time)
+        {
+            reads.AddUnread(part, "Its middle is skipped, because it is too long.");
+        }
+
+        // The limit of bytes can end inside a secret, which no pattern then recognizes.
+        var lines = olderLines.SkipLast(1).Where(line => line.Time < newestLines[0].Time).Concat(newestLines);
+        if (InstalledPod.IsProxy(container))
+        {
+            lines = lines.Where(static line => LogDigest.IsProxyMessage(line.Text));
+        }
+
+        return new ComponentLog(pod, container, isPrevious, new ContainerLines(pod.State.Name, [.. lines], hasFailed));
+
+        async Task ReadLinesAsync(
+            List<(DateTimeOffset, string)> target,
+            (string Name, int Value) limit,
+            CancellationToken token
+        )
+        {
+            (string, string?)[] options =
+            [
+                (limit.Name, limit.Value.ToString(CultureInfo.InvariantCulture)),
+                ("previous", isPrevious ? "true" : null),
+            ];
+            await foreach (
+                var line in LogStreams.ReadAsync(reads.Cluster.Api, pod.State.Namespace, source, options, token)
+            )
+            {
+                target.Add(line);
+            }
+        }
+    }
+}

@@ -1,0 +1,157 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Collects the facts about one Consul for the page of Get-ConsulDiagnostic. It has no rule for a fault.</summary>
+internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target)
+{
+    private const int MaxServerLogs = 7;
+    private const int MaxExamplePods = 2;
+
+    public static readonly TimeSpan CheckTimeout = TimeSpan.FromMinutes(2);
+
+    private readonly List<Fact> facts = [];
+
+    public static string ModuleVersion => typeof(DiagnosticSummary).Assembly.GetName().Version!.ToString(3);
+
+    public Installation Installation { get; private set; } = new(target.Servers);
+
+    public IReadOnlyList<ComponentLog> Logs { get; private set; } = [];
+
+    /// <summary>Empty if the checks could not run.</summary>
+    public IReadOnlyList<ConsulPetSetCheck> Checks { get; private set; } = [];
+
+    /// <summary>The Pods whose logs are read: the servers, and examples of the others.</summary>
+    public IEnumerable<InstalledPod> ExamplePods =>
+        Installation.Workloads.SelectMany(workload =>
+            workload.Id == target.Servers
+                ? workload.Pods.OrderBy(static pod => pod.Facts.IsFaulty ? 0 : 1).Take(MaxServerLogs)
+                : workload.SelectExamples(MaxExamplePods)
+        );
+
+    public async Task ReadAsync()
+    {
+        Task checksRead = target.IsPetSet ? RunChecksAsync() : Task.CompletedTask;
+        Task<string> versionRead = ReadKubernetesVersionAsync();
+        Installation = await new InstallationReader(reads, target).ReadAsync();
+        Task secretsRead = new SecretLearner(reads).LearnAsync(Installation, target.Workload);
+        Logs = await new ComponentLogReader(reads).ReadAsync(ExamplePods);
+        await Task.WhenAll(checksRead, secretsRead);
+
+        AddVersions(await versionRead);
+        AddFindings();
+        AddSettings();
+        InstalledPod[] pods = [.. Installation.Pods];
+        facts.AddRange(Installation.Workloads.SelectMany(DescribeWorkload));
+        facts.AddRange(Installation.NetworkPolicies.Select(NetworkFacts.DescribePolicy));
+        facts.AddRange(Installation.Services.Select(service => NetworkFacts.DescribeService(service, pods)));
+        facts.AddRange(EventFacts.Describe(Installation.Warnings, pods, reads.Now));
+        facts.AddRange(LogFacts.Describe(Logs, target.Servers.Namespace, reads.Now));
+    }
+
+    /// <param name="applicationFacts">The facts about the Pod of an application. They come first in each section.</param>
+    public string Render(IEnumerable<Fact> applicationFacts)
+    {
+        WorkloadId servers = target.Servers;
+        string title = FormattableString.Invariant($"Consul in {servers.Namespace}/{servers.Name} at {reads.Now:u}");
+        return SummaryPage.Render(title, [.. applicationFacts, .. facts, .. reads.Unread], reads.Filter);
+    }
+
+    private Task<bool> RunChecksAsync() =>
+        reads.TryAsync(
+            "Checks",
+            async token => Checks = await new PetSetChecker(reads.Cluster).RunAsync(target.Workload, token),
+            CheckTimeout
+        );
+
+    private async Task<string> ReadKubernetesVersionAsync()
+    {
+        int? minor = null;
+        await reads.TryAsync("Version of Kubernetes", async token =>
+            minor = await reads.Cluster.Api.ReadMinorVersionAsync(token)
+        );
+        return minor is null ? "unknown" : $"1.{minor}";
+    }
+
+    private void AddVersions(string kubernetesVersion)
+    {
+        string text = $"ConsulPets {ModuleVersion}, Kubernetes {kubernetesVersion}, {target.Workload.Image}";
+        facts.Add(new Fact(PageSection.Versions, null, text, FactPriority.High));
+        if (Installation.Release is { } release)
+        {
+            string age = Fact.FormatAge(reads.Now - (release.Created ?? reads.Now));
+            text =
+                $"Helm release {target.Workload.Release}: chart {release.Chart}, "
+                + $"revision {release.Number} is {release.Status}, age={age}";
+            facts.Add(new Fact(PageSection.Versions, null, text, FactPriority.High));
+        }
+    }
+
+    private void AddFindings()
+    {
+        if (!target.IsPetSet)
+        {
+            reads.AddUnread("Checks", $"The {target.Servers.Kind} '{target.Servers.Name}' is not a pet set.");
+        }
+        else if (Checks.Count > 0)
+        {
+            facts.AddRange(FindingFacts.Describe("Test-ConsulPetSet", Checks));
+        }
+    }
+
+    private void AddSettings()
+    {
+        Setting[] values = [.. SettingReader.Read(string.Empty, Installation.Release?.Values ?? default)];
+        Setting[] settings =
+        [
+            .. from map in Installation.ServerConfigMaps
+            from file in map.Map("data")
+            where Path.GetExtension(file.Key) is ".json" or ".hcl"
+            from setting in SettingReader.ReadText(string.Empty, file.Value)
+            select setting,
+        ];
+        reads.Filter.Learn(values.Concat(settings));
+        Add(PageSection.Values, values, FactPriority.High);
+
+        // With Helm, the user's own settings are among the values.
+        Add(PageSection.Settings, settings, values.Length > 0 ? FactPriority.Low : FactPriority.Normal);
+
+        void Add(PageSection section, Setting[] items, FactPriority priority)
+        {
+            IEnumerable<string> lines = Fact.Wrap(items.Select(static item => $"{item}").Distinct());
+            facts.AddRange(lines.Select(line => new Fact(section, null, line, priority)));
+        }
+    }
+
+    private IEnumerable<Fact> DescribeWorkload(InstalledWorkload workload)
+    {
+        string name = LogFacts.NameWorkload(workload.Id, target.Servers.Namespace);
+        JsonElement json = workload.Json;
+        long? desired = json.Number("spec", "replicas") ?? json.Number("status", "desiredNumberScheduled");
+        long? partition = json.Number("spec", "updateStrategy", "rollingUpdate", "partition");
+        string?[] notes =
+        [
+            desired is not null && desired != workload.Pods.Count ? $"{workload.Pods.Count} of {desired} Pods" : null,
+            partition > 0 ? $"partition={partition}" : null,
+            .. json.Items("status", "conditions").Where(IsFailure).Select(static condition => condition.Text("reason")),
+        ];
+        string? noteText = notes.Any(static note => note is not null)
+            ? $" ({string.Join(", ", notes.OfType<string>())})"
+            : null;
+        return workload.Pods.Count == 0
+            ? [new Fact(PageSection.Workloads, null, $"{name}{noteText}: no Pod", FactPriority.High)]
+            : PodFacts.Describe(
+                PageSection.Workloads,
+                $"{name}{noteText}",
+                [.. workload.Pods.Select(static pod => pod.Facts)]
+            );
+
+        static bool IsFailure(JsonElement condition) =>
+            (condition.Text("type"), condition.Text("status"))
+                is
+                    ("Failed" or "ReplicaFailure", "True")
+                    or
+                    ("Progressing", "False");
+    }
+}

@@ -1,0 +1,65 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>The servers that a page describes: a pet set, or Consul in a Deployment or another workload.</summary>
+/// <param name="Json">The workload. If only its Pods can be read, it has only a name and a template.</param>
+/// <param name="Workload">Unless it is a pet set, only its name, its labels, and its selector have a meaning.</param>
+internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, ObservedWorkload Workload, bool IsPetSet)
+{
+    public static async Task<DiagnosticTarget> FromPetSetAsync(
+        ClusterConnection cluster,
+        ObservedWorkload set,
+        CancellationToken cancellationToken
+    )
+    {
+        JsonElement json = await cluster.GetAsync(set, cancellationToken);
+        return new DiagnosticTarget(new WorkloadId($"{set.Kind}", set.Namespace, set.Name), json, set, IsPetSet: true);
+    }
+
+    /// <summary>Returns a workload that runs Consul and is not a pet set. Null if there is none.</summary>
+    /// <param name="name">Null for the only one that runs servers.</param>
+    public static async Task<DiagnosticTarget?> FindUnmanagedAsync(
+        ClusterConnection cluster,
+        string namespaceName,
+        string? name,
+        CancellationToken cancellationToken
+    )
+    {
+        // The module's roles cannot list Deployments, but a Pod names its owner.
+        var reads = new PageReads(cluster, cancellationToken);
+        var stateReader = new PodStateReader(reads.Now);
+        var deployments = (await reads.ListAsync(KubernetesResource.Deployments, namespaceName)).Select(item =>
+            (Id: new WorkloadId("Deployment", namespaceName, item.Name()), Json: item)
+        );
+        var owners = (await reads.ListAsync(KubernetesResource.Pods, namespaceName))
+            .Select(pod => (Id: stateReader.Read(pod).Owner, Pod: pod))
+            .Select(static owner => (owner.Id, Json: CreateWorkload(owner.Id, owner.Pod)));
+        var matches = deployments
+            .UnionBy(owners, static workload => workload.Id)
+            .Where(workload =>
+                name is null ? RunsServers(workload.Json) : workload.Id.Name == name && RunsConsul(workload.Json)
+            )
+            .ToArray();
+        if (matches is not [var (id, json)])
+        {
+            return null;
+        }
+
+        ObservedWorkload workload = WorkloadReader.ParseWorkload(json, PetSetKind.StatefulSet);
+        return new DiagnosticTarget(id, json, workload, IsPetSet: false);
+    }
+
+    private static bool RunsConsul(JsonElement workload) =>
+        ConsulRoles.Detect(workload, PetSetKind.StatefulSet, []) >= ConsulRole.Unclear;
+
+    private static bool RunsServers(JsonElement workload) =>
+        ConsulRoles.Detect(workload, PetSetKind.StatefulSet, []) == ConsulRole.Server
+        || ConsulDetector.IsDevelopment(ConsulContainer.Find(workload.PodSpec()));
+
+    private static JsonElement CreateWorkload(WorkloadId id, JsonElement pod) =>
+        JsonSerializer.SerializeToElement(
+            new { metadata = new { name = id.Name, @namespace = id.Namespace }, spec = new { template = pod } }
+        );
+}

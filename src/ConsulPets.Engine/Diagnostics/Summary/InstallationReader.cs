@@ -1,0 +1,196 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Mesh;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Reads the objects of a Consul. It needs no server, and each read can fail on its own.</summary>
+internal sealed class InstallationReader(PageReads reads, DiagnosticTarget target)
+{
+    private const int MaxWorkloads = 25;
+
+    private static readonly KubernetesResource[] ReleaseKinds =
+    [
+        KubernetesResource.Deployments,
+        KubernetesResource.DaemonSets,
+        KubernetesResource.Jobs,
+    ];
+
+    private readonly string namespaceName = target.Servers.Namespace;
+    private readonly ComponentDetector detector = new(target.Workload);
+
+    public async Task<Installation> ReadAsync()
+    {
+        var servicesRead = reads.ListAsync(KubernetesResource.Services, namespaceName);
+        var policiesRead = reads.ListAsync(KubernetesResource.NetworkPolicies, namespaceName);
+        var eventsRead = reads.ListAsync(KubernetesResource.Events, namespaceName, fields: "type=Warning");
+        Task<HelmRevision?> releaseRead = ReadReleaseAsync();
+        Task<JsonElement[]> configMapsRead = ReadConfigMapsAsync();
+        InstalledWorkload[] workloads = await ReadWorkloadsAsync();
+
+        var installation = new Installation(target.Servers) { Workloads = workloads };
+        Dictionary<string, string>[] podLabels =
+        [
+            target.Json.Template().Labels(),
+            .. installation
+                .Pods.Where(pod => pod.State.Namespace == namespaceName)
+                .Select(static pod => pod.Json.Labels()),
+        ];
+        return installation with
+        {
+            Services = [.. (await servicesRead).Where(service => IsOwnService(service, podLabels))],
+            NetworkPolicies =
+            [
+                .. (await policiesRead).Where(policy => podLabels.Any(NetworkFacts.GetPodSelector(policy).Matches)),
+            ],
+            Warnings = [.. (await eventsRead).Where(item => IsAbout(item, installation))],
+            ServerConfigMaps = await configMapsRead,
+            Release = await releaseRead,
+        };
+    }
+
+    private bool IsOwnService(JsonElement service, Dictionary<string, string>[] podLabels) =>
+        service.Name() == (target.Workload.ServiceName ?? target.Servers.Name)
+        || (detector.ReleaseSelector is not null && detector.HasReleaseLabels(service))
+        || podLabels.Any(labels => NetworkFacts.Selects(service, labels));
+
+    // A workload that cannot create its Pods, or a Pod that is gone, is known only by its name.
+    private bool IsAbout(JsonElement item, Installation installation)
+    {
+        string name = item.Text("involvedObject", "name");
+        string owner = target.Servers.Name;
+        bool isInChart =
+            target.Workload.IsFromChart
+            && owner.EndsWith("-server", StringComparison.Ordinal)
+            && name.StartsWith(owner[..^"server".Length], StringComparison.Ordinal);
+        return isInChart
+            || target.Workload.ClaimTemplates.Any(claim => PodNaming.ParseOrdinal(name, $"{claim}-{owner}") is not null)
+            || installation.Workloads.Any(workload => IsNamedAfter(name, workload.Id.Name));
+
+        static bool IsNamedAfter(string name, string workload) =>
+            name == workload || name.StartsWith($"{workload}-", StringComparison.Ordinal);
+    }
+
+    private async Task<InstalledWorkload[]> ReadWorkloadsAsync()
+    {
+        var objectsRead = Task.WhenAll(ReleaseKinds.Select(ListReleaseAsync));
+        var releasePodsRead = ListReleaseAsync(KubernetesResource.Pods);
+        Task<JsonElement[]> agentsRead = FindAgentsAsync();
+        IReadOnlyList<JsonElement> selectedPods = await reads.ListAsync(
+            KubernetesResource.Pods,
+            namespaceName,
+            target.Workload.Selector
+        );
+        InstalledPod[] servers = [.. selectedPods.Select(ReadServer).Where(IsServer)];
+        Dictionary<WorkloadId, JsonElement> objects = (await objectsRead)
+            .SelectMany(static kind => kind)
+            .ToDictionary(
+                static item => new WorkloadId(item.Kind, item.Json.Namespace(), item.Json.Name()),
+                static item => item.Json
+            );
+        ILookup<WorkloadId, InstalledPod> pods = (await releasePodsRead)
+            .Select(static item => item.Json)
+            .Concat(await agentsRead)
+            .ExceptBy(servers.Select(static pod => pod.State.Uid), static pod => pod.Uid())
+            .Select(pod => new InstalledPod(pod, detector.FindAgentContainer(pod), reads.Now))
+            .ToLookup(static pod => pod.State.Owner);
+        InstalledWorkload[] others =
+        [
+            .. objects
+                .Keys.Union(pods.Select(static group => group.Key))
+                .Select(id => new InstalledWorkload(id, objects.GetValueOrDefault(id), [.. pods[id]]))
+                .OrderBy(static workload => workload.IsFaulty || workload.Pods.Count == 0 ? 0 : 1)
+                .ThenBy(workload => objects.ContainsKey(workload.Id) ? 0 : 1),
+        ];
+        if (others.Length > MaxWorkloads)
+        {
+            reads.AddUnread("Workloads", $"{others.Length - MaxWorkloads} more run agents.");
+        }
+
+        return [new InstalledWorkload(target.Servers, target.Json, servers), .. others.Take(MaxWorkloads)];
+    }
+
+    private InstalledPod ReadServer(JsonElement pod) =>
+        new(pod, ConsulContainer.Find(pod.GetProperty("spec")).Text("name"), reads.Now);
+
+    // A change of storage replaces the StatefulSet, and its Pods have no owner meanwhile.
+    private bool IsServer(InstalledPod pod) =>
+        pod.State.Owner == target.Servers || PodNaming.ParseOrdinal(pod.State.Name, target.Servers.Name) is not null;
+
+    private async Task<(string Kind, JsonElement Json)[]> ListReleaseAsync(KubernetesResource resource)
+    {
+        if (detector.ReleaseSelector is not { } selector)
+        {
+            return [];
+        }
+
+        IReadOnlyList<JsonElement> items = await reads.ListAsync(resource, namespaceName, selector);
+        return [.. items.Where(detector.IsInRelease).Select(item => (resource.Kind, item))];
+    }
+
+    private async Task<JsonElement[]> FindAgentsAsync()
+    {
+        var agents = new List<JsonElement>();
+        if (!await reads.TryAsync("Agents in other namespaces", token => SearchAsync(null, token)))
+        {
+            await reads.TryAsync("Agents", token => SearchAsync(namespaceName, token));
+        }
+
+        return [.. agents];
+
+        Task SearchAsync(string? searchedNamespace, CancellationToken cancellationToken) =>
+            reads.Cluster.Api.ForEachAsync(
+                KubernetesResource.Pods,
+                searchedNamespace,
+                $"{MeshPodReader.InjectedLabel}!=injected",
+                null,
+                onlyMetadata: false,
+                AddIfAgent,
+                cancellationToken
+            );
+
+        void AddIfAgent(JsonElement pod)
+        {
+            if (pod.Text("status", "phase") != "Succeeded" && detector.FindAgentContainer(pod) is not null)
+            {
+                agents.Add(pod.Clone());
+            }
+        }
+    }
+
+    private async Task<JsonElement[]> ReadConfigMapsAsync()
+    {
+        var maps = new ConcurrentBag<JsonElement>();
+        await Task.WhenAll(new TemplateReferences(target.Json).ConfigMaps.Select(AddAsync));
+        return [.. maps.OrderBy(static map => map.Name(), StringComparer.Ordinal)];
+
+        Task AddAsync(string name) =>
+            reads.TryAsync($"ConfigMap {name}", async token =>
+                maps.Add(
+                    await reads.Cluster.Api.FindAsync(KubernetesResource.ConfigMaps, namespaceName, name, token)
+                        ?? throw new IOException("It does not exist.")
+                )
+            );
+    }
+
+    private async Task<HelmRevision?> ReadReleaseAsync()
+    {
+        if (target.Workload.Release is null)
+        {
+            return null;
+        }
+
+        IReadOnlyList<HelmRevision> revisions = [];
+        await reads.TryAsync("Helm values", async token =>
+        {
+            revisions = await HelmRevision.ListAsync(reads.Cluster, target.Workload, "status!=superseded", token);
+            if (revisions.Count == 0)
+            {
+                throw new IOException("The release has no Secret that this account can list.");
+            }
+        });
+        return revisions is [.., var newest] ? newest : null;
+    }
+}

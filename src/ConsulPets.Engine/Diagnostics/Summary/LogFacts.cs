@@ -1,0 +1,59 @@
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Describes what the containers of Consul have printed.</summary>
+internal static class LogFacts
+{
+    /// <param name="namespaceName">The namespace of the servers, which the page names only once.</param>
+    public static string NameWorkload(WorkloadId id, string namespaceName) =>
+        id.Namespace == namespaceName ? $"{id.Kind} {id.Name}" : $"{id.Kind} {id.Namespace}/{id.Name}";
+
+    public static IEnumerable<Fact> Describe(IEnumerable<ComponentLog> logs, string namespaceName, DateTimeOffset now)
+    {
+        foreach (var group in logs.GroupBy(static log => (log.Pod.State.Owner, Container: log.Container.Text("name"))))
+        {
+            string workload = NameWorkload(group.Key.Owner, namespaceName);
+            PodFacts[] banners =
+            [
+                .. group
+                    .Where(static log => log.Pod.IsAgent(log.Container))
+                    .Select(ReadBanner)
+                    .Where(static banner => banner.Values.Count > 0)
+                    .DistinctBy(static banner => banner.Label),
+            ];
+            foreach (Fact fact in PodFacts.Describe(PageSection.Start, workload, banners))
+            {
+                yield return fact;
+            }
+
+            // The errors of a Job that has succeeded are those of its first attempts.
+            bool hasSucceeded = group.All(static log => log.Pod.Json.Text("status", "phase") == "Succeeded");
+            FactPriority priority = hasSucceeded ? FactPriority.Low : FactPriority.High;
+            foreach (string line in LogDigest.FindErrors([.. group.Select(static log => log.Content)], now))
+            {
+                yield return new Fact(PageSection.Logs, $"{workload}, container {group.Key.Container}", line, priority);
+            }
+        }
+    }
+
+    // Each agent prints its own name and address, which is no difference.
+    private static PodFacts ReadBanner(ComponentLog log)
+    {
+        PodState pod = log.Pod.State;
+        (string? Value, string Name)[] ownValues =
+        [
+            (pod.NodeAddress, "<node-IP>"),
+            (pod.Address, "<Pod-IP>"),
+            (pod.Name, "<Pod>"),
+            (pod.Node, "<node>"),
+        ];
+        IEnumerable<PodFact> values = LogDigest
+            .FindBanner(log.Content)
+            .Select(value => value with { Text = string.Join(' ', value.Text.Split(' ').Select(Generalize)) });
+        return new PodFacts(pod.Name, [.. values]) { IsFaulty = log.Pod.Facts.IsFaulty };
+
+        string Generalize(string word) =>
+            ownValues.FirstOrDefault(own => own.Value == word.Trim('\'', '[', ']')).Name ?? word;
+    }
+}

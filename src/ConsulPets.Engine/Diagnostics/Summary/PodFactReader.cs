@@ -1,0 +1,197 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Describes a Pod and its containers. It judges nothing.</summary>
+internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now)
+{
+    private static readonly string[] Probes = ["startup", "readiness", "liveness"];
+
+    private readonly JsonElement spec = pod.Json.Find("spec") ?? default;
+    private readonly bool hasSucceeded = pod.Json.Text("status", "phase") == "Succeeded";
+
+    public PodFacts Read()
+    {
+        IEnumerable<PodFact> values = hasSucceeded
+            ? [new PodFact("state", "Succeeded")]
+            : ReadPod().Concat(pod.Containers.SelectMany(ReadContainer));
+        return new PodFacts(CreateLabel(), [.. values.Where(static value => value.Text.Length > 0)])
+        {
+            IsFaulty = !hasSucceeded && (!pod.State.IsReady || pod.State.Problem is not null),
+        };
+    }
+
+    private string CreateLabel()
+    {
+        int restarts = pod.Containers.Sum(container => pod.FindStatus(container).Count("restartCount"));
+        string?[] parts =
+        [
+            pod.State.Node,
+            hasSucceeded ? null : pod.State.Address,
+            $"age={Fact.FormatAge(now - pod.State.Created)}",
+            restarts > 0 ? $"restarts={restarts}" : null,
+        ];
+        return $"{pod.State.Name} ({string.Join(' ', parts.OfType<string>())})";
+    }
+
+    private IEnumerable<PodFact> ReadPod()
+    {
+        string?[] state =
+        [
+            pod.Json.Text("status", "phase"),
+            pod.Json.TextOrNull("status", "reason"),
+            pod.Json.IsDeleting() ? "terminating" : null,
+            pod.State.IsReady ? "ready" : "not ready",
+            pod.State.IsUnschedulable ? pod.State.Problem : pod.State.UnreadyReason,
+        ];
+        yield return new PodFact("state", string.Join(", ", state.OfType<string>()));
+
+        string?[] network =
+        [
+            spec.Is("hostNetwork") ? "hostNetwork" : null,
+            spec.TextOrNull("dnsPolicy") is { } policy and not "ClusterFirst" ? $"dnsPolicy={policy}" : null,
+            .. spec.Texts("dnsConfig", "nameservers").Select(static server => $"nameserver={server}"),
+            .. spec.Texts("dnsConfig", "searches").Select(static domain => $"search={domain}"),
+            .. spec.Items("dnsConfig", "options").Select(static item => $"{item.Text("name")}:{item.Text("value")}"),
+            .. spec.Items("hostAliases")
+                .Select(static item => $"{string.Join(',', item.Texts("hostnames"))}={item.Text("ip")}"),
+        ];
+        yield return new PodFact("network and DNS", string.Join(' ', network.OfType<string>()));
+        yield return new PodFact("placement", string.Join(' ', ReadPlacement()), IsDetail: !pod.State.IsUnschedulable);
+        yield return new PodFact("volumes", string.Join(' ', ReadVolumes()), IsDetail: true);
+
+        IEnumerable<string> identity = FormatIds(spec).Prepend($"serviceAccount={spec.Text("serviceAccountName")}");
+        yield return new PodFact("identity", string.Join(' ', identity), IsDetail: true);
+    }
+
+    private IEnumerable<string> ReadPlacement()
+    {
+        const string Required = "requiredDuringSchedulingIgnoredDuringExecution";
+        IEnumerable<string> nodeRules = spec.Items("affinity", "nodeAffinity", Required, "nodeSelectorTerms")
+            .SelectMany(static term => term.Items("matchExpressions"))
+            .Select(static rule =>
+                $"{rule.Text("key")}:{rule.Text("operator")}({string.Join(',', rule.Texts("values"))})"
+            );
+        return
+        [
+            .. spec.Map("nodeSelector").Select(static label => $"{label.Key}={label.Value}"),
+            .. nodeRules,
+            .. spec.Items("affinity", "podAntiAffinity", Required)
+                .Select(static rule => $"antiAffinity={rule.Text("topologyKey")}"),
+            .. spec.Items("topologySpreadConstraints")
+                .Select(static rule => $"spread={rule.Text("topologyKey")}/{rule.Text("whenUnsatisfiable")}"),
+        ];
+    }
+
+    // The names of claims and of projected tokens differ in each Pod.
+    private IEnumerable<string> ReadVolumes() =>
+        from volume in spec.Items("volumes")
+        from source in volume.EnumerateObject()
+        where source.Name is not ("name" or "projected" or "downwardAPI")
+        let origin = source.Value.TextOrNull("secretName") ?? source.Value.TextOrNull("path")
+        select $"{volume.Text("name")}({source.Name}{(origin is null ? null : $" {origin}")})";
+
+    private IEnumerable<PodFact> ReadContainer(JsonElement container)
+    {
+        string name = container.Text("name");
+        JsonElement status = pod.FindStatus(container);
+        if (status.Number("state", "terminated", "exitCode") is 0 && status.Is("ready"))
+        {
+            yield break;
+        }
+
+        string[] resources =
+        [
+            .. container.Map("resources", "limits").Select(static limit => $"{limit.Key}Limit={limit.Value}"),
+            .. container
+                .Map("resources", "requests")
+                .Where(_ => pod.State.IsUnschedulable)
+                .Select(static request => $"{request.Key}Request={request.Value}"),
+        ];
+        string[] summary = [DescribeState(status), container.Text("image"), .. resources, .. FormatIds(container)];
+        yield return new PodFact($"container {name}", string.Join(' ', summary));
+        yield return new PodFact(
+            $"{name} ports",
+            string.Join(' ', container.Items("ports").Select(FormatPort).Distinct())
+        );
+
+        foreach (string probe in Probes)
+        {
+            string text = DescribeProbe(container.Find($"{probe}Probe") ?? default);
+            yield return new PodFact($"{name} {probe} probe", text, IsDetail: status.Is("ready"));
+        }
+
+        IEnumerable<string> variables = container.Items("env").Select(static variable => variable.Text("name"));
+        yield return new PodFact($"{name} variables", string.Join(' ', variables), IsDetail: true);
+        if (pod.IsConsul(container))
+        {
+            IEnumerable<string> options = SettingReader
+                .ReadCommand(container.Texts("command").Concat(container.Texts("args")))
+                .Where(static setting => setting.Path.StartsWith('-'))
+                .Select(static setting => $"{setting}");
+            foreach ((string line, int index) in Fact.Wrap(options).Select(static (line, index) => (line, index)))
+            {
+                yield return new PodFact(index == 0 ? $"{name} options" : $"{name} options {index + 1}", line, true);
+            }
+        }
+    }
+
+    private static string DescribeState(JsonElement status)
+    {
+        string state = status.TextOrNull("state", "waiting", "reason") ?? "not started";
+        if (status.Find("state", "running") is not null)
+        {
+            state = status.Is("ready") ? "ready" : "running, not ready";
+        }
+        else if (status.Find("state", "terminated") is not null)
+        {
+            state = "ended";
+        }
+
+        JsonElement? end = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
+        return end is { } run ? $"{state} (last exit: {run.Count("exitCode")} {run.Text("reason")})," : $"{state},";
+    }
+
+    private static string FormatPort(JsonElement port)
+    {
+        string? protocol = port.Text("protocol") is "" or "TCP" ? null : $"/{port.Text("protocol")}";
+        string? hostPort = port.Count("hostPort") > 0 ? $"(hostPort={port.Count("hostPort")})" : null;
+        string? name = port.TextOrNull("name") is { } text ? $"{text}:" : null;
+        return $"{name}{port.Count("containerPort")}{protocol}{hostPort}";
+    }
+
+    // A script can contain secrets, so only the addresses that it calls are shown.
+    private static string DescribeProbe(JsonElement probe)
+    {
+        if (probe.Find("httpGet") is { } http)
+        {
+            string path = http.Text("path").Split('?')[0];
+            return $"{http.Text("scheme")} port {http.Find("port")} {path}";
+        }
+
+        if ((probe.Find("tcpSocket") ?? probe.Find("grpc")) is { } socket)
+        {
+            return $"connects to port {socket.Find("port")}";
+        }
+
+        string script = string.Join(' ', probe.Texts("exec", "command"));
+        string[] addresses = [.. AddressPattern().Matches(script).Select(static match => match.Value).Distinct()];
+        if (addresses.Length > 0)
+        {
+            return $"calls {string.Join(' ', addresses)}";
+        }
+
+        return script.Length > 0 ? "runs a command" : string.Empty;
+    }
+
+    private static IEnumerable<string> FormatIds(JsonElement owner) =>
+        from field in (string[])["runAsUser", "fsGroup"]
+        let id = owner.Number("securityContext", field)
+        where id is not null
+        select $"{field}={id}";
+
+    [GeneratedRegex("""https?://[^\s"'\\;|)]+""", RegexOptions.CultureInvariant)]
+    private static partial Regex AddressPattern();
+}

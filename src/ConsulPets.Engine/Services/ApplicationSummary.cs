@@ -1,0 +1,130 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Diagnostics;
+using ConsulPets.Leftovers;
+using ConsulPets.Services;
+
+namespace ConsulPets.Engine.Services;
+
+/// <summary>Collects the facts about the Pod of an application for the page of Get-ConsulDiagnostic.</summary>
+internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget target, DiagnosticSummary summary)
+{
+    private const string AnnotationPrefix = "consul.hashicorp.com/";
+
+    private readonly List<Fact> facts = [];
+    private IReadOnlyList<Fact> findings = [];
+
+    public async Task<IReadOnlyList<Fact>> ReadAsync(NamedPod id)
+    {
+        JsonElement? json = null;
+        bool isRead = await reads.TryAsync($"Pod {id.FullName}", async token =>
+            json = await reads.Cluster.Api.FindInListAsync(KubernetesResource.Pods, id.Namespace, id.Name, token)
+        );
+        if (json is null)
+        {
+            if (isRead)
+            {
+                facts.Add(
+                    new(PageSection.Application, null, $"The Pod {id.FullName} does not exist.", FactPriority.High)
+                );
+            }
+
+            return facts;
+        }
+
+        var pod = new InstalledPod(
+            json.Value,
+            new ComponentDetector(target.Workload).FindAgentContainer(json.Value),
+            reads.Now
+        );
+        var servicesRead = reads.ListAsync(KubernetesResource.Services, id.Namespace);
+        var policiesRead = reads.ListAsync(KubernetesResource.NetworkPolicies, id.Namespace);
+        var eventsRead = reads.ListAsync(
+            KubernetesResource.Events,
+            id.Namespace,
+            fields: $"type=Warning,involvedObject.uid={pod.State.Uid}"
+        );
+        ComponentLog[] logs = await new ComponentLogReader(reads).ReadAsync([pod]);
+        IReadOnlyList<JsonElement> services = await servicesRead;
+        new SecretLearner(reads).Learn(pod);
+
+        AddPod(pod);
+        Dictionary<string, string> labels = pod.Json.Labels();
+        facts.AddRange(
+            services
+                .Where(service => NetworkFacts.Selects(service, labels))
+                .Select(service => NetworkFacts.DescribeService(service, [pod]) with { Priority = FactPriority.High })
+        );
+        facts.AddRange(
+            (await policiesRead)
+                .Where(policy => NetworkFacts.GetPodSelector(policy).Matches(labels))
+                .Select(NetworkFacts.DescribePolicy)
+        );
+        facts.AddRange(EventFacts.Describe(await eventsRead, [pod], reads.Now));
+        facts.AddRange(LogFacts.Describe(logs, target.Servers.Namespace, reads.Now));
+        if (target.IsPetSet)
+        {
+            await Task.WhenAll(RunChecksAsync(id), ReadConsulAsync(pod, services, [.. logs, .. summary.Logs]));
+        }
+
+        return [.. findings, .. facts];
+    }
+
+    private void AddPod(InstalledPod pod)
+    {
+        string subject = $"Pod in {pod.State.Namespace}";
+        facts.AddRange(PodFacts.Describe(PageSection.Application, subject, [pod.Facts with { IsFaulty = true }]));
+        IEnumerable<string> annotations =
+            from annotation in pod.Json.Annotations()
+            where annotation.Key.StartsWith(AnnotationPrefix, StringComparison.Ordinal)
+            let name = annotation.Key[AnnotationPrefix.Length..]
+            where name != "original-pod"
+            select $"{name}={(SecretFilter.IsVisibleAnnotation(annotation.Key) ? annotation.Value : SecretPatterns.Hidden)}";
+        foreach (string line in Fact.Wrap(annotations))
+        {
+            facts.Add(new Fact(PageSection.Application, $"Annotations {AnnotationPrefix}*", line, FactPriority.High));
+        }
+    }
+
+    private Task<bool> RunChecksAsync(NamedPod pod) =>
+        reads.TryAsync(
+            "Test-ConsulService",
+            async token =>
+            {
+                var checks = await new ServiceChecker(reads.Cluster).RunAsync(target.Workload, null, pod, null, token);
+                findings = [.. FindingFacts.Describe($"Test-ConsulService -Pod {pod.FullName}", checks)];
+            },
+            DiagnosticSummary.CheckTimeout
+        );
+
+    private Task<bool> ReadConsulAsync(InstalledPod pod, IReadOnlyList<JsonElement> services, ComponentLog[] logs) =>
+        reads.TryAsync(
+            "Registration, intentions, and ACL rules",
+            async token =>
+            {
+                PetSetObservation set = await reads.Cluster.Observer.ObserveAsync(
+                    target.Workload,
+                    new(ToleratesRefusal: true),
+                    token
+                );
+                if (set.Consul is null)
+                {
+                    throw new IOException(set.ConsulRefusal?.Message ?? "No server responds.");
+                }
+
+                using var serviceReads = new ServiceReads(reads.Cluster, set, token);
+                ServicePod servicePod = new ServicePodReader(set).Read(pod.Json, services);
+                var catalog = new CatalogFactReader(reads, serviceReads, servicePod);
+                facts.AddRange(await catalog.ReadAsync());
+                if ((await serviceReads.Settings).IfRead() is not { HasAcls: false })
+                {
+                    var rules = new AclFactReader(reads, serviceReads, logs);
+                    foreach (ServicePod holder in catalog.GatewayPods.Prepend(servicePod))
+                    {
+                        facts.AddRange(await rules.ReadAsync(holder));
+                    }
+                }
+            },
+            DiagnosticSummary.CheckTimeout
+        );
+}

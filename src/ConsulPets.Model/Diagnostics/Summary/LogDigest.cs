@@ -1,0 +1,198 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>The log of a container of Consul, with the oldest line first.</summary>
+/// <param name="HasFailed">Whether the container has ended with an error, so that its last words matter.</param>
+internal sealed record ContainerLines(
+    string Pod,
+    IReadOnlyList<(DateTimeOffset Time, string Text)> Lines,
+    bool HasFailed
+);
+
+/// <summary>Reduces logs to their distinct errors. It knows no message.</summary>
+internal static partial class LogDigest
+{
+    private const int MaxEntries = 60;
+    private const int MaxBannerLines = 40;
+    private const int MaxContinuedLines = 4;
+    private const int MaxShapeLength = 400;
+    private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
+
+    private static readonly TimeSpan RecentWindow = TimeSpan.FromMinutes(5);
+
+    /// <summary>
+    /// Returns one line for each kind of error. The first, the newest, and the rarest ones take turns, because the
+    /// symptoms of a cause are later and more frequent. Those that have stopped long ago come last.
+    /// </summary>
+    /// <param name="logs">The logs of the same container in several Pods or runs.</param>
+    public static IEnumerable<string> FindErrors(IReadOnlyList<ContainerLines> logs, DateTimeOffset now)
+    {
+        Entry[][] kinds =
+        [
+            .. logs.SelectMany(FindEntries)
+                .OrderBy(static entry => entry.Time)
+                .GroupBy(static entry => GetShape(entry.Text))
+                .Select(static group => group.ToArray()),
+        ];
+        if (kinds.Length == 0)
+        {
+            return [];
+        }
+
+        DateTimeOffset newest = kinds.Max(static kind => kind[^1].Time);
+        IEnumerable<Entry[]> recentKinds = kinds.Where(kind => newest - kind[^1].Time < RecentWindow);
+        Entry[][] orderedKinds = [.. Interleave([.. recentKinds]).Union(Interleave(kinds))];
+        bool hasSeveralPods = logs.DistinctBy(static log => log.Pod).Count() > 1;
+        IEnumerable<string> lines = orderedKinds.Take(MaxEntries).Select(kind => Describe(kind, hasSeveralPods, now));
+        return kinds.Length > MaxEntries ? lines.Prepend($"{kinds.Length} kinds of errors") : lines;
+    }
+
+    /// <summary>Returns the settings that Consul prints at its start, without those that tell nothing.</summary>
+    public static IEnumerable<PodFact> FindBanner(ContainerLines log) =>
+        log
+            .Lines.SkipWhile(static line => !line.Text.Contains("Starting Consul agent", StringComparison.Ordinal))
+            .Take(MaxBannerLines)
+            .Select(static line => BannerPattern().Match(ParseLine(line.Text).Message))
+            .Where(static match => match.Success)
+            .Select(static match => new PodFact(match.Groups["name"].Value, match.Groups["value"].Value)
+            {
+                IsDetail = match.Groups["detail"].Success,
+            });
+
+    /// <summary>
+    /// Returns whether a proxy has written a line about itself. Its access log and its debug output show the requests
+    /// of applications.
+    /// </summary>
+    public static bool IsProxyMessage(string line) => ProxyMessagePattern().IsMatch(line);
+
+    // A line without a time continues the one before it, as a stack trace or a list of errors does.
+    private static List<Entry> FindEntries(ContainerLines log)
+    {
+        var entries = new List<Entry>();
+        int linesToContinue = 0;
+        (DateTimeOffset Time, string Text)[] lines =
+        [
+            .. log
+                .Lines.TakeWhile(static line => !UsagePattern().IsMatch(line.Text))
+                .Where(static line => !string.IsNullOrWhiteSpace(line.Text)),
+        ];
+        bool isInEntry = false;
+        foreach ((DateTimeOffset time, string text) in lines)
+        {
+            bool continuesEntry = isInEntry && !LineStartPattern().IsMatch(text);
+            if (!continuesEntry)
+            {
+                isInEntry = IsError(text);
+                linesToContinue = MaxContinuedLines;
+                if (isInEntry)
+                {
+                    entries.Add(new Entry(log.Pod, time, text));
+                }
+            }
+            else if (linesToContinue-- > 0)
+            {
+                entries[^1] = entries[^1] with { Text = $"{entries[^1].Text}\n{text}" };
+            }
+        }
+
+        if (log.HasFailed && !isInEntry && lines is [.., var lastLine])
+        {
+            entries.Add(new Entry(log.Pod, lastLine.Time, $"{lastLine.Text}\n(the last line)"));
+        }
+
+        return entries;
+    }
+
+    // Consul reports some failures, such as that of a member, as information.
+    private static bool IsError(string line) => ErrorPattern().IsMatch(line) && !DebugPattern().IsMatch(line);
+
+    /// <summary>Returns a text that is equal for all messages of a kind.</summary>
+    public static string GetShape(string text) =>
+        NumberPattern().Replace(text[..Math.Min(text.Length, MaxShapeLength)], "#");
+
+    private static IEnumerable<Entry[]> Interleave(Entry[][] kinds)
+    {
+        IEnumerable<Entry[]> newestFirst = kinds.OrderByDescending(static kind => kind[^1].Time);
+        IEnumerable<Entry[]> rarestFirst = kinds.OrderBy(static kind => kind.Length);
+        IEnumerable<Entry[]> errorsFirst = kinds.OrderBy(static kind => LevelPattern().IsMatch(kind[0].Text) ? 0 : 1);
+        return errorsFirst
+            .Zip(newestFirst, rarestFirst)
+            .SelectMany(static turn => (Entry[][])[turn.First, turn.Second, turn.Third])
+            .Distinct();
+    }
+
+    private static string Describe(Entry[] kind, bool namesPods, DateTimeOffset now)
+    {
+        string first = Fact.FormatAge(now - kind[0].Time);
+        string last = Fact.FormatAge(now - kind[^1].Time);
+        string times = first == last ? last : $"{first}-{last}";
+        string? count = kind.Length > 1 ? $"x{kind.Length}, " : null;
+
+        // The text is that of the newest line, so its Pod comes first.
+        string[] pods = [.. Enumerable.Reverse(kind).Select(static entry => entry.Pod).Distinct()];
+        string? otherPods = pods.Length > 1 ? $"+{pods.Length - 1}" : null;
+        string? origin = namesPods ? $"{pods[0]}{otherPods}, " : null;
+        return $"({origin}{count}{times} ago) {string.Join('\n', kind[^1].Text.Split('\n').Select(Shorten))}";
+    }
+
+    private static string Shorten(string line)
+    {
+        ConsulPetLogEntry entry = ParseLine(line);
+        string message = TimePattern().Replace(entry.Message, string.Empty);
+        return string.IsNullOrEmpty(entry.Component) ? message : $"{entry.Component}: {message}";
+    }
+
+    private static ConsulPetLogEntry ParseLine(string line)
+    {
+        var emptyEntry = new ConsulPetLogEntry
+        {
+            PetSet = string.Empty,
+            Pet = string.Empty,
+            Container = string.Empty,
+        };
+        return LogParser.Parse(emptyEntry, line, null);
+    }
+
+    [GeneratedRegex(
+        @"\[(WARN|ERR)|\b(error|warn|warning|fatal|critical|panic|failed|unable|cannot|denied|refused|invalid)\b"
+            + "|^==> (?!Starting|Consul agent running|Log data|Joining|Found address|Newer|Caught|Gracefully)"
+            + "|not (defined|found|permitted)",
+        Options | RegexOptions.IgnoreCase
+    )]
+    private static partial Regex ErrorPattern();
+
+    [GeneratedRegex(@"^.{0,48}(\[ERR|\tERROR\t|level"":""error)|^(panic|fatal|==>)", Options | RegexOptions.IgnoreCase)]
+    private static partial Regex LevelPattern();
+
+    [GeneratedRegex(@"^.{0,48}(\[|\t|level"":"")(debug|trace)\b", Options | RegexOptions.IgnoreCase)]
+    private static partial Regex DebugPattern();
+
+    [GeneratedRegex(@"^(\s*\[?\d{4}[-/]\d\d|[IWEF]\d{4} |\{|==> |panic: |fatal error: )", Options)]
+    private static partial Regex LineStartPattern();
+
+    [GeneratedRegex(@"^\d{4}[-/]\d\d[-/]\d\d[T ]\S+\s+", Options)]
+    private static partial Regex TimePattern();
+
+    // The random parts of IDs and of the names of Pods have digits too.
+    [GeneratedRegex(@"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b(?=[a-zµ]{0,64}\d)[\wµ.]+", Options)]
+    private static partial Regex NumberPattern();
+
+    [GeneratedRegex(@"^[Uu]sage( of \S*)?:", Options)]
+    private static partial Regex UsagePattern();
+
+    [GeneratedRegex(
+        @"^\s*(?<name>Version|Datacenter|Server|Client Addr|Cluster Addr|Encrypt|Gossip Encryption|ACL [\w ]+"
+            + @"|(?<detail>Node name|[\w -]*TLS)): (?<value>.+)",
+        Options
+    )]
+    private static partial Regex BannerPattern();
+
+    [GeneratedRegex(
+        @"^(\S+ +\[(info|warn|warning|error|critical)\]|\{""@level"":""(info|warn|error)""|\d{4}/\d\d/\d\d |panic: )",
+        Options | RegexOptions.IgnoreCase
+    )]
+    private static partial Regex ProxyMessagePattern();
+
+    private sealed record Entry(string Pod, DateTimeOffset Time, string Text);
+}

@@ -1,0 +1,69 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>
+/// A Helm value, a setting of Consul, or an option. No pattern finds each secret, so its text is visible only if its
+/// name and its form show that it is something else.
+/// </summary>
+/// <param name="Path">For example <c>server.extraConfig.ports.http</c>, or <c>-retry-join</c>.</param>
+/// <param name="Value">Null for an option without a value.</param>
+internal sealed partial record Setting(string Path, string? Value)
+{
+    private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
+
+    public bool IsVisible
+    {
+        get
+        {
+            if (Value is null or "" or "true" or "false" || VariablePattern().IsMatch(Value))
+            {
+                return true;
+            }
+
+            string name = WordBoundaryPattern().Replace(Path, "_").ToLowerInvariant();
+            if (FreeTextPattern().IsMatch(name) || SecretPatterns.IsSecretName(Path) || SecretPatterns.HasSecret(Value))
+            {
+                return false;
+            }
+
+            if (QuantityPattern().IsMatch(Value))
+            {
+                return true;
+            }
+
+            return HarmlessNamePattern().IsMatch(name) && PlainValuePattern().IsMatch(Value);
+        }
+    }
+
+    public override string ToString() => Value is null ? Path : $"{Path}={(IsVisible ? Value : SecretPatterns.Hidden)}";
+
+    [GeneratedRegex(@"(?<=[a-z0-9])(?=[A-Z][a-z]|[A-Z]{2})|-", Options)]
+    private static partial Regex WordBoundaryPattern();
+
+    // The user chooses the names below these, so they say nothing about a value.
+    [GeneratedRegex(
+        @"(^|[._])(env|environment_vars|annotations|meta|headers?|args|command|tokens|secrets|data)(\[[^\]]*\])?(\.|$)",
+        Options
+    )]
+    private static partial Regex FreeTextPattern();
+
+    [GeneratedRegex(
+        @"(^|[._/])(image(_k8_?s|_consul_dataplane|_envoy)?|version|name|namespaces?|datacenter|domain|partition|service"
+            + "|addr|address(es)?|advertise(_wan)?|bind|client|node|hosts?|join(_wan)?|recursors?|[a-z_]*sans?|ports?"
+            + "|upstreams|file|dir|path|class|policy|mode|type|level|provider|protocol|backend|method|strategy|action)$"
+            + @"|(^|[._])(labels|selector|affinity|tolerations)[.\[]",
+        Options
+    )]
+    private static partial Regex HarmlessNamePattern();
+
+    // A number, a duration, an amount, or an IPv4 address.
+    [GeneratedRegex(@"\A(-?\d{1,5}(\.\d{1,3})?(ms|s|m|h|[KMGT]i?|%)?|\d{1,3}(\.\d{1,3}){3}([:/]\d{1,5})?)\z", Options)]
+    private static partial Regex QuantityPattern();
+
+    [GeneratedRegex(@"\A\$(\{[A-Z_]+\??\}|\([A-Z_]+\)|[A-Z_]+)\z", Options)]
+    private static partial Regex VariablePattern();
+
+    [GeneratedRegex(@"\A([\w./:*,\[\]-]|\$\{[A-Z_]+\}|\$\([A-Z_]+\)){1,200}(@sha256:[0-9a-f]{64})?\z", Options)]
+    private static partial Regex PlainValuePattern();
+}

@@ -1,0 +1,61 @@
+using System.Management.Automation;
+using ConsulPets.Completion;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Diagnostics;
+using ConsulPets.Engine.Services;
+using ConsulPets.Hosting;
+using ConsulPets.Leftovers;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Returns one page of facts about a pet set as Markdown, without secrets.</summary>
+[Cmdlet(VerbsCommon.Get, "ConsulDiagnostic")]
+[OutputType(typeof(string))]
+public sealed class GetConsulDiagnosticCommand : OnePetSetCmdlet
+{
+    [Parameter]
+    [ArgumentCompleter(typeof(PodCompleter))]
+    [ValidateNotNullOrEmpty]
+    public string? Pod { get; set; }
+
+    protected override async Task ProcessAsync()
+    {
+        CheckInput(PetSet);
+        ClusterConnection cluster = await OpenAsync();
+        DiagnosticTarget target = await FindTargetAsync(cluster);
+        NamedPod? pod = Pod is null ? null : new ServiceArgument(Pod, "-Pod").ParsePod(target.Servers.Namespace);
+
+        var reads = new PageReads(WithProgress(cluster, $"Describing {target.Workload.FullName}"), StopToken);
+        reads.Filter.AddSecret(FindToken() ?? string.Empty);
+        var summary = new DiagnosticSummary(reads, target);
+        await summary.ReadAsync();
+        IReadOnlyList<Fact> applicationFacts = pod is null
+            ? []
+            : await new ApplicationSummary(reads, target, summary).ReadAsync(pod);
+        await WriteAsync(summary.Render(applicationFacts));
+    }
+
+    private async Task<DiagnosticTarget> FindTargetAsync(ClusterConnection cluster)
+    {
+        try
+        {
+            ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
+            return await DiagnosticTarget.FromPetSetAsync(cluster, set, StopToken);
+        }
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId == ErrorId.PetSetNotFound && PetSet is not { IsPath: true })
+        {
+            PetSetReference? reference = DefaultToSession(PetSet);
+            string namespaceName = ResolveNamespace(cluster, reference);
+            if (
+                await DiagnosticTarget.FindUnmanagedAsync(cluster, namespaceName, reference?.Name, StopToken) is
+                { } target
+            )
+            {
+                return target;
+            }
+
+            throw;
+        }
+    }
+}
