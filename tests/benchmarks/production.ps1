@@ -35,6 +35,7 @@ $commands = [ordered]@{
     'preview of a restart' = 'Restart-ConsulPetSet consul -WhatIf'
     'preview of an update' = 'Update-ConsulPetSet consul $image -WhatIf'
     'deep checks' = 'Test-ConsulPetSet consul -Deep'
+    'page' = 'Get-ConsulDiagnostic consul'
     'search' = 'Find-StalePet consul -Kind All -SingleCluster -IntervalSeconds 2'
     'snapshot' = 'Save-ConsulSnapshot consul data.snap -Force'
     'other reads' = {

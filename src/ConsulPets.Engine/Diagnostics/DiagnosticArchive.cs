@@ -39,7 +39,7 @@ internal sealed class DiagnosticArchive(SecretFilter filter)
         foreach (JsonNode? item in objects.Values)
         {
             filter.Learn(item);
-            SettingReader.HideArguments(item, consulContainers);
+            CommandLines.Hide(item, consulContainers);
         }
 
         string[] missingLines = [.. missingParts.Order(StringComparer.Ordinal).Select(filter.Clean)];

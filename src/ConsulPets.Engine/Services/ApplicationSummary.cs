@@ -12,7 +12,6 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
     private const string AnnotationPrefix = "consul.hashicorp.com/";
 
     private readonly List<Fact> facts = [];
-    private IReadOnlyList<Fact> findings = [];
 
     public async Task<IReadOnlyList<Fact>> ReadAsync(NamedPod id)
     {
@@ -64,10 +63,12 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
         facts.AddRange(LogFacts.Describe(logs, target.Servers.Namespace, reads.Now));
         if (target.IsPetSet)
         {
-            await Task.WhenAll(RunChecksAsync(id), ReadConsulAsync(pod, services, [.. logs, .. summary.Logs]));
+            // Both read lists that grow with the catalog, and a server gets one such request at a time.
+            await RunChecksAsync(id);
+            await ReadConsulAsync(pod, services, [.. logs, .. summary.Logs]);
         }
 
-        return [.. findings, .. facts];
+        return facts;
     }
 
     private void AddPod(InstalledPod pod)
@@ -79,7 +80,7 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
             where annotation.Key.StartsWith(AnnotationPrefix, StringComparison.Ordinal)
             let name = annotation.Key[AnnotationPrefix.Length..]
             where name != "original-pod"
-            select $"{name}={(SecretFilter.IsVisibleAnnotation(annotation.Key) ? annotation.Value : SecretPatterns.Hidden)}";
+            select $"{name}={SecretFilter.HideAnnotation(annotation.Key, annotation.Value)}";
         foreach (string line in Fact.Wrap(annotations))
         {
             facts.Add(new Fact(PageSection.Application, $"Annotations {AnnotationPrefix}*", line, FactPriority.High));
@@ -92,7 +93,7 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
             async token =>
             {
                 var checks = await new ServiceChecker(reads.Cluster).RunAsync(target.Workload, null, pod, null, token);
-                findings = [.. FindingFacts.Describe($"Test-ConsulService -Pod {pod.FullName}", checks)];
+                facts.AddRange(FindingFacts.Describe($"Test-ConsulService -Pod {pod.FullName}", checks));
             },
             DiagnosticSummary.CheckTimeout
         );

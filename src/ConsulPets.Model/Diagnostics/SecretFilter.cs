@@ -51,7 +51,9 @@ internal sealed partial class SecretFilter
         }
     }
 
-    public static bool IsVisibleAnnotation(string name) => KnownNamePattern().IsMatch($"annotations:{name}");
+    /// <summary>Returns the value of an annotation, or the placeholder if it can be a secret.</summary>
+    public static string HideAnnotation(string name, string value) =>
+        value is "true" or "false" || KnownNamePattern().IsMatch($"annotations:{name}") ? value : SecretPatterns.Hidden;
 
     private string LearnField(string name, string value)
     {
@@ -69,13 +71,17 @@ internal sealed partial class SecretFilter
         {
             AddWithEncodings(value.Trim());
         }
-        else if (name == FreeTextField && value.Trim().Length >= MinSecretLength)
+        else if (name == FreeTextField && CanBeSecretAnywhere(value.Trim()))
         {
             freeTextValues.Add(HideByPattern(value.Trim()));
         }
 
         return SecretPatterns.Hide(value, AddWithEncodings);
     }
+
+    // A log needs its addresses and paths, also if a variable has the same text.
+    private static bool CanBeSecretAnywhere(string value) =>
+        value.Length >= MinSecretLength && !Setting.IsQuantity(value) && !SecretPatterns.IsHarmless(value);
 
     public JsonNode? Clean(JsonNode? node) => Map(node, string.Empty, CleanField);
 

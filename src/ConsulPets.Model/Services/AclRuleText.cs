@@ -5,7 +5,7 @@ namespace ConsulPets.Services;
 /// <summary>Writes the rules of an ACL policy in few words.</summary>
 internal static partial class AclRuleText
 {
-    /// <summary>Returns, for example, <c>service "web":write</c>. A comment can contain anything, so it is left out.</summary>
+    /// <summary>Returns, for example, <c>service "web":write</c>. Comments can be secret, and are left out.</summary>
     public static string Shorten(string rules)
     {
         string code = CommentPattern().Replace(rules, "${text}");

@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests.Diagnostics;
 public sealed class LoggedSecretScenario
 {
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Only_results_quote_the_log_of_an_application_or_an_agent(ClusterKind cluster)
+    public void Only_results_quote_a_secret_in_the_log_of_an_application_or_an_agent(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Get(cluster), "logged-secret", "-Replicas 1");
         AddPod(set, "shop", "[sh, -c, 'echo ERROR sesame-shop app:hunter@tcp\\(db:3306\\)/shop; exit 1']");

@@ -92,7 +92,12 @@ internal sealed class ComponentLogReader(PageReads reads)
             lines = lines.Where(static line => LogDigest.IsProxyMessage(line.Text));
         }
 
-        return new ComponentLog(pod, container, isPrevious, new ContainerLines(pod.State.Name, [.. lines], hasFailed));
+        var content = new ContainerLines(pod.State.Name, [.. lines])
+        {
+            HasFailed = hasFailed,
+            IsPodFaulty = pod.Facts.IsFaulty,
+        };
+        return new ComponentLog(pod, container, isPrevious, content);
 
         async Task ReadLinesAsync(
             List<(DateTimeOffset, string)> target,

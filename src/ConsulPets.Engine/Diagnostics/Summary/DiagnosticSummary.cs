@@ -3,7 +3,7 @@ using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Collects the facts about one Consul for the page of Get-ConsulDiagnostic. It has no rule for a fault.</summary>
+/// <summary>Collects the facts about one Consul for the page of Get-ConsulDiagnostic.</summary>
 internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target)
 {
     private const int MaxServerLogs = 7;
@@ -50,7 +50,7 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
         facts.AddRange(LogFacts.Describe(Logs, target.Servers.Namespace, reads.Now));
     }
 
-    /// <param name="applicationFacts">The facts about the Pod of an application. They come first in each section.</param>
+    /// <param name="applicationFacts">The facts about an application, which come first in each section.</param>
     public string Render(IEnumerable<Fact> applicationFacts)
     {
         WorkloadId servers = target.Servers;

@@ -27,10 +27,8 @@ internal static class LogFacts
                 yield return fact;
             }
 
-            // The errors of a Job that has succeeded are those of its first attempts.
-            bool hasSucceeded = group.All(static log => log.Pod.Json.Text("status", "phase") == "Succeeded");
-            FactPriority priority = hasSucceeded ? FactPriority.Low : FactPriority.High;
-            foreach (string line in LogDigest.FindErrors([.. group.Select(static log => log.Content)], now))
+            ContainerLines[] contents = [.. group.Select(static log => log.Content)];
+            foreach ((string line, FactPriority priority) in LogDigest.FindErrors(contents, now))
             {
                 yield return new Fact(PageSection.Logs, $"{workload}, container {group.Key.Container}", line, priority);
             }

@@ -16,7 +16,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
     {
         IEnumerable<PodFact> values = hasSucceeded
             ? [new PodFact("state", "Succeeded")]
-            : ReadPod().Concat(pod.Containers.SelectMany(ReadContainer));
+            : [.. ReadState(), .. pod.Containers.SelectMany(ReadContainer), .. ReadDetails(), .. ReadOptions()];
         return new PodFacts(CreateLabel(), [.. values.Where(static value => value.Text.Length > 0)])
         {
             IsFaulty = !hasSucceeded && (!pod.State.IsReady || pod.State.Problem is not null),
@@ -36,7 +36,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         return $"{pod.State.Name} ({string.Join(' ', parts.OfType<string>())})";
     }
 
-    private IEnumerable<PodFact> ReadPod()
+    private IEnumerable<PodFact> ReadState()
     {
         string?[] state =
         [
@@ -51,14 +51,18 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         string?[] network =
         [
             spec.Is("hostNetwork") ? "hostNetwork" : null,
-            spec.TextOrNull("dnsPolicy") is { } policy and not "ClusterFirst" ? $"dnsPolicy={policy}" : null,
+            $"dnsPolicy={spec.Text("dnsPolicy")}",
             .. spec.Texts("dnsConfig", "nameservers").Select(static server => $"nameserver={server}"),
             .. spec.Texts("dnsConfig", "searches").Select(static domain => $"search={domain}"),
             .. spec.Items("dnsConfig", "options").Select(static item => $"{item.Text("name")}:{item.Text("value")}"),
             .. spec.Items("hostAliases")
                 .Select(static item => $"{string.Join(',', item.Texts("hostnames"))}={item.Text("ip")}"),
         ];
-        yield return new PodFact("network and DNS", string.Join(' ', network.OfType<string>()));
+        yield return new PodFact("network", string.Join(' ', network.OfType<string>()));
+    }
+
+    private IEnumerable<PodFact> ReadDetails()
+    {
         yield return new PodFact("placement", string.Join(' ', ReadPlacement()), IsDetail: !pod.State.IsUnschedulable);
         yield return new PodFact("volumes", string.Join(' ', ReadVolumes()), IsDetail: true);
 
@@ -97,7 +101,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
     {
         string name = container.Text("name");
         JsonElement status = pod.FindStatus(container);
-        if (status.Number("state", "terminated", "exitCode") is 0 && status.Is("ready"))
+        if (IsFinishedInit(container))
         {
             yield break;
         }
@@ -120,15 +124,24 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         foreach (string probe in Probes)
         {
             string text = DescribeProbe(container.Find($"{probe}Probe") ?? default);
-            yield return new PodFact($"{name} {probe} probe", text, IsDetail: status.Is("ready"));
+            yield return new PodFact(
+                $"{name} {probe} probe",
+                text,
+                IsDetail: status.Is("ready") && probe != "readiness"
+            );
         }
 
         IEnumerable<string> variables = container.Items("env").Select(static variable => variable.Text("name"));
         yield return new PodFact($"{name} variables", string.Join(' ', variables), IsDetail: true);
-        if (pod.IsConsul(container))
+    }
+
+    private IEnumerable<PodFact> ReadOptions()
+    {
+        foreach (JsonElement container in pod.ConsulContainers.Where(container => !IsFinishedInit(container)))
         {
-            IEnumerable<string> options = SettingReader
-                .ReadCommand(container.Texts("command").Concat(container.Texts("args")))
+            string name = container.Text("name");
+            IEnumerable<string> options = CommandLines
+                .Read(container)
                 .Where(static setting => setting.Path.StartsWith('-'))
                 .Select(static setting => $"{setting}");
             foreach ((string line, int index) in Fact.Wrap(options).Select(static (line, index) => (line, index)))
@@ -137,6 +150,9 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
             }
         }
     }
+
+    private bool IsFinishedInit(JsonElement container) =>
+        pod.FindStatus(container) is var status && status.Is("ready") && status.Find("state", "terminated") is not null;
 
     private static string DescribeState(JsonElement status)
     {

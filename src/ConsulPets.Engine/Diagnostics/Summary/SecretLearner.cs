@@ -46,9 +46,7 @@ internal sealed class SecretLearner(PageReads reads)
     public void Learn(InstalledPod pod)
     {
         Learn(pod.Json);
-        IEnumerable<Setting> options = pod.ConsulContainers.SelectMany(static container =>
-            SettingReader.ReadCommand(container.Texts("command").Concat(container.Texts("args")))
-        );
+        IEnumerable<Setting> options = pod.ConsulContainers.SelectMany(CommandLines.Read);
         reads.Filter.Learn(options);
     }
 

@@ -3,30 +3,35 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Diagnostics;
 
 /// <summary>The log of a container of Consul, with the oldest line first.</summary>
-/// <param name="HasFailed">Whether the container has ended with an error, so that its last words matter.</param>
-internal sealed record ContainerLines(
-    string Pod,
-    IReadOnlyList<(DateTimeOffset Time, string Text)> Lines,
-    bool HasFailed
-);
+internal sealed record ContainerLines(string Pod, IReadOnlyList<(DateTimeOffset Time, string Text)> Lines)
+{
+    /// <summary>Whether this run has ended with an error, so that its last line matters.</summary>
+    public bool HasFailed { get; init; }
+
+    /// <summary>Whether the Pod does not work, so that an old error can still be the cause.</summary>
+    public bool IsPodFaulty { get; init; }
+}
 
 /// <summary>Reduces logs to their distinct errors. It knows no message.</summary>
 internal static partial class LogDigest
 {
-    private const int MaxEntries = 60;
+    private const int MaxKinds = 40;
     private const int MaxBannerLines = 40;
     private const int MaxContinuedLines = 4;
     private const int MaxShapeLength = 400;
     private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
 
-    private static readonly TimeSpan RecentWindow = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RecentWindow = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// Returns one line for each kind of error. The first, the newest, and the rarest ones take turns, because the
-    /// symptoms of a cause are later and more frequent. Those that have stopped long ago come last.
+    /// symptoms of a cause are later and more frequent.
     /// </summary>
     /// <param name="logs">The logs of the same container in several Pods or runs.</param>
-    public static IEnumerable<string> FindErrors(IReadOnlyList<ContainerLines> logs, DateTimeOffset now)
+    public static IEnumerable<(string Text, FactPriority Priority)> FindErrors(
+        IReadOnlyList<ContainerLines> logs,
+        DateTimeOffset now
+    )
     {
         Entry[][] kinds =
         [
@@ -35,17 +40,19 @@ internal static partial class LogDigest
                 .GroupBy(static entry => GetShape(entry.Text))
                 .Select(static group => group.ToArray()),
         ];
-        if (kinds.Length == 0)
-        {
-            return [];
-        }
-
-        DateTimeOffset newest = kinds.Max(static kind => kind[^1].Time);
-        IEnumerable<Entry[]> recentKinds = kinds.Where(kind => newest - kind[^1].Time < RecentWindow);
-        Entry[][] orderedKinds = [.. Interleave([.. recentKinds]).Union(Interleave(kinds))];
         bool hasSeveralPods = logs.DistinctBy(static log => log.Pod).Count() > 1;
-        IEnumerable<string> lines = orderedKinds.Take(MaxEntries).Select(kind => Describe(kind, hasSeveralPods, now));
-        return kinds.Length > MaxEntries ? lines.Prepend($"{kinds.Length} kinds of errors") : lines;
+        foreach (var group in kinds.GroupBy(kind => GetPriority(kind[^1], now)).OrderBy(static group => group.Key))
+        {
+            foreach (Entry[] kind in Interleave([.. group]).Take(MaxKinds))
+            {
+                yield return (Describe(kind, hasSeveralPods, now), group.Key);
+            }
+
+            if (group.Count() > MaxKinds)
+            {
+                yield return ($"(Left out: {group.Count() - MaxKinds} more kinds)", FactPriority.High);
+            }
+        }
     }
 
     /// <summary>Returns the settings that Consul prints at its start, without those that tell nothing.</summary>
@@ -87,7 +94,7 @@ internal static partial class LogDigest
                 linesToContinue = MaxContinuedLines;
                 if (isInEntry)
                 {
-                    entries.Add(new Entry(log.Pod, time, text));
+                    entries.Add(new Entry(log, time, text));
                 }
             }
             else if (linesToContinue-- > 0)
@@ -98,7 +105,7 @@ internal static partial class LogDigest
 
         if (log.HasFailed && !isInEntry && lines is [.., var lastLine])
         {
-            entries.Add(new Entry(log.Pod, lastLine.Time, $"{lastLine.Text}\n(the last line)"));
+            entries.Add(new Entry(log, lastLine.Time, $"{lastLine.Text}\n(the last line)"));
         }
 
         return entries;
@@ -106,6 +113,18 @@ internal static partial class LogDigest
 
     // Consul reports some failures, such as that of a member, as information.
     private static bool IsError(string line) => ErrorPattern().IsMatch(line) && !DebugPattern().IsMatch(line);
+
+    private static FactPriority GetPriority(Entry newest, DateTimeOffset now)
+    {
+        bool isInformation = InformationPattern().IsMatch(newest.Text) && !newest.Log.HasFailed;
+        bool isCurrent = newest.Log.IsPodFaulty || now - newest.Time < RecentWindow;
+        return (isInformation, isCurrent) switch
+        {
+            (false, true) => FactPriority.High,
+            (true, false) => FactPriority.Low,
+            _ => FactPriority.Normal,
+        };
+    }
 
     /// <summary>Returns a text that is equal for all messages of a kind.</summary>
     public static string GetShape(string text) =>
@@ -130,7 +149,7 @@ internal static partial class LogDigest
         string? count = kind.Length > 1 ? $"x{kind.Length}, " : null;
 
         // The text is that of the newest line, so its Pod comes first.
-        string[] pods = [.. Enumerable.Reverse(kind).Select(static entry => entry.Pod).Distinct()];
+        string[] pods = [.. Enumerable.Reverse(kind).Select(static entry => entry.Log.Pod).Distinct()];
         string? otherPods = pods.Length > 1 ? $"+{pods.Length - 1}" : null;
         string? origin = namesPods ? $"{pods[0]}{otherPods}, " : null;
         return $"({origin}{count}{times} ago) {string.Join('\n', kind[^1].Text.Split('\n').Select(Shorten))}";
@@ -155,7 +174,7 @@ internal static partial class LogDigest
     }
 
     [GeneratedRegex(
-        @"\[(WARN|ERR)|\b(error|warn|warning|fatal|critical|panic|failed|unable|cannot|denied|refused|invalid)\b"
+        @"\[(WARN|ERR|critical)|\b(error|warn|warning|fatal|panic|failed|unable|cannot|denied|refused|invalid)\b"
             + "|^==> (?!Starting|Consul agent running|Log data|Joining|Found address|Newer|Caught|Gracefully)"
             + "|not (defined|found|permitted)",
         Options | RegexOptions.IgnoreCase
@@ -167,6 +186,9 @@ internal static partial class LogDigest
 
     [GeneratedRegex(@"^.{0,48}(\[|\t|level"":"")(debug|trace)\b", Options | RegexOptions.IgnoreCase)]
     private static partial Regex DebugPattern();
+
+    [GeneratedRegex(@"^.{0,48}(\[|\t|level"":"")info\b", Options | RegexOptions.IgnoreCase)]
+    private static partial Regex InformationPattern();
 
     [GeneratedRegex(@"^(\s*\[?\d{4}[-/]\d\d|[IWEF]\d{4} |\{|==> |panic: |fatal error: )", Options)]
     private static partial Regex LineStartPattern();
@@ -194,5 +216,5 @@ internal static partial class LogDigest
     )]
     private static partial Regex ProxyMessagePattern();
 
-    private sealed record Entry(string Pod, DateTimeOffset Time, string Text);
+    private sealed record Entry(ContainerLines Log, DateTimeOffset Time, string Text);
 }

@@ -27,7 +27,8 @@ internal sealed partial record Setting(string Path, string? Value)
                 return false;
             }
 
-            if (QuantityPattern().IsMatch(Value))
+            // The chart takes a selector as YAML, and labels are no secrets.
+            if (IsQuantity(Value) || name.EndsWith("_selector", StringComparison.Ordinal))
             {
                 return true;
             }
@@ -35,6 +36,9 @@ internal sealed partial record Setting(string Path, string? Value)
             return HarmlessNamePattern().IsMatch(name) && PlainValuePattern().IsMatch(Value);
         }
     }
+
+    /// <summary>Returns whether a text is a number, a duration, an amount, or an IPv4 address.</summary>
+    public static bool IsQuantity(string value) => QuantityPattern().IsMatch(value);
 
     public override string ToString() => Value is null ? Path : $"{Path}={(IsVisible ? Value : SecretPatterns.Hidden)}";
 
@@ -49,15 +53,15 @@ internal sealed partial record Setting(string Path, string? Value)
     private static partial Regex FreeTextPattern();
 
     [GeneratedRegex(
-        @"(^|[._/])(image(_k8_?s|_consul_dataplane|_envoy)?|version|name|namespaces?|datacenter|domain|partition|service"
+        @"(^|[._/])(image(_?k8_?s|_consul_dataplane|_envoy)?|version|name|namespaces?|datacenter|domain"
             + "|addr|address(es)?|advertise(_wan)?|bind|client|node|hosts?|join(_wan)?|recursors?|[a-z_]*sans?|ports?"
-            + "|upstreams|file|dir|path|class|policy|mode|type|level|provider|protocol|backend|method|strategy|action)$"
+            + "|partition|service|upstreams|file|dir|path|certs"
+            + "|class|policy|mode|type|level|provider|protocol|backend|method|strategy|action|kind)$"
             + @"|(^|[._])(labels|selector|affinity|tolerations)[.\[]",
         Options
     )]
     private static partial Regex HarmlessNamePattern();
 
-    // A number, a duration, an amount, or an IPv4 address.
     [GeneratedRegex(@"\A(-?\d{1,5}(\.\d{1,3})?(ms|s|m|h|[KMGT]i?|%)?|\d{1,3}(\.\d{1,3}){3}([:/]\d{1,5})?)\z", Options)]
     private static partial Regex QuantityPattern();
 

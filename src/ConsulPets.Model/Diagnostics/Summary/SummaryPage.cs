@@ -8,15 +8,15 @@ internal static class SummaryPage
     public const int MaxWords = 1500;
 
     // For the title, the legend, the headings, and the line in each section that counts what is left out.
-    private const int ReservedWords = 190;
+    private const int ReservedWords = 130;
 
     // A long name or address counts as several words, because it takes as long to read.
     private const int CharactersPerWord = 12;
 
     private const int MaxLineLength = 560;
 
-    // A fact with a lower priority comes after this many more facts of each subject.
-    private const int PriorityDistance = 6;
+    // In a section with many subjects, the first ones get several lines before the last ones get any.
+    private const int WordsPerPosition = 15;
 
     private const string Legend =
         "`[hidden]` and `[uuid-1]` replace what can be secret. The logs of applications are not read.";
@@ -78,7 +78,7 @@ internal static class SummaryPage
         }
     }
 
-    // The subjects take turns, so that neither one long log nor many workloads can fill the page.
+    // The subjects share the words, so that neither one long log nor many workloads can fill the page.
     private static HashSet<Fact> Select(Fact[] facts)
     {
         var selected = new HashSet<Fact>();
@@ -93,12 +93,14 @@ internal static class SummaryPage
         {
             bool needsSubject = fact.Subject is not null && !shownSubjects.Contains((fact.Section, fact.Subject));
             int words = CountWords(fact.Text) + (needsSubject ? CountWords(fact.Subject!) : 0);
-            if (words <= freeWords)
+            if (words > freeWords)
             {
-                freeWords -= words;
-                selected.Add(fact);
-                shownSubjects.Add((fact.Section, fact.Subject));
+                break;
             }
+
+            freeWords -= words;
+            selected.Add(fact);
+            shownSubjects.Add((fact.Section, fact.Subject));
         }
 
         return selected;
@@ -111,13 +113,22 @@ internal static class SummaryPage
             .OrderBy(static subject => subject.Min(static fact => fact.Priority));
         foreach ((IEnumerable<Fact> subject, int position) in subjects.Select(static (item, index) => (item, index)))
         {
-            int rank = position / 2;
+            int rank = position * WordsPerPosition;
             foreach (Fact fact in subject.OrderBy(static fact => fact.Priority))
             {
-                yield return (fact, rank++ + ((int)fact.Priority * PriorityDistance));
+                rank += CountWords(fact.Text) * GetWeight(fact.Priority);
+                yield return (fact, rank);
             }
         }
     }
+
+    private static int GetWeight(FactPriority priority) =>
+        priority switch
+        {
+            FactPriority.High => 1,
+            FactPriority.Normal => 3,
+            _ => 6,
+        };
 
     private static int CountWords(string line) => Math.Max(Phrases.CountWords(line), line.Length / CharactersPerWord);
 
