@@ -10,42 +10,44 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
 {
     private readonly ObservedPod server = ReadOrder.PreferFollower(set);
     private readonly LargeReader reader = new(cluster, set) { WaitsForMemory = true };
+    private readonly Dictionary<string, bool> isVisibleByName = [];
+    private readonly SortedSet<string> halfReadNames = new(StringComparer.OrdinalIgnoreCase);
     private Task<string?>? unreportedFiltering;
     private bool isAnyFiltered;
 
     /// <summary>Returns a warning if ACLs can have hidden a part of any response. Otherwise, returns null.</summary>
-    public Task<string?> FindHiddenAsync(CancellationToken cancellationToken) =>
-        FindHiddenAsync(isAnyFiltered, cancellationToken);
+    public async Task<string?> FindHiddenAsync(CancellationToken cancellationToken)
+    {
+        string? warning = await FindHiddenAsync(isAnyFiltered, cancellationToken);
+        return halfReadNames.Count == 0
+            ? warning
+            : $"{warning} The status of these services covers only the instance or only the sidecar: "
+                + $"{Phrases.List([.. halfReadNames.Select(PlainText.Sanitize)])}.";
+    }
 
     /// <summary>Returns the instances of one service. A sidecar that is named here counts as a service.</summary>
     public async Task<IEnumerable<CatalogInstance>> ReadServiceAsync(string name, CancellationToken cancellationToken)
     {
-        (CatalogInstance[] instances, bool hidesInstances) = await ReadAsync(ofMesh: false);
-        (CatalogInstance[] meshInstances, bool hidesProxies) = await ReadAsync(ofMesh: true);
+        (CatalogInstance[] instances, bool hidesInstances) = await ReadAsync(name, ofMesh: false, cancellationToken);
+        (CatalogInstance[] meshInstances, bool hidesProxies) = await ReadAsync(name, ofMesh: true, cancellationToken);
+
+        // Consul returns the proxies of a service only to a token that can read that service.
+        if (meshInstances.Length > 0)
+        {
+            isVisibleByName[name] = true;
+        }
+
         CatalogInstance[] items =
         [
             .. instances.Select(static instance => instance with { ProxiedService = null }),
             .. meshInstances.Where(static instance => instance.ProxiedService is not null),
         ];
-        return await MergeAsync(items, hidesInstances || hidesProxies, cancellationToken);
-
-        async Task<(CatalogInstance[] Items, bool IsFiltered)> ReadAsync(bool ofMesh)
-        {
-            // One service can have nearly all instances.
-            (JsonElement list, bool isFiltered) = await reader.ReadAsync(
-                server,
-                static sizes => sizes.Catalog,
-                agent => agent.ReadInstancesAsync(name, ofMesh, string.Empty, cancellationToken),
-                cancellationToken
-            );
-            isAnyFiltered |= isFiltered;
-            string? datacenter = set.Consul!.Datacenter;
-            return ([.. list.Items().Select(entry => ServiceJson.ParseInstance(entry, datacenter))], isFiltered);
-        }
+        return await MergeAsync(items, static _ => true, hidesInstances || hidesProxies, cancellationToken);
     }
 
-    /// <summary>Passes all instances, in batches of whole nodes.</summary>
+    /// <summary>Passes the instances of the selected services, in batches of whole nodes.</summary>
     public async Task ForEachBatchAsync(
+        Func<string, bool> isSelected,
         Func<IEnumerable<CatalogInstance>, Task> onInstances,
         CancellationToken cancellationToken
     )
@@ -62,7 +64,7 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
             DataList list = DataKinds.ServicesAndChecks.Where(NodeBatches.CreateFilter(batchNodes));
             var instances = new List<CatalogInstance>();
             await StreamAsync(list, batches.EstimateSize(batchNodes.Count), AddNode, cancellationToken);
-            await onInstances(await MergeAsync(instances, isAnyFiltered, cancellationToken));
+            await onInstances(await MergeAsync(instances, isSelected, isAnyFiltered, cancellationToken));
             batches = batches.Advance(batchNodes.Count, reader.ReceivedBytes);
 
             // A node that was imported from a peer can have the name of a local one.
@@ -76,14 +78,77 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
         }
     }
 
+    private async Task<(CatalogInstance[] Items, bool IsFiltered)> ReadAsync(
+        string name,
+        bool ofMesh,
+        CancellationToken cancellationToken
+    )
+    {
+        // One service can have nearly all instances.
+        (JsonElement list, bool isFiltered) = await reader.ReadAsync(
+            server,
+            static sizes => sizes.Catalog,
+            agent => agent.ReadInstancesAsync(name, ofMesh, string.Empty, cancellationToken),
+            cancellationToken
+        );
+        isAnyFiltered |= isFiltered;
+        string? datacenter = set.Consul!.Datacenter;
+        return ([.. list.Items().Select(entry => ServiceJson.ParseInstance(entry, datacenter))], isFiltered);
+    }
+
     private async Task<IEnumerable<CatalogInstance>> MergeAsync(
         IEnumerable<CatalogInstance> instances,
+        Func<string, bool> isSelected,
         bool isFiltered,
         CancellationToken cancellationToken
     )
     {
         bool isComplete = await FindHiddenAsync(isFiltered, cancellationToken) is null;
-        return ServiceProjection.MergeSidecars(instances, isComplete);
+        List<CatalogInstance> results = [];
+        foreach ((CatalogInstance instance, string? missingService) in ServiceProjection.MergeSidecars(instances))
+        {
+            string name = instance.Service ?? string.Empty;
+            if (!isSelected(name))
+            {
+                continue;
+            }
+
+            if (missingService is null)
+            {
+                results.Add(instance);
+            }
+            else if (isComplete || await IsVisibleAsync(missingService, cancellationToken))
+            {
+                results.Add(ServiceProjection.MarkAsLone(instance));
+            }
+            else
+            {
+                halfReadNames.Add(name);
+                results.Add(instance);
+            }
+        }
+
+        return results;
+    }
+
+    // Both halves of a pair are on one node, so only the name of a service can hide one of them.
+    private async Task<bool> IsVisibleAsync(string name, CancellationToken cancellationToken)
+    {
+        if (!isVisibleByName.TryGetValue(name, out bool isVisible))
+        {
+            bool? canRead = await cluster.Agent(set).AuthorizeServiceAsync(name, "read", cancellationToken);
+            isVisible = canRead ?? await HidesNothingAsync();
+            isVisibleByName[name] = isVisible;
+        }
+
+        return isVisible;
+
+        // The question about the permission is a POST, which the reader role cannot send.
+        async Task<bool> HidesNothingAsync()
+        {
+            (CatalogInstance[] instances, bool isFiltered) = await ReadAsync(name, ofMesh: false, cancellationToken);
+            return instances.Length > 0 || await FindHiddenAsync(isFiltered, cancellationToken) is null;
+        }
     }
 
     // For a response that is not marked as filtered, the answer depends only on the token, which is read once.

@@ -26,7 +26,9 @@ internal sealed partial class ConsulClient
             SigningResult.Denied,
             $"the token lacks service:write for the prefix '{SigningAttempt.ServicePrefix}'"
         );
-        if (hasAcls && await LacksServiceWriteAsync(service, cancellationToken))
+
+        // A denied request would appear as a failed renewal in the server's log and metrics.
+        if (hasAcls && await AuthorizeServiceAsync(service, "write", cancellationToken) is false)
         {
             return denial;
         }
@@ -61,14 +63,27 @@ internal sealed partial class ConsulClient
             string.Join(' ', text.Split([' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries));
     }
 
-    // A denied request would appear as a failed renewal in the server's log and metrics.
-    private async Task<bool> LacksServiceWriteAsync(string service, CancellationToken cancellationToken)
+    /// <summary>Returns how many certificates the CA has signed in ten seconds; null without metrics.</summary>
+    public async Task<int?> CountRecentCertificatesAsync(CancellationToken cancellationToken)
+    {
+        // Each certificate is an entry in Raft, which each server applies.
+        JsonElement metrics = await GetAsync("v1/agent/metrics", "agent:read", cancellationToken);
+        int count = metrics
+            .Items("Samples")
+            .Where(static sample => sample.Text("Name").EndsWith(".fsm.ca.leaf", StringComparison.Ordinal))
+            .Sum(static sample => sample.Count("Count"));
+        return count > 0 || metrics.Items("Gauges").Any() ? count : null;
+    }
+
+    /// <summary>Returns whether the token has an access to a service; null if Consul does not report that.</summary>
+    /// <param name="access">"read" or "write".</param>
+    public async Task<bool?> AuthorizeServiceAsync(string service, string access, CancellationToken cancellationToken)
     {
         var permission = new
         {
             Resource = "service",
             Segment = service,
-            Access = "write",
+            Access = access,
         };
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(new[] { permission });
         ProbeResponse response = await SendProbeAsync(
@@ -77,6 +92,7 @@ internal sealed partial class ConsulClient
             body,
             cancellationToken
         );
-        return response.Status == 200 && response.Text.Contains("\"Allow\":false", StringComparison.Ordinal);
+        bool hasDecision = response.Status == 200 && response.Text.Contains("\"Allow\":", StringComparison.Ordinal);
+        return hasDecision ? response.Text.Contains("\"Allow\":true", StringComparison.Ordinal) : null;
     }
 }

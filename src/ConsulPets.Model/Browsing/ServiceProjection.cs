@@ -10,12 +10,13 @@ internal static class ServiceProjection
     private const string Critical = "Critical";
 
     /// <summary>
-    /// Adds the checks of each sidecar to its instance. A proxy without one counts as an instance of its service. One
-    /// half of a <see cref="SidecarPairs">pair</see> gets a critical check.
+    /// Adds the checks of each sidecar to its instance. A proxy without one counts as an instance of its service.
     /// </summary>
     /// <param name="instances">With each instance, the proxies on its node.</param>
-    /// <param name="isComplete">False if ACLs can hide the other half of a pair.</param>
-    public static IEnumerable<CatalogInstance> MergeSidecars(IEnumerable<CatalogInstance> instances, bool isComplete)
+    /// <returns>For one half of a <see cref="SidecarPairs">pair</see>, also the service of the other half.</returns>
+    public static IEnumerable<(CatalogInstance Instance, string? MissingService)> MergeSidecars(
+        IEnumerable<CatalogInstance> instances
+    )
     {
         ILookup<bool, CatalogInstance> byIsProxy = instances.ToLookup(static item => item.ProxiedService is not null);
         Dictionary<(string Node, string Id), CatalogInstance> results = [];
@@ -41,9 +42,16 @@ internal static class ServiceProjection
             }
         }
 
-        return isComplete
-            ? results.Select(pair => CheckPair(pair.Value, withoutProxy.Contains(pair.Key)))
-            : results.Values;
+        return results.Select(pair => (pair.Value, FindMissingService(pair.Value, withoutProxy.Contains(pair.Key))));
+    }
+
+    /// <summary>Adds a critical check to one half of a pair, whose other half is known to be gone.</summary>
+    public static CatalogInstance MarkAsLone(CatalogInstance half)
+    {
+        string text = half.ProxiedService is null
+            ? SidecarPairs.DescribeLoneInstance(half)
+            : SidecarPairs.DescribeLoneSidecar(half);
+        return half with { Checks = [new(string.Empty, "Registration", "critical", text), .. half.Checks] };
     }
 
     public static ConsulServiceInstance ToResult(CatalogInstance instance, PetSetObservation set)
@@ -79,20 +87,15 @@ internal static class ServiceProjection
             .OrderBy(static service => service.Key, StringComparer.OrdinalIgnoreCase)
             .Select(static service => SummarizeService([.. service]));
 
-    private static CatalogInstance CheckPair(CatalogInstance item, bool lacksProxy)
+    private static string? FindMissingService(CatalogInstance item, bool lacksProxy)
     {
         if (item.ProxiedService is not null && SidecarPairs.NeedsInstance(item))
         {
-            return AddFault(SidecarPairs.DescribeLoneSidecar(item));
+            return item.ProxiedService;
         }
 
-        return lacksProxy && SidecarPairs.NeedsSidecar(item) ? AddFault(SidecarPairs.DescribeLoneInstance(item)) : item;
-
-        CatalogInstance AddFault(string text) =>
-            item with
-            {
-                Checks = [new(string.Empty, "Registration", "critical", text), .. item.Checks],
-            };
+        // The injector gives each sidecar this name.
+        return lacksProxy && SidecarPairs.NeedsSidecar(item) ? $"{item.Service}-sidecar-proxy" : null;
     }
 
     private static ConsulService SummarizeService(ConsulServiceInstance[] instances)

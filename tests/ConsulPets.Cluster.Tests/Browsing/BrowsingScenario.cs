@@ -43,6 +43,7 @@ public sealed class BrowsingScenario
             node_prefix "" { policy = "read" }
             service "consul" { policy = "read" }
             service "web-proxy" { policy = "read" }
+            service_prefix "gone" { policy = "read" }
             """
         );
         shell.Set("token", new NetworkCredential(string.Empty, token).SecurePassword);
@@ -74,6 +75,19 @@ public sealed class BrowsingScenario
             """
         );
         Assert.Equal("Passing", shell.Ok("Get-ConsulService w* @kube -Token $token").Output.Single().Text("Status"));
+
+        // The token could read this instance, so it is not hidden.
+        ns.Api.PutConsul(
+            "consul-0",
+            "catalog/register",
+            """
+            {"Node":"n","Address":"192.0.2.1","Service":{"Service":"gone-proxy","Kind":"connect-proxy","Port":82,
+              "Proxy":{"DestinationServiceName":"gone","DestinationServiceID":"gone"}}}
+            """
+        );
+        Assert.All(["g*", "gone"], name =>
+            Assert.Equal("Critical", shell.Ok($"Get-ConsulService {name} @kube -Token $token").Output[0].Text("Status"))
+        );
     }
 
     [Scenario(ClusterKind.Sandbox)]

@@ -41,13 +41,50 @@ public sealed class GetConsulServiceTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("sidecar")]
-    [InlineData("injected")]
-    public void Half_that_ACLs_can_hide_is_not_missing(string entries)
+    [InlineData("sidecar", "web-sidecar-proxy")]
+    [InlineData("injected", "web")]
+    public void Half_that_ACLs_hide_is_not_missing_and_is_named_as_unread(string entries, string readableName)
     {
         Register(entries, isFiltered: true);
-        AssertStatus("Passing 1 0 0");
-        Assert.Matches("^ACLs hide", Assert.Single(Shell.Ok("Get-ConsulService @kube").Warnings));
+        AllowOnly(readableName);
+
+        ShellResult result = Shell.Ok("(Get-ConsulService @kube).Status");
+
+        Assert.Equal("Passing", $"{result.Output.Single()}");
+        Assert.Matches("^ACLs hide.*only the instance or only the sidecar: web", Assert.Single(result.Warnings));
+    }
+
+    [Theory]
+    [InlineData("sidecar", "web")]
+    [InlineData("injected", "web-sidecar-proxy")]
+    public void Half_that_the_token_could_read_is_missing(string entries, string readableName)
+    {
+        Register(entries, isFiltered: true);
+        AllowOnly(readableName);
+        AssertStatus("Critical 0 0 1");
+    }
+
+    // The reader role cannot send a POST.
+    [Theory]
+    [InlineData(true, "Passing")]
+    [InlineData(false, "Critical")]
+    public void Response_for_the_missing_name_decides_if_the_permissions_are_unknown(bool isHidden, string expected)
+    {
+        Register("sidecar", isFiltered: true);
+        Server.On("POST", ".*/internal/acl/authorize", static call => call.StatusAsync(403, "Forbidden", "forbidden"));
+        if (!isHidden)
+        {
+            Server.On("GET", ".*/v1/health/service/web", 200, "[]");
+        }
+
+        Assert.Equal(expected, $"{Shell.Ok("(Get-ConsulService @kube).Status").Output.Single()}");
+    }
+
+    [Fact]
+    public void Sidecar_that_Consul_returns_for_a_name_proves_that_the_token_can_read_that_name()
+    {
+        Register("sidecar", isFiltered: true);
+        Assert.Equal("Critical", $"{Shell.Ok("(Get-ConsulService web @kube).Status").Output.Single()}");
     }
 
     // Consul accepts any word in the catalog, and its DNS omits only critical instances.
@@ -61,6 +98,12 @@ public sealed class GetConsulServiceTests : FakeShellTest
         Register("instance sidecar", nodeStatus: status);
         AssertStatus(expected);
     }
+
+    private void AllowOnly(string service) => Server.On("POST", ".*/internal/acl/authorize", call =>
+        {
+            bool isAllowed = $"{call.Request.Body}".Contains($"\"{service}\"", StringComparison.Ordinal);
+            return call.AnswerAsync(200, JsonSerializer.Serialize(new[] { new { Allow = isAllowed } }));
+        });
 
     private void AssertStatus(string expected)
     {

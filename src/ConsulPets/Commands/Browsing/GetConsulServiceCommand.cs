@@ -31,7 +31,7 @@ public sealed class GetConsulServiceCommand : BrowsingCmdlet
         var patterns = new NamePatterns(Name);
         if (Name.Any(WildcardPattern.ContainsWildcardCharacters))
         {
-            await reader.ForEachBatchAsync(batch => AddAsync(batch.Where(IsSelected)), StopToken);
+            await reader.ForEachBatchAsync(patterns.IsMatch, AddAsync, StopToken);
         }
 
         foreach (string name in patterns.FindMissing(foundNames))
@@ -53,8 +53,6 @@ public sealed class GetConsulServiceCommand : BrowsingCmdlet
         {
             await WarnAsync(warning);
         }
-
-        bool IsSelected(CatalogInstance instance) => patterns.IsMatch(instance.Service ?? string.Empty);
 
         async Task AddAsync(IEnumerable<CatalogInstance> instances)
         {
