@@ -26,8 +26,11 @@ internal sealed class RestoredCA(ClusterConnection cluster, PetSetObservation se
     public async Task<string?> FindWarningAsync(PetSetObservation restoredSet, CancellationToken cancellationToken)
     {
         Reading<ObservedMeshCA> ca = await new CapacityReader(cluster, restoredSet).ReadMeshCAAsync(cancellationToken);
+
+        // Only a fault of the CA is a warning here, so the restore does not wait for the end of an excuse.
+        var probe = new SigningProbe(cluster, restoredSet) { MaxExcuseTime = TimeSpan.Zero };
         SigningTrial? trial = await cluster.TryAsync("cannot try the mesh CA", () =>
-            new SigningProbe(cluster, restoredSet).RunAsync(ca, cancellationToken)
+            probe.RunAsync(ca, cancellationToken)
         );
         if (trial?.Fault is null)
         {

@@ -19,11 +19,26 @@ public sealed class MeshCATests
     [InlineData(Sealed, "Failed: .*Vault is sealed.* Unseal Vault")]
     [InlineData("something that nobody has seen", "Failed: .*nobody has seen.*mesh-ca.md")]
     [InlineData(Uninitialized, "Failed: .*uninitialized")]
-    [InlineData("Rate limit reached, try again later", "Passed: .*Not checked: .*rate limit")]
-    [InlineData("rpc error making call: No cluster leader", "Passed: .*Not checked: .*electing")]
-    [InlineData("SPIFFE ID in CSR from a different trust domain: a, we are b", "Passed: .*Not checked: .*domain")]
-    public void Lasting_error_fails_unless_it_is_excused(string error, string expected) =>
-        Assert.Matches(expected, $"{Check(Try(Error(error)))}");
+    [InlineData("Rate limit reached, try again later", "Warning: .*30 seconds.*CSRMaxPerSecond")]
+    [InlineData("rate limit exceeded, try again later", "Warning: .*'limits'")]
+    [InlineData("rpc error making call: No cluster leader", "Warning: .*stable leader")]
+    [InlineData("SPIFFE ID in CSR from a different trust domain: a, we are b", "Warning: .*Restart them")]
+    [InlineData("Connect must be enabled", "Skipped: .*Not checked: .*mesh is off")]
+    public void Lasting_error_does_not_pass(string error, string expected)
+    {
+        ConsulPetSetCheck check = Check(Try(Error(error)) with { RecentCertificates = 0 });
+
+        Assert.Matches(expected, $"{check}");
+        Finding.AssertShort(check.Detail);
+    }
+
+    [Fact]
+    public void Only_server_that_restarts_during_the_trial_is_no_fault()
+    {
+        var stopped = new SigningAttempt(SigningResult.NotAsked, "consul-0 did not respond");
+        SigningAttempt[] attempts = [.. Enumerable.Repeat(stopped, 9), Error("No cluster leader")];
+        Assert.Matches("Skipped: .*Not checked: .*electing", $"{Check(Try(attempts))}");
+    }
 
     [Fact]
     public void CA_that_signs_soon_after_an_election_passes()
@@ -170,7 +185,10 @@ public sealed class MeshCATests
         var trial = new SigningTrial([]);
         while (!trial.IsComplete)
         {
-            trial = new([.. trial.Attempts, responses[Math.Min(trial.Attempts.Count, responses.Length - 1)]]);
+            trial = new([.. trial.Attempts, responses[Math.Min(trial.Attempts.Count, responses.Length - 1)]])
+            {
+                IsOverdue = SigningTrial.Pause * trial.Attempts.Count >= SigningTrial.MaxExcuseTime,
+            };
         }
 
         return trial;

@@ -6,6 +6,8 @@ namespace ConsulPets.Tests.Diagnostics;
 public sealed class SigningProbeTests : IAsyncLifetime
 {
     private const string Leaf = ".*/v1/agent/connect/ca/leaf/.*";
+    private const string RateLimit = "Rate limit reached, try again later";
+    private const string Certificate = """{"CertPEM":"-----BEGIN CERTIFICATE-----"}""";
 
     private HazardSet hazards = null!;
 
@@ -21,7 +23,7 @@ public sealed class SigningProbeTests : IAsyncLifetime
         hazards = await HazardSet.StartAsync();
         var roots = new { Roots = new[] { new { Active = true, RootCert = hazards.Server.CA.Pem } } };
         new FaultySet(hazards).Answer(".*/connect/ca/roots", JsonSerializer.Serialize(roots));
-        hazards.Server.On("GET", Leaf, 200, """{"CertPEM":"-----BEGIN CERTIFICATE-----"}""");
+        hazards.Server.On("GET", Leaf, 200, Certificate);
     }
 
     public async Task DisposeAsync() => await hazards.DisposeAsync();
@@ -40,7 +42,8 @@ public sealed class SigningProbeTests : IAsyncLifetime
     [Theory]
     [InlineData(500, "error issuing cert:\n\n* bad token hvs.CAESIJ0123456789abcdefghij", @"Failed: .*cert: \* bad")]
     [InlineData(200, "null", "Failed: .*without a certificate")]
-    [InlineData(429, "Rate limit reached, try again later", "Not checked: .*rate limit")]
+    [InlineData(500, "SPIFFE ID in CSR from a different trust domain: a, we are b", "Warning: .*trust domain")]
+    [InlineData(500, "No cluster leader", "Warning: .*No cluster leader")]
     [InlineData(403, "Permission denied", "Not checked: .*service:write")]
     [InlineData(403, "Endpoint is blocked by agent configuration", "Not checked: .*block_endpoints")]
     public void Response_decides_the_result(int status, string body, string expected)
@@ -51,6 +54,31 @@ public sealed class SigningProbeTests : IAsyncLifetime
 
         Assert.Matches(expected, check);
         Assert.DoesNotContain("hvs.", check, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(200, "raft.apply", "Warning: .*Rate limit reached.*CSRMaxPerSecond")]
+    [InlineData(200, "fsm.ca.leaf", "Passed: .*has signed 500 certificates")]
+    [InlineData(403, "fsm.ca.leaf", "Skipped: .*Not checked: .*rate limit")]
+    public void Lasting_rate_limit_passes_only_if_the_CA_signs_for_others(int status, string metric, string expected)
+    {
+        string metrics = $$"""
+            { "Gauges": [{ "Name": "consul.runtime.alloc_bytes", "Value": 1 }],
+              "Samples": [{ "Name": "consul.{{metric}}", "Count": 500 }] }
+            """;
+        hazards.Server.On("GET", ".*/agent/metrics", call => call.TextAsync(status, metrics));
+        hazards.Server.On("GET", Leaf, static call => call.TextAsync(429, RateLimit));
+
+        Assert.Matches(expected, Check("-Deep"));
+    }
+
+    [Fact]
+    public void Rate_limit_that_ends_within_the_time_limit_passes()
+    {
+        hazards.Server.On("GET", Leaf, call =>
+            LeafRequests.Length < 9 ? call.TextAsync(429, RateLimit) : call.TextAsync(200, Certificate)
+        );
+        Assert.Matches("Passed: .*has signed a new certificate", Check("-Deep"));
     }
 
     [Fact]

@@ -6,6 +6,9 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Lets the CA of the service mesh sign one certificate. After an error, it asks the next server.</summary>
 internal sealed class SigningProbe(ClusterConnection cluster, PetSetObservation set)
 {
+    /// <summary>How long to repeat a request whose error has an excuse.</summary>
+    public TimeSpan MaxExcuseTime { get; init; } = SigningTrial.MaxExcuseTime;
+
     /// <summary>Returns null if there is no CA to ask.</summary>
     public async Task<SigningTrial?> RunAsync(Reading<ObservedMeshCA> ca, CancellationToken cancellationToken)
     {
@@ -19,6 +22,7 @@ internal sealed class SigningProbe(ClusterConnection cluster, PetSetObservation 
         string service = SigningAttempt.ServicePrefix + RandomNumberGenerator.GetHexString(8, lowercase: true);
         ObservedPod[] pods = [.. ServingCheck.GetServingPods(set)];
         var trial = new SigningTrial([]);
+        long startTime = cluster.Clock.GetTimestamp();
         while (pods.Length > 0 && !trial.IsComplete)
         {
             if (trial.Attempts.Count > 0)
@@ -29,7 +33,18 @@ internal sealed class SigningProbe(ClusterConnection cluster, PetSetObservation 
             SigningAttempt attempt = await cluster
                 .Agent(set.Workload, pods[trial.Attempts.Count % pods.Length])
                 .RequestCertificateAsync(service, ClientEndpoints.HasAcls(set), cancellationToken);
-            trial = new SigningTrial([.. trial.Attempts, attempt]);
+            trial = new SigningTrial([.. trial.Attempts, attempt])
+            {
+                IsOverdue = cluster.Clock.GetElapsedTime(startTime) >= MaxExcuseTime,
+            };
+        }
+
+        if (trial.IsThrottled)
+        {
+            int? count = await cluster.TryAsync("cannot read the metrics of the mesh CA", () =>
+                cluster.Agent(set).CountRecentCertificatesAsync(cancellationToken)
+            );
+            trial = trial with { RecentCertificates = count };
         }
 
         if (trial.Fault is null)

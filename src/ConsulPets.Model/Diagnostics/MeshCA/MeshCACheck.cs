@@ -36,8 +36,52 @@ internal static class MeshCACheck
             return certificates with { Detail = $"{certificates.Detail} The CA has signed a new certificate." };
         }
 
-        string reason = trial?.Obstacle ?? "that needs -Deep";
-        return CheckLogs(subject, certificates).NameUnread($"whether the CA signs, because {reason}", isUnread: true);
+        if (trial is { RecentCertificates: > 0 and int count })
+        {
+            string note =
+                $"The CA is busy: it has signed {Phrases.Count(count, "certificate")} in ten seconds, "
+                + "and a rate limit has refused the check's own request.";
+            return certificates with { Detail = $"{certificates.Detail} {note}", IsNotable = true };
+        }
+
+        CheckVerdict verdict = CheckLogs(subject, certificates);
+        if (verdict.Result != CheckResult.Failed && trial is not null && ReportRefusal(trial) is { } refusal)
+        {
+            return refusal;
+        }
+
+        // Only a missing permission is a lasting reason to pass without a certificate.
+        if (verdict.Result == CheckResult.Passed && trial is { IsDenied: false })
+        {
+            verdict = verdict with { Result = CheckResult.Skipped };
+        }
+
+        string reason = trial?.Reason ?? "that needs -Deep";
+        return verdict.NameUnread($"whether the CA signs, because {reason}", isUnread: true);
+    }
+
+    private static CheckVerdict? ReportRefusal(SigningTrial trial)
+    {
+        // Without the metrics, a busy CA looks like one that signs nothing.
+        if (trial.Refusal is not (var obstacle, var error) || trial is { IsThrottled: true, RecentCertificates: null })
+        {
+            return null;
+        }
+
+        string advice = obstacle switch
+        {
+            SigningObstacle.CARateLimit => "The CA signs for nobody else either. Raise 'CSRMaxPerSecond' or "
+                + "'CSRMaxConcurrent' in its settings, or the quota of its provider.",
+            SigningObstacle.Throttling => "The CA signs for nobody else either. Raise the 'limits' of the servers.",
+            SigningObstacle.OldTrustDomain => "The servers still use the trust domain from before a restore. "
+                + "Restart them.",
+            _ => "The CA needs a stable leader.",
+        };
+        return CheckVerdict.Warning(
+            $"Consul has refused each request for a mesh certificate for {SigningTrial.MaxExcuseTime.Seconds} seconds: "
+                + $"{QuoteError(error)} {advice} {Runbook}",
+            obstacle == SigningObstacle.OldTrustDomain ? new Suggestion.Restart() : null
+        );
     }
 
     private static CheckVerdict CheckCertificates(CheckSubject subject)
