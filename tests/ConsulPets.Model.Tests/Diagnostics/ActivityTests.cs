@@ -101,7 +101,7 @@ public class ActivityTests
     [InlineData("PENDING", "Warning: ", true)]
     [InlineData("FAILING", "Warning: .*is FAILING.*\"connection refused\".*10.0.0.1:8503")]
     [InlineData("ESTABLISHING", "Warning: .*connection refused")]
-    [InlineData("TERMINATED", "Warning: .*The peer has deleted it")]
+    [InlineData("TERMINATED", "Warning: .*The peer has deleted it.*loses only")]
     [InlineData("DELETING", "Warning: .*is DELETING.*not known")]
     [InlineData("SUSPENDED", "Warning: .*is SUSPENDED.*not known")]
     public void Peering_without_a_connection_has_the_error_of_the_leader(

@@ -64,7 +64,8 @@ internal static class PeeringsCheck
     {
         if (peering.State == "TERMINATED")
         {
-            return "The peer has deleted it. Delete it here too, and create a new peering if you still need one.";
+            return "The peer has deleted it, so Consul has already removed the imported services. Delete it here too, "
+                + "which loses only its addresses and metadata. If you still need it, create a new peering.";
         }
 
         // Only these states say that a connection is missing.
