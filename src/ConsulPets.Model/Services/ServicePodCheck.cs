@@ -63,17 +63,27 @@ internal static class ServicePodCheck
         }
 
         int readyCount = pods.Count(static pod => pod.IsReady);
+        ServicePod[] overduePods =
+        [
+            .. pods.Where(pod => !pod.IsReady && (readyCount == 0 || !IsExcused(pod.State, view.Set.ObservedAt))),
+        ];
         ServicePod? faultyPod = pods.FirstOrDefault(static pod => pod.Problem is not null)
-            ?? pods.FirstOrDefault(pod =>
-                !pod.IsReady && (readyCount == 0 || !IsExcused(pod.State, view.Set.ObservedAt))
-            );
+            ?? overduePods.FirstOrDefault(pod => readyCount == 0 || !CanBeStandby(pod, pods));
         if (faultyPod is not null)
         {
             return view.Explain(faultyPod.State, DescribeFault(view, faultyPod, pods));
         }
 
         string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
-        return CheckVerdict.Passed($"{readyCount} of {Phrases.Count(pods.Length, "Pod")} ready: {names}.");
+        string detail = $"{readyCount} of {Phrases.Count(pods.Length, "Pod")} ready: {names}.";
+        if (overduePods.Length == 0)
+        {
+            return CheckVerdict.Passed(detail);
+        }
+
+        string standbys = Phrases.List([.. overduePods.Select(static pod => $"{pod}")]);
+        string note = $"These run but fail their readiness probe, which is only right for a standby: {standbys}.";
+        return CheckVerdict.Passed($"{detail} {note}") with { IsNotable = true };
     }
 
     /// <summary>Returns a failure if the Pod names a service for which Consul rejects every request.</summary>
@@ -104,6 +114,23 @@ internal static class ServicePodCheck
     /// </summary>
     private static bool IsExcused(PodState pod, DateTimeOffset now) =>
         now - pod.Created < PodHealth.MaxCreationTime || !PodHealth.HasLastingFault(pod, hasWorkingPeer: true, now);
+
+    /// <summary>
+    /// Returns whether a Pod can be unready on purpose, as a standby of Vault or of a database is. If only Pods of
+    /// another revision of its Deployment are ready, the rollout is stuck instead.
+    /// </summary>
+    private static bool CanBeStandby(ServicePod pod, ServicePod[] pods)
+    {
+        const string RevisionLabel = "pod-template-hash";
+        string?[] readyRevisions =
+        [
+            .. pods.Where(other => other.IsReady && other.State.Owner == pod.State.Owner)
+                .Select(static other => other.Labels.GetValueOrDefault(RevisionLabel)),
+        ];
+        bool isStuck =
+            readyRevisions.Length > 0 && !readyRevisions.Contains(pod.Labels.GetValueOrDefault(RevisionLabel));
+        return pod.State.FailsOnlyReadinessProbe && !isStuck;
+    }
 
     private static CheckVerdict DescribeFault(ServiceView view, ServicePod faultyPod, ServicePod[] pods)
     {

@@ -79,14 +79,6 @@ public sealed class ComponentsTests
     }
 
     [Theory]
-    [InlineData("DaemonSet", "agents", "^Warning .*1 of 2 Pods")]
-    [InlineData("StatefulSet", "prod-consul-client", "^Warning .*1 of 2 Pods")]
-    [InlineData("Deployment", "consul-agent-pool", "^Warning .*1 of 2 Pods")]
-    [InlineData("Deployment", "consul-demo", "^Passed .*Test-ConsulService")]
-    public void Second_container_makes_no_application_of_shared_agents(string kind, string name, string expected) =>
-        AssertDeep(expected, WithAgents(kind, name, Working, Broken with { HasApplication = true }));
-
-    [Theory]
     [InlineData(119, "^Passed", "^Skipped")]
     [InlineData(120, "^Warning .*1 of 2 Pods working. Kubernetes has not created", "^Failed .*0 of 2 Pods")]
     public void Missing_Pod_counts_two_minutes_after_the_last_change(int seconds, string withOnePod, string withNone)
@@ -137,8 +129,10 @@ public sealed class ComponentsTests
     {
         AssertDeep("^Passed .*scaled to zero", Injector() with { Replicas = 0 });
         AssertDeep("^Passed .*no part waits", Job(Broken with { HasEnded = true }), Injector(Working));
-        AssertDeep("^Passed .*Test-ConsulService", Shop(Working, Broken with { HasApplication = true }));
-        AssertDeep("^Passed", Shop(Broken with { HasApplication = true, HasApplicationFault = true }));
+
+        PodState application = Broken with { Purpose = AgentPodPurpose.Application };
+        AssertDeep("^Passed .*Test-ConsulService", Shop(Working, application));
+        AssertDeep("^Passed", Shop(application with { HasApplicationFault = true }));
     }
 
     [Fact]

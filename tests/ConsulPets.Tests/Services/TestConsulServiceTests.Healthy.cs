@@ -24,6 +24,47 @@ public sealed partial class TestConsulServiceTests
     }
 
     [Theory]
+    [InlineData("""{"name":"web","state":{"running":{}}}""", "Passed: 1 of 2 .*standby: shop/web-2")]
+    [InlineData("""{"name":"web","started":false,"state":{"running":{}}}""", "Warning")]
+    [InlineData("""{"name":"web","state":{"waiting":{"reason":"ContainerCreating"}}}""", "Warning")]
+    [InlineData("""{"name":"web","state":{"terminated":{"exitCode":1}}}""", "Warning")]
+    [InlineData("""{"name":"envoy-sidecar","state":{"running":{}}}""", "Warning")]
+    public void Pod_can_be_a_standby_if_only_the_readiness_probe_of_its_application_fails(
+        string status,
+        string expected
+    )
+    {
+        AddStandby(status);
+        Assert.Matches($"Pod: {expected}", Results("web"));
+    }
+
+    [Fact]
+    public void Standby_needs_a_ready_Pod()
+    {
+        AddStandby();
+        ChangePod(static pod => pod["status"]!["conditions"]![0]!["status"] = "False");
+        Assert.Matches("Pod: Failed: .*No other Pod is ready", Results("web"));
+    }
+
+    [Theory]
+    [InlineData("web-a", "Passed")]
+    [InlineData("standby-b", "Passed")]
+    [InlineData("web-b", "Warning: The Pod shop/web-2 is not ready")]
+    public void Pod_of_a_stuck_rollout_is_no_standby(string replicaSet, string expected)
+    {
+        AddStandby();
+        ChangePod(static pod => SetOwner(pod, "web-a"));
+        Set.Cluster.Change("shop", "pods", "web-2", pod => SetOwner(pod, replicaSet));
+        Assert.Matches($"Pod: {expected}", Results("web"));
+
+        static void SetOwner(JsonNode pod, string name)
+        {
+            pod["metadata"]!["labels"]!["pod-template-hash"] = name.Split('-')[1];
+            pod["metadata"]!["ownerReferences"] = JsonNode.Parse($$"""[{"kind":"ReplicaSet","name":"{{name}}"}]""");
+        }
+    }
+
+    [Theory]
     [InlineData(6, "Passed")]
     [InlineData(31, "Warning")]
     public void Pod_on_a_lost_node_may_wait_for_its_eviction(int unreadyFor, string expected)
@@ -155,6 +196,14 @@ public sealed partial class TestConsulServiceTests
         Answer("catalog/services", """{"web-sidecar-proxy":[]}""");
         Answer("health/service/web", "[]");
         Answer("health/(connect/web|service/web-sidecar-proxy)", $"[{proxy}]");
+    }
+
+    private void AddStandby(string status = """{"name":"web","state":{"running":{}}}""")
+    {
+        AddSecondPod("False", age: 60, unreadyFor: 60, areContainersReady: true);
+        Set.Cluster.Change("shop", "pods", "web-2", pod =>
+            pod["status"]!["containerStatuses"]!.AsArray().Add(JsonNode.Parse(status))
+        );
     }
 
     private void AddSecondPod(string? ready, int age, int unreadyFor, bool areContainersReady)

@@ -17,8 +17,17 @@ internal sealed partial class ComponentDetector(ObservedWorkload set)
 
     public static string GetRole(JsonElement item) => item.Text("metadata", "labels", "component");
 
-    public static bool HasAgent(JsonElement pod) =>
-        pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers")).Any(IsClientAgent);
+    public static IEnumerable<JsonElement> FindAgents(JsonElement pod) =>
+        pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers")).Where(IsClientAgent);
+
+    /// <summary>Returns the command line of a container, followed by its environment variables.</summary>
+    public static string GetSettings(JsonElement container)
+    {
+        IEnumerable<string> variables = container
+            .Items("env")
+            .Select(static variable => $"{variable.Text("name")}={variable.Text("value")}");
+        return string.Join(' ', variables.Prepend(container.CommandLine()));
+    }
 
     /// <summary>Returns whether an object belongs to the release, and not to its servers.</summary>
     public bool IsInRelease(JsonElement item) =>
@@ -64,14 +73,10 @@ internal sealed partial class ComponentDetector(ObservedWorkload set)
     private bool IsServer(JsonElement item) =>
         item.Uid() == set.Uid || item.Owners().Any(owner => owner.Text("uid") == set.Uid);
 
-    private bool JoinsSet(JsonElement container, string namespaceName)
-    {
-        IEnumerable<string> variables = container
-            .Items("env")
-            .Select(static variable => $"{variable.Text("name")}={variable.Text("value")}");
-        string settings = string.Join(' ', variables.Prepend(container.CommandLine()));
-        return JoinPattern().Matches(settings).Any(match => IsHostOfSet(match.Groups["host"].Value, namespaceName));
-    }
+    private bool JoinsSet(JsonElement container, string namespaceName) =>
+        JoinPattern()
+            .Matches(GetSettings(container))
+            .Any(match => IsHostOfSet(match.Groups["host"].Value, namespaceName));
 
     private bool IsHostOfSet(string host, string namespaceName)
     {

@@ -40,13 +40,14 @@ internal sealed class ComponentPodReader(PetSetObservation set)
         }
 
         JsonElement status = pod.Items("status", "containerStatuses").FirstOrDefault(item => item.Text("name") == name);
+        bool sharesPod = !detector.IsInRelease(pod) && pod.Items("spec", "containers").Count() > 1;
         return new AgentContainer(name, addresses)
         {
             IsRunning = status.Find("state", "running") is not null,
             IsReady = status.Is("ready"),
             Problem = stateReader.DescribeContainerProblem(pod, status),
             Kill = stateReader.FindKill(pod, status),
-            IsBesideApplication = !detector.IsInRelease(pod) && pod.Items("spec", "containers").Count() > 1,
+            SharedPod = sharesPod ? AgentPodSpecReader.Read(pod, container) : null,
         };
     }
 }

@@ -46,10 +46,11 @@ internal sealed class PodStateReader(DateTimeOffset now)
             unreadyReason = DescribeReadiness(pod, ready);
         }
 
-        // A container that had to wait for its image needs its usual time to become ready.
-        DateTimeOffset since = readyChanged ?? pod.Created() ?? now;
-        DateTimeOffset? firstStart =
-            containerStatus.Count("restartCount") == 0 ? containerStatus.Time("state", "running", "startedAt") : null;
+        DateTimeOffset since = PodHealth.FindStartOfState(
+            readyChanged ?? pod.Created() ?? now,
+            containerStatus.Time("state", "running", "startedAt"),
+            containerStatus.Count("restartCount")
+        );
         return new PodState(pod.Namespace(), pod.Name(), pod.Uid(), container)
         {
             Problem = problem,
@@ -62,15 +63,16 @@ internal sealed class PodStateReader(DateTimeOffset now)
             IsUnschedulable = pod.Condition("PodScheduled").Text("status") == "False",
             IsOnUnreadyNode = isOnUnreadyNode,
             HasUnreadyContainer = unreadyContainer is not null,
+            FailsOnlyReadinessProbe = problem is null && FailsOnlyReadinessProbe(pod, statuses),
             UnreadyReason = unreadyReason,
-            HasAgent = ComponentDetector.HasAgent(pod),
+            HasAgent = ComponentDetector.FindAgents(pod).Any(),
             Node = node,
             Address = pod.TextOrNull("status", "podIP"),
             NodeAddress = pod.TextOrNull("status", "hostIP"),
             Created = pod.Created() ?? now,
             HasEnded = pod.Text("status", "phase") is "Succeeded" or "Failed",
             DeletionDeadline = pod.Time("metadata", "deletionTimestamp"),
-            Since = firstStart > since ? firstStart.Value : since,
+            Since = since,
             Owner = GetOwner(pod),
         };
     }
@@ -103,6 +105,19 @@ internal sealed class PodStateReader(DateTimeOffset now)
             .FirstOrDefault(item => item.Text("name") == name);
         long? limit = Quantity.ParseBytes(container.TextOrNull("resources", "limits", "memory"));
         return new MemoryKill(name, limit, isCurrent);
+    }
+
+    private static bool FailsOnlyReadinessProbe(JsonElement pod, JsonElement[] statuses)
+    {
+        JsonElement[] unready = [.. statuses.Where(static status => !status.Is("ready"))];
+        return unready.Length > 0 && unready.All(IsStartedApplication);
+
+        // The field 'started' is false until the startup probe passes.
+        bool IsStartedApplication(JsonElement status) =>
+            status.Find("state", "running") is not null
+            && status.Find("started") is not { ValueKind: JsonValueKind.False }
+            && !Sidecars.IsProxy(status)
+            && !ComponentDetector.FindAgents(pod).Any(agent => agent.Text("name") == status.Text("name"));
     }
 
     private static string DescribeReadiness(JsonElement pod, JsonElement ready)

@@ -14,8 +14,12 @@ internal sealed class AgentPodRules(PetSetObservation set)
     /// <summary>Returns the state of a Pod in which only the agent counts, and not an application beside it.</summary>
     public PodState Evaluate(PodState pod, AgentContainer agent)
     {
-        pod = pod with { HasApplication = agent.IsBesideApplication };
-        if (agent.IsRunning || agent.IsBesideApplication)
+        pod = pod with
+        {
+            HasApplication = agent.SharedPod is not null,
+            Purpose = agent.SharedPod?.GetPurpose(pod.Owner) ?? AgentPodPurpose.Agent,
+        };
+        if (agent.IsRunning || pod.HasApplication)
         {
             pod = pod with { Kill = agent.Kill, HasRestarted = false };
         }
@@ -23,12 +27,13 @@ internal sealed class AgentPodRules(PetSetObservation set)
         if (agent.IsRunning)
         {
             // Another container does not concern the agent, but a readiness gate or a lost node does.
-            bool isReady = agent.IsReady && (pod.IsReady || pod.HasUnreadyContainer || pod.IsApplication);
+            bool ignoresPod = pod.HasUnreadyContainer || pod.Purpose != AgentPodPurpose.Agent;
+            bool isReady = agent.IsReady && (pod.IsReady || ignoresPod);
             pod = pod with { Container = agent.Name, Problem = agent.Problem, IsReady = isReady };
             return IsLost(pod, agent) ? MarkAsLost(pod) : pod;
         }
 
-        if (!agent.IsBesideApplication)
+        if (!pod.HasApplication)
         {
             return pod;
         }
@@ -87,6 +92,6 @@ internal sealed record AgentContainer(string Name, IReadOnlyList<string> Address
 
     public MemoryKill? Kill { get; init; }
 
-    /// <summary>Whether its Pod has other containers, and is not a part of the Helm release.</summary>
-    public bool IsBesideApplication { get; init; }
+    /// <summary>Null if its Pod has no other container, or is a part of the Helm release.</summary>
+    public AgentPodSpec? SharedPod { get; init; }
 }

@@ -24,6 +24,13 @@ internal static class PodHealth
         (static pod => pod is { HasStarted: false, Problem: null, IsLostAgent: false }, MaxCreationTime),
     ];
 
+    /// <summary>
+    /// Returns the time from which the state of a Pod counts. A container that had to wait for its image needs its
+    /// usual time to become ready, but a restart gives it no more time.
+    /// </summary>
+    public static DateTimeOffset FindStartOfState(DateTimeOffset changed, DateTimeOffset? started, int restarts) =>
+        restarts == 0 && started is { } firstStart && firstStart > changed ? firstStart : changed;
+
     public static bool HasLastingFault(PodState pod, bool hasWorkingPeer, DateTimeOffset now)
     {
         if (pod.IsWorking || pod.Kill is not null)

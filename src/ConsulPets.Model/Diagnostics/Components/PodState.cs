@@ -27,6 +27,9 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
 
     public bool HasUnreadyContainer { get; init; }
 
+    /// <summary>Whether all containers run, and only readiness probes of its application keep it unready.</summary>
+    public bool FailsOnlyReadinessProbe { get; init; }
+
     /// <summary>Whether the container has ever run.</summary>
     public bool HasStarted { get; init; }
 
@@ -49,11 +52,11 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
     /// <summary>Whether it has a client agent for these servers, and another container.</summary>
     public bool HasApplication { get; init; }
 
-    /// <summary>
-    /// Whether its agent serves only the application beside it. Agents for other Pods can also have another container,
-    /// such as a log shipper.
-    /// </summary>
-    public bool IsApplication => HasApplication && !Owner.RunsSharedAgents;
+    public AgentPodPurpose Purpose { get; init; }
+
+    /// <summary>Whether its state concerns only one application.</summary>
+    public bool IsApplication =>
+        Purpose == AgentPodPurpose.Application || (Purpose == AgentPodPurpose.Unclear && HasApplicationFault);
 
     /// <summary>Whether it runs a client agent that the servers do not list as alive.</summary>
     public bool IsLostAgent { get; init; }
@@ -91,12 +94,6 @@ internal sealed record MemoryKill(string Container, long? Limit, bool IsCurrent)
 
 internal sealed record WorkloadId(string Kind, string Namespace, string Name)
 {
-    /// <summary>Whether its kind or its name, such as consul-agent, says that its agents serve other Pods.</summary>
-    public bool RunsSharedAgents =>
-        Kind == "DaemonSet"
-        || Name.Contains("consul-agent", StringComparison.Ordinal)
-        || Name.Contains("consul-client", StringComparison.Ordinal);
-
     public Suggestion SuggestDescribe() =>
         new Suggestion.Show($"kubectl describe {Kind} {Name} --namespace {Namespace}");
 

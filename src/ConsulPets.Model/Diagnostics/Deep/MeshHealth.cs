@@ -63,7 +63,7 @@ internal static class MeshHealth
         {
             HasStarted = HasStarted(pod),
             IsOnUnreadyNode = pod.LacksNode,
-            Since = pod.Restarts == 0 && pod.Started > since ? pod.Started.Value : since,
+            Since = PodHealth.FindStartOfState(since, pod.Started, pod.Restarts),
         };
         return PodHealth.HasLastingFault(state, hasWorkingPeer, now);
     }

@@ -1,0 +1,70 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Reads what the specification of a Pod says about the users of its client agent.</summary>
+internal static partial class AgentPodSpecReader
+{
+    // HTTP, HTTPS, gRPC with and without TLS, and DNS. Each agent needs the gossip port, whomever it serves.
+    private static readonly int[] ClientPorts = [8500, 8501, 8502, 8503, 8600];
+
+    // Log shippers and collectors of metrics have ports and probes, but are not the reason for a Pod.
+    private static readonly string[] HelperImages =
+    [
+        "alloy",
+        "exporter",
+        "filebeat",
+        "fluent",
+        "fluentd",
+        "opentelemetry",
+        "promtail",
+        "telegraf",
+        "vector",
+    ];
+
+    public static AgentPodSpec Read(JsonElement pod, JsonElement agent)
+    {
+        string agentName = agent.Text("name");
+        JsonElement[] containers =
+        [
+            .. pod.Items("spec", "containers").Where(item => item.Text("name") == agentName || !IsHelper(item)),
+        ];
+        string mainName = pod.TextOrNull("metadata", "annotations", "kubectl.kubernetes.io/default-container")
+            ?? containers[0].Text("name");
+        JsonElement[] ports = [.. agent.Items("ports").Where(IsClientPort)];
+
+        // On the host's network, Kubernetes turns each port into a host port, so that says nothing about the agent.
+        return new AgentPodSpec(
+            IsMain: mainName == agentName,
+            OffersApi: ports.Length > 0 || OpenAddressPattern().IsMatch(ComponentDetector.GetSettings(agent)),
+            OffersHostPort: !pod.Is("spec", "hostNetwork") && ports.Any(static port => port.Count("hostPort") > 0),
+            HasApplication: containers.Any(item => item.Text("name") != agentName && IsApplication(item))
+        );
+    }
+
+    private static bool IsClientPort(JsonElement port) => ClientPorts.Contains(port.Count("containerPort"));
+
+    private static bool IsHelper(JsonElement container)
+    {
+        string[] words = container.Text("image").Split('/')[^1].Split(':', '@')[0].Split('-', '_');
+        return Sidecars.IsProxy(container) || words.Intersect(HelperImages).Any();
+    }
+
+    private static bool IsApplication(JsonElement container)
+    {
+        JsonElement[] ports = [.. container.Items("ports")];
+        bool servesRequests =
+            ports.Length == 0
+                ? container.Find("readinessProbe") is not null
+                : ports.Any(static port => !port.Text("name").Contains("metrics", StringComparison.Ordinal));
+        return servesRequests || AgentAddressPattern().IsMatch(ComponentDetector.GetSettings(container));
+    }
+
+    [GeneratedRegex("""(\s-client|client_addr)[\s=:"'\\]+(?![\s=:"'\\]|127\.)""", RegexOptions.CultureInvariant)]
+    private static partial Regex OpenAddressPattern();
+
+    [GeneratedRegex(@"CONSUL_HTTP_ADDR|(localhost|127\.0\.0\.1):(850[0-3]|8600)", RegexOptions.CultureInvariant)]
+    private static partial Regex AgentAddressPattern();
+}

@@ -1,0 +1,120 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Fakes;
+
+namespace ConsulPets.Tests.Diagnostics;
+
+/// <summary>Each test has a workload of three Pods with an agent and another container. Only one Pod works.</summary>
+public sealed class SharedAgentTests : FakeShellTest
+{
+    private const string Warning = "Warning: .*1 of 3 Pods working";
+    private const string Note = "Passed: .*Test-ConsulService -Pod";
+
+    private const string Agent = """
+        "name": "consul", "image": "hashicorp/consul:1.21.4", "command": ["consul", "agent", "-retry-join=consul"]
+        """;
+
+    private static readonly Dictionary<string, string> Containers = new()
+    {
+        ["agent"] = Agent,
+        ["agent:8500"] = Agent + """, "ports": [{ "containerPort": 8500 }]""",
+        ["agent:host"] = Agent + """, "ports": [{ "containerPort": 8500, "hostPort": 8500 }]""",
+        ["agent:gossip"] = Agent + """, "ports": [{ "containerPort": 8301, "hostPort": 8301 }]""",
+        ["agent:open"] = Agent + """, "args": ["-client=0.0.0.0"]""",
+        ["agent:local"] = Agent + """, "args": ["-client=127.0.0.1"]""",
+        ["plain"] = """ "name": "plain", "image": "busybox" """,
+        ["metrics"] = """ "name": "metrics", "ports": [{ "name": "http-metrics", "containerPort": 9102 }] """,
+        ["fluent-bit"] = """ "name": "logs", "image": "fluent/fluent-bit:3", "ports": [{ "containerPort": 2020 }] """,
+        ["istio"] = """ "name": "istio-proxy", "ports": [{ "containerPort": 15090 }] """,
+        ["web"] = """ "name": "web", "ports": [{ "containerPort": 8080 }] """,
+        ["probed"] = """ "name": "probed", "readinessProbe": { "tcpSocket": { "port": 8080 } } """,
+        ["worker"] = """ "name": "worker", "env": [{ "name": "REGISTRY", "value": "http://localhost:8500" }] """,
+    };
+
+    [Theory]
+    [InlineData("agent plain")]
+    [InlineData("agent metrics")]
+    [InlineData("agent fluent-bit")]
+    [InlineData("fluent-bit agent")]
+    [InlineData("istio agent plain")]
+    [InlineData("plain agent:8500")]
+    [InlineData("plain agent:open")]
+    [InlineData("web agent:host")]
+    public void Crashing_agents_that_no_application_owns_are_a_warning(string containers) =>
+        Assert.Matches(Warning, Check(containers));
+
+    [Theory]
+    [InlineData("plain agent")]
+    [InlineData("plain agent:local")]
+    [InlineData("web agent")]
+    [InlineData("agent web")]
+    [InlineData("agent:8500 web fluent-bit")]
+    [InlineData("agent:gossip web")]
+    [InlineData("agent probed")]
+    [InlineData("agent:open worker")]
+    public void Crashing_agents_of_an_application_are_a_note(string containers) =>
+        Assert.Matches(Note, Check(containers));
+
+    [Theory]
+    [InlineData("StatefulSet", "shop-with-consul-agent", Note)]
+    [InlineData("DaemonSet", "pool", Warning)]
+    public void Kind_of_the_workload_counts_and_its_name_does_not(string kind, string name, string expected) =>
+        Assert.Matches(
+            expected,
+            Check("web agent", pod =>
+                pod["metadata"]!["ownerReferences"] = new JsonArray(new JsonObject { ["kind"] = kind, ["name"] = name })
+            )
+        );
+
+    [Theory]
+    [InlineData("agent plain", "plain", Note)]
+    [InlineData("plain agent", "consul", Warning)]
+    public void Default_container_counts_as_the_first(string containers, string name, string expected) =>
+        Assert.Matches(
+            expected,
+            Check(containers, pod =>
+                pod["metadata"]!["annotations"] = new JsonObject { ["kubectl.kubernetes.io/default-container"] = name }
+            )
+        );
+
+    [Theory]
+    [InlineData("agent plain", Note)]
+    [InlineData("agent:8500 plain", Warning)]
+    public void Fault_outside_the_agent_counts_only_if_the_agent_is_clearly_shared(string containers, string expected)
+    {
+        const string FailedInit = """
+            { "phase": "Pending",
+              "initContainerStatuses": [{ "name": "migrate", "state": { "terminated": { "exitCode": 1 } } }] }
+            """;
+        Assert.Matches(expected, Check(containers, brokenStatus: FailedInit));
+    }
+
+    private string Check(string containers, Action<JsonNode>? change = null, string? brokenStatus = null)
+    {
+        const string Working = """
+            { "phase": "Running", "conditions": [{ "type": "Ready", "status": "True" }],
+              "containerStatuses": [{ "name": "consul", "ready": true, "state": { "running": {} } }] }
+            """;
+        brokenStatus ??= """
+            { "phase": "Running", "conditions": [{ "type": "Ready", "status": "False" }],
+              "containerStatuses": [{ "name": "consul", "state": { "terminated": { "exitCode": 1 } } }] }
+            """;
+        string specs = string.Join(',', containers.Split(' ').Select(static name => $"{{{Containers[name]}}}"));
+        foreach (int index in Enumerable.Range(0, 3))
+        {
+            JsonNode pod = JsonNode.Parse(
+                $$"""
+                { "metadata": { "name": "pool-{{index}}", "namespace": "default",
+                    "creationTimestamp": "2020-01-01T00:00:00Z", "labels": { "pod-template-hash": "1" },
+                    "ownerReferences": [{ "kind": "ReplicaSet", "name": "pool-1" }] },
+                  "spec": { "containers": [{{specs}}] }, "status": {{(index == 0 ? Working : brokenStatus)}} }
+                """
+            )!;
+            change?.Invoke(pod);
+            Set.Cluster.Put("pods", pod.AsObject());
+        }
+
+        Set.Consul.Members.Add(new FakeMember("pool-0", "10.9.0.7", "id") { Role = "node" });
+        Shell.Host.Clock = TestClock.Skipping();
+        return $"{Shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Name -eq Components").Output.Single()}";
+    }
+}
