@@ -10,6 +10,8 @@ namespace ConsulPets.Engine.Tests.Mesh;
 /// </summary>
 public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
 {
+    private protected const string Healthy = @"^Found no fault of the mesh in 4 Pods and 11 custom resources\.$";
+
     private bool isServing;
 
     private protected Dictionary<string, JsonNode> Pods { get; } =
@@ -22,6 +24,8 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
     private protected List<JsonNode> Resources { get; } = LoadItems("resources");
 
     private protected List<JsonNode> Entries { get; } = LoadItems("entries");
+
+    private protected JsonNode Sidecar => Pods["web"]["status"]!["containerStatuses"]![0]!;
 
     private protected static bool Has(JsonNode item, string text) =>
         item.ToJsonString().Contains(text, StringComparison.Ordinal);
@@ -42,6 +46,14 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
     }
 
     /// <param name="minutes">How long the injector has been running.</param>
+    private protected async Task<CheckVerdict> AssertAsync(string result, string detail)
+    {
+        CheckVerdict verdict = await CheckAsync();
+        Assert.Matches(detail, verdict.Detail);
+        Assert.Equal(result, verdict.Result);
+        return verdict;
+    }
+
     private protected async Task<CheckVerdict> CheckAsync(int minutes = 60)
     {
         MeshFaults faults = await FindFaultsAsync();
