@@ -92,7 +92,8 @@ internal sealed partial class ConsulClient
             body,
             cancellationToken
         );
-        bool hasDecision = response.Status == 200 && response.Text.Contains("\"Allow\":", StringComparison.Ordinal);
-        return hasDecision ? response.Text.Contains("\"Allow\":true", StringComparison.Ordinal) : null;
+        string text = response.Text.Replace(" ", string.Empty, StringComparison.Ordinal);
+        bool hasDecision = response.Status == 200 && text.Contains("\"Allow\":", StringComparison.Ordinal);
+        return hasDecision ? text.Contains("\"Allow\":true", StringComparison.Ordinal) : null;
     }
 }
