@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using ConsulPets.Engine.Mesh;
 using ConsulPets.Mesh;
 using ConsulPets.Services;
@@ -81,6 +82,27 @@ internal sealed class InjectorReader(ServiceReads reads)
             return isKindUnknown ? new(Array.Empty<MeshResource>()) : new(failure);
         }
 
-        return new(items.Select(item => MeshResourceReader.Read(kind, item)).ToArray());
+        MeshResource[] resources = [.. items.Select(item => MeshResourceReader.Read(kind, item))];
+        if (!resources.Any(static item => item.HasConflict))
+        {
+            return new(resources);
+        }
+
+        MeshEntry[] entries = (await reads.ReadAsync(token => ReadEntriesAsync(kind, token))).IfRead() ?? [];
+        return new(resources.Where(item => !IsAppliedElsewhere(item)).ToArray());
+
+        bool IsAppliedElsewhere(MeshResource item) =>
+            item.IsAppliedElsewhere(EntryConflict.FindEntry(item, entries), reads.Set.Consul!.Datacenter);
+    }
+
+    private async Task<MeshEntry[]> ReadEntriesAsync(ResourceKind kind, CancellationToken cancellationToken)
+    {
+        (JsonObject[]? entries, _) = await new LargeReader(reads.Cluster, reads.Set).ReadAsync(
+            ReadOrder.PreferFollower(reads.Set),
+            static sizes => sizes.Entries,
+            consul => consul.ReadConfigEntriesAsync(kind.Entry, null, stale: true, cancellationToken),
+            cancellationToken
+        );
+        return [.. (entries ?? []).Select(entry => new MeshEntry(kind, entry))];
     }
 }

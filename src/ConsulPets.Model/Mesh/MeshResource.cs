@@ -72,6 +72,13 @@ internal sealed record MeshResource(ResourceKind Kind, string Namespace, string 
     public bool Matches(MeshEntry? entry) =>
         entry is not null && (!Kind.HasSameFields || ResourceSpec.FindDifferences(this, entry).Count == 0);
 
+    /// <summary>
+    /// Returns whether another datacenter applies the same rules. Federated clusters often get the same resources, and
+    /// only one of them can write the entry.
+    /// </summary>
+    public bool IsAppliedElsewhere(MeshEntry? entry, string? datacenter) =>
+        HasConflict && entry?.Owner is { } owner && owner != datacenter && Matches(entry);
+
     /// <summary>The command needs only the permission to list the resources.</summary>
     public Suggestion SuggestShow() =>
         new Suggestion.Show(

@@ -73,12 +73,6 @@ internal static class SourceServiceChecks
                 return true;
             }
 
-            // Another datacenter can manage the same rules. The check 'Mesh' compares them.
-            if (resource.HasConflict)
-            {
-                return false;
-            }
-
             // An intention for a name takes precedence over one for all names.
             return resource.Entry == "*"
                 ? intentionsByName.Any(pair => FindRule(source, pair.Value)?.Destination != pair.Key)

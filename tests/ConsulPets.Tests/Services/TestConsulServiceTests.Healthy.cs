@@ -149,13 +149,27 @@ public sealed partial class TestConsulServiceTests
         Assert.Matches($"Intention: {expected}", Results("web -From web"));
     }
 
-    [Fact]
-    public void Intention_for_all_services_can_belong_to_another_datacenter()
+    [Theory]
+    [InlineData("*", "dc2", "allow", "Passed")]
+    [InlineData("web", "dc2", "allow", "Passed")]
+    [InlineData("*", "dc2", "deny", "Warning: .*is not synced")]
+    [InlineData("*", null, "allow", "Warning: .*is not synced")]
+    public void Conflict_is_excused_if_another_datacenter_applies_the_same_rules(
+        string entry,
+        string? owner,
+        string action,
+        string expected
+    )
     {
         AddInjector();
-        AddResource("serviceintentions", "*", "False", age: 60, reason: "ExternallyManagedConfigError");
+        AddResource("serviceintentions", entry, "False", age: 60, reason: "ExternallyManagedConfigError");
         Answer("connect/intentions/match", """{"web":[{"SourceName":"web","DestinationName":"*","Action":"allow"}]}""");
-        Assert.Matches("Intention: Passed", Results("web -From web"));
+        string? meta = owner is null ? null : $"\"consul.hashicorp.com/source-datacenter\": \"{owner}\"";
+        Answer(
+            "config/service-intentions",
+            $$"""[{"Name":"{{entry}}","Sources":[{"Name":"web","Action":"{{action}}"}],"Meta":{ {{meta}} } }]"""
+        );
+        Assert.Matches($"Intention: {expected}", Results("web -From web"));
     }
 
     [Fact]
@@ -183,7 +197,8 @@ public sealed partial class TestConsulServiceTests
         string created = GetMinutesAgo(age);
         string list = $$"""
             { "items": [{ "metadata": { "name": "web", "namespace": "shop", "creationTimestamp": "{{created}}" },
-                          "spec": { "destination": { "name": "{{service}}" } },
+                          "spec": { "destination": { "name": "{{service}}" },
+                                    "sources": [{ "name": "web", "action": "allow" }] },
                           "status": { "conditions": [{{condition}}] } }] }
             """;
         Server.On("GET", $".*/{plural}", 200, list);

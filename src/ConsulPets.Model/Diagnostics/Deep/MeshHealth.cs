@@ -97,7 +97,8 @@ internal static class MeshHealth
         MeshResource[] resources =
         [
             .. (view.Resources ?? []).Where(resource =>
-                resource.IsOverdue(view.Taken) && !IsAppliedElsewhere(resource)
+                resource.IsOverdue(view.Taken)
+                && !resource.IsAppliedElsewhere(EntryConflict.FindEntry(resource, view), view.Datacenter)
             ),
         ];
         if (resources.Length == 0)
@@ -139,12 +140,6 @@ internal static class MeshHealth
                 names
             )
             : CheckVerdict.Warning($"{problem} Found no Pod of the injector.", first.SuggestShow(), names);
-
-        // Federated clusters often get the same resources, and only one of them can write the entry.
-        bool IsAppliedElsewhere(MeshResource resource) =>
-            resource.HasConflict
-            && EntryConflict.HasOtherOwner(resource, view)
-            && resource.Matches(EntryConflict.FindEntry(resource, view));
     }
 
     private static string Describe(MeshResource resource, MeshView view)
