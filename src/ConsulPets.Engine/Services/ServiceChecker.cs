@@ -258,11 +258,14 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             ?? (set.Consul is null ? "No server responds." : "The servers have no leader.");
         if (firstCheck.Result == CheckResult.Failed)
         {
+            // The check 'Consul' already says that no server responds, or why.
+            bool isSaid = failure is null && set.Consul is null && firstCheck.Name == "Consul";
+            string? prefix = isSaid ? null : $"{problem} ";
             return firstCheck with
             {
                 Name = nameof(ServiceCheckName.Servers),
-                Detail = $"{problem} {firstCheck.Detail}",
-                ReportDetail = $"{problem} {firstCheck.ReportDetail}",
+                Detail = $"{prefix}{firstCheck.Detail}",
+                ReportDetail = $"{prefix}{firstCheck.ReportDetail}",
             };
         }
 

@@ -202,7 +202,7 @@ public sealed partial class TestConsulServiceTests : FakeShellTest
     {
         Shell.Host.Clock = TestClock.Skipping();
         Set.DeadPods.UnionWith(["consul-0", "consul-1", "consul-2"]);
-        First("Servers: Failed: No server responds");
+        First("Servers: Failed: No server responds(?!.*No server responds)");
     }
 
     [Fact]
