@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ConsulPets.Diagnostics;
 using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Tests.Mesh;
