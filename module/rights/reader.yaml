@@ -3,7 +3,7 @@
 # Test-ConsulSnapshot, Test-ConsulUpgrade, Get-ConsulBackup -FromVolume, and Get-ConsulSnapshotKey with a backup create Pods, so they need operator.yaml.
 # -Deep and -ColdStart create Pods too. With this role, -Deep fails a gate, and -ColdStart reports only the faults that it can read.
 # Get-ConsulPet -Usage needs pods/exec, and shows only the limits with this role.
-# Without Secrets, Get-ConsulServerCertificate cannot report IsCurrent, and Compare-ConsulPetSet cannot read the values of a Helm release.
+# Without Secrets, Get-ConsulServerCertificate cannot report IsCurrent, and Compare-ConsulPetSet and Get-ConsulDiagnostic cannot read the values of a Helm release.
 #
 # To use them in the namespace "demo", run:
 #   kubectl apply -f reader.yaml

@@ -14,6 +14,7 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
     private readonly SortedSet<string> halfReadNames = new(StringComparer.OrdinalIgnoreCase);
     private Task<string?>? unreportedFiltering;
     private bool isAnyFiltered;
+    private bool canAuthorize = true;
 
     /// <summary>Returns a warning if ACLs can have hidden a part of any response. Otherwise, returns null.</summary>
     public async Task<string?> FindHiddenAsync(CancellationToken cancellationToken)
@@ -136,7 +137,10 @@ internal sealed class InstanceReader(ClusterConnection cluster, PetSetObservatio
     {
         if (!isVisibleByName.TryGetValue(name, out bool isVisible))
         {
-            bool? canRead = await cluster.Agent(set).AuthorizeServiceAsync(name, "read", cancellationToken);
+            bool? canRead = canAuthorize
+                ? await cluster.Agent(set).AuthorizeServiceAsync(name, "read", cancellationToken)
+                : null;
+            canAuthorize = canRead is not null;
             isVisible = canRead ?? await HidesNothingAsync();
             isVisibleByName[name] = isVisible;
         }

@@ -82,27 +82,33 @@ internal sealed class InjectorReader(ServiceReads reads)
             return isKindUnknown ? new(Array.Empty<MeshResource>()) : new(failure);
         }
 
-        MeshResource[] resources = [.. items.Select(item => MeshResourceReader.Read(kind, item))];
-        if (!resources.Any(static item => item.HasConflict))
+        var resources = new List<MeshResource>();
+        foreach (MeshResource item in items.Select(item => MeshResourceReader.Read(kind, item)))
         {
-            return new(resources);
+            if (!item.HasConflict || await IsConflictRelevantAsync(item, service))
+            {
+                resources.Add(item);
+            }
         }
 
-        MeshEntry[] entries = (await reads.ReadAsync(token => ReadEntriesAsync(kind, token))).IfRead() ?? [];
-        return new(resources.Where(item => !IsAppliedElsewhere(item)).ToArray());
-
-        bool IsAppliedElsewhere(MeshResource item) =>
-            item.IsAppliedElsewhere(EntryConflict.FindEntry(item, entries), reads.Set.Consul!.Datacenter);
+        return new(resources.ToArray());
     }
 
-    private async Task<MeshEntry[]> ReadEntriesAsync(ResourceKind kind, CancellationToken cancellationToken)
+    // Another datacenter can apply the same rules. The check 'Mesh' compares those of all other services.
+    private async Task<bool> IsConflictRelevantAsync(MeshResource item, string service)
     {
-        (JsonObject[]? entries, _) = await new LargeReader(reads.Cluster, reads.Set).ReadAsync(
-            ReadOrder.PreferFollower(reads.Set),
-            static sizes => sizes.Entries,
-            consul => consul.ReadConfigEntriesAsync(kind.Entry, null, stale: true, cancellationToken),
-            cancellationToken
+        if (item.Entry != service && item.Entry != "*")
+        {
+            return false;
+        }
+
+        Reading<MeshEntry[]> reading = await reads.ReadConsulAsync<MeshEntry[]>(
+            $"config/{item.Kind.Entry}/{Uri.EscapeDataString(item.Entry)}",
+            "service:read",
+            json => json.ValueKind == JsonValueKind.Object ? [new MeshEntry(item.Kind, JsonObject.Create(json)!)] : []
         );
-        return [.. (entries ?? []).Select(entry => new MeshEntry(kind, entry))];
+        return reading.IfRead() is { } entries
+            ? !item.IsAppliedElsewhere(entries.FirstOrDefault(), reads.Set.Consul!.Datacenter)
+            : item.Entry == service;
     }
 }

@@ -5,10 +5,8 @@ namespace ConsulPets.Mesh;
 /// <summary>The advice for a custom resource whose config entry someone else has written.</summary>
 internal static class EntryConflict
 {
-    public static MeshEntry? FindEntry(MeshResource resource, MeshView view) => FindEntry(resource, view.Entries ?? []);
-
-    public static MeshEntry? FindEntry(MeshResource resource, IEnumerable<MeshEntry> entries) =>
-        entries.FirstOrDefault(item => item.Id.Equals(resource.EntryId, StringComparison.OrdinalIgnoreCase));
+    public static MeshEntry? FindEntry(MeshResource resource, MeshView view) =>
+        view.Entries?.FirstOrDefault(item => item.Id.Equals(resource.EntryId, StringComparison.OrdinalIgnoreCase));
 
     public static bool HasOtherOwner(MeshResource resource, MeshView view) =>
         FindEntry(resource, view)?.Owner is { } owner && owner != view.Datacenter;

@@ -22,7 +22,7 @@ public sealed class MeshCATests
     [InlineData("Rate limit reached, try again later", "Warning: .*30 seconds.*CSRMaxPerSecond")]
     [InlineData("rate limit exceeded, try again later", "Warning: .*'limits'")]
     [InlineData("rpc error making call: No cluster leader", "Warning: .*stable leader")]
-    [InlineData("SPIFFE ID in CSR from a different trust domain: a, we are b", "Warning: .*Restart them")]
+    [InlineData("SPIFFE ID in CSR from a different trust domain: a, we are b", "Skipped: .*trust domain")]
     [InlineData("Connect must be enabled", "Skipped: .*Not checked: .*mesh is off")]
     public void Lasting_error_does_not_pass(string error, string expected)
     {

@@ -55,15 +55,15 @@ public sealed class SharedAgentTests : FakeShellTest
         Assert.Matches(Note, Check(containers));
 
     [Theory]
-    [InlineData("StatefulSet", "shop-with-consul-agent", Note)]
-    [InlineData("DaemonSet", "pool", Warning)]
-    public void Kind_of_the_workload_counts_and_its_name_does_not(string kind, string name, string expected) =>
-        Assert.Matches(
-            expected,
-            Check("web agent", pod =>
-                pod["metadata"]!["ownerReferences"] = new JsonArray(new JsonObject { ["kind"] = kind, ["name"] = name })
-            )
-        );
+    [InlineData("web agent", "StatefulSet", "shop-with-consul-agent", Note)]
+    [InlineData("agent:8500 web", "StatefulSet", "consul-client", Warning)]
+    [InlineData("web agent", "DaemonSet", "pool", Warning)]
+    public void Name_of_the_workload_counts_only_for_an_agent_that_comes_first(
+        string containers,
+        string kind,
+        string name,
+        string expected
+    ) => Assert.Matches(expected, Check(containers, pod => SetOwner(pod, kind, name)));
 
     [Theory]
     [InlineData("agent plain", "plain", Note)]
@@ -77,16 +77,25 @@ public sealed class SharedAgentTests : FakeShellTest
         );
 
     [Theory]
-    [InlineData("agent plain", Note)]
-    [InlineData("agent:8500 plain", Warning)]
-    public void Fault_outside_the_agent_counts_only_if_the_agent_is_clearly_shared(string containers, string expected)
+    [InlineData("agent plain", "pool", Note)]
+    [InlineData("agent:8500 plain", "pool", Note)]
+    [InlineData("agent:8500 plain", "consul-agents", Warning)]
+    [InlineData("agent:host plain", "pool", Warning)]
+    public void Fault_outside_the_agent_counts_only_if_the_agent_is_clearly_shared(
+        string containers,
+        string name,
+        string expected
+    )
     {
         const string FailedInit = """
             { "phase": "Pending",
               "initContainerStatuses": [{ "name": "migrate", "state": { "terminated": { "exitCode": 1 } } }] }
             """;
-        Assert.Matches(expected, Check(containers, brokenStatus: FailedInit));
+        Assert.Matches(expected, Check(containers, pod => SetOwner(pod, "StatefulSet", name), FailedInit));
     }
+
+    private static void SetOwner(JsonNode pod, string kind, string name) =>
+        pod["metadata"]!["ownerReferences"] = new JsonArray(new JsonObject { ["kind"] = kind, ["name"] = name });
 
     private string Check(string containers, Action<JsonNode>? change = null, string? brokenStatus = null)
     {

@@ -42,7 +42,7 @@ public sealed class SigningProbeTests : IAsyncLifetime
     [Theory]
     [InlineData(500, "error issuing cert:\n\n* bad token hvs.CAESIJ0123456789abcdefghij", @"Failed: .*cert: \* bad")]
     [InlineData(200, "null", "Failed: .*without a certificate")]
-    [InlineData(500, "SPIFFE ID in CSR from a different trust domain: a, we are b", "Warning: .*trust domain")]
+    [InlineData(500, "SPIFFE ID in CSR from a different trust domain: a, we are b", "Skipped: .*trust domain")]
     [InlineData(500, "No cluster leader", "Warning: .*No cluster leader")]
     [InlineData(403, "Permission denied", "Not checked: .*service:write")]
     [InlineData(403, "Endpoint is blocked by agent configuration", "Not checked: .*block_endpoints")]

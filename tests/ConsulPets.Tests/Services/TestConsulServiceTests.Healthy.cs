@@ -166,10 +166,20 @@ public sealed partial class TestConsulServiceTests
         Answer("connect/intentions/match", """{"web":[{"SourceName":"web","DestinationName":"*","Action":"allow"}]}""");
         string? meta = owner is null ? null : $"\"consul.hashicorp.com/source-datacenter\": \"{owner}\"";
         Answer(
-            "config/service-intentions",
-            $$"""[{"Name":"{{entry}}","Sources":[{"Name":"web","Action":"{{action}}"}],"Meta":{ {{meta}} } }]"""
+            "config/service-intentions/.+",
+            $$"""{"Name":"{{entry}}","Sources":[{"Name":"web","Action":"{{action}}"}],"Meta":{ {{meta}} } }"""
         );
         Assert.Matches($"Intention: {expected}", Results("web -From web"));
+    }
+
+    [Fact]
+    public void Conflict_for_all_services_is_no_fault_if_its_entry_cannot_be_read()
+    {
+        AddInjector();
+        AddResource("serviceintentions", "*", "False", age: 60, reason: "ExternallyManagedConfigError");
+        Answer("connect/intentions/match", """{"web":[{"SourceName":"web","DestinationName":"*","Action":"allow"}]}""");
+        Server.On("GET", ".*/v1/config/service-intentions.*", static call => call.TextAsync(403, "Permission denied"));
+        Assert.Matches("Intention: Passed", Results("web -From web"));
     }
 
     [Fact]

@@ -27,18 +27,24 @@ internal sealed record AgentPodSpec(bool IsMain, bool OffersApi, bool OffersHost
             return AgentPodPurpose.Agent;
         }
 
-        // An application's agent is often a copy of a shared agent, with the same ports.
+        // An application's agent is often a copy of a shared agent, with the same ports. And a worker without a port
+        // looks like a log shipper. Only the name of the workload tells these apart.
+        bool isNamedAfterAgent =
+            IsMain
+            && (
+                owner.Name.Contains("consul-agent", StringComparison.Ordinal)
+                || owner.Name.Contains("consul-client", StringComparison.Ordinal)
+            );
         if (HasApplication)
         {
-            return AgentPodPurpose.Application;
+            return isNamedAfterAgent ? AgentPodPurpose.Unclear : AgentPodPurpose.Application;
         }
 
-        // A worker without a port looks like a log shipper.
-        return (IsMain, OffersApi) switch
+        if (isNamedAfterAgent)
         {
-            (true, true) => AgentPodPurpose.Agent,
-            (false, false) => AgentPodPurpose.Application,
-            _ => AgentPodPurpose.Unclear,
-        };
+            return AgentPodPurpose.Agent;
+        }
+
+        return IsMain || OffersApi ? AgentPodPurpose.Unclear : AgentPodPurpose.Application;
     }
 }

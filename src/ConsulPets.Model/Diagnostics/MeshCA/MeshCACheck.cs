@@ -73,14 +73,12 @@ internal static class MeshCACheck
             SigningObstacle.CARateLimit => "The CA signs for nobody else either. Raise 'CSRMaxPerSecond' or "
                 + "'CSRMaxConcurrent' in its settings, or the quota of its provider.",
             SigningObstacle.Throttling => "The CA signs for nobody else either. Raise the 'limits' of the servers.",
-            SigningObstacle.OldTrustDomain => "The servers still use the trust domain from before a restore. "
-                + "Restart them.",
             _ => "The CA needs a stable leader.",
         };
         return CheckVerdict.Warning(
             $"Consul has refused each request for a mesh certificate for {SigningTrial.MaxExcuseTime.Seconds} seconds: "
                 + $"{QuoteError(error)} {advice} {Runbook}",
-            obstacle == SigningObstacle.OldTrustDomain ? new Suggestion.Restart() : null
+            null
         );
     }
 

@@ -6,7 +6,6 @@ internal enum SigningObstacle
     CARateLimit,
     Throttling,
     Election,
-    OldTrustDomain,
 }
 
 /// <summary>
@@ -35,7 +34,8 @@ internal sealed record SigningTrial(IReadOnlyList<SigningAttempt> Attempts)
         new("No cluster leader", "the servers are electing a leader", SigningObstacle.Election),
         new("leadership lost", "the servers are electing a leader", SigningObstacle.Election),
         new("node is not the leader", "the servers are electing a leader", SigningObstacle.Election),
-        new("from a different trust domain", "the servers use an earlier trust domain", SigningObstacle.OldTrustDomain),
+        // It ends by itself within ten minutes of a restore. The check 'Mesh' reports it if there are proxies.
+        new("from a different trust domain", "the servers still use the trust domain from before a restore", null),
         new("Connect must be enabled", "the service mesh is off", null),
     ];
 
@@ -86,9 +86,10 @@ internal sealed record SigningTrial(IReadOnlyList<SigningAttempt> Attempts)
         get
         {
             // Another error can be the start of a fault, so the trial does not end with it.
-            bool endsWithExcuse = Attempts is [.., var last] && FindExcuse(last) is not null;
+            SigningExcuse? lastExcuse = Attempts is [.., var last] ? FindExcuse(last) : null;
+            bool needsMoreTime = !IsOverdue && lastExcuse?.Obstacle is not null;
             int excusedCount = Attempts.Count(static attempt => FindExcuse(attempt) is not null);
-            bool hasUsedExcuses = IsOverdue && endsWithExcuse && excusedCount >= MaxErrors;
+            bool hasUsedExcuses = lastExcuse is not null && !needsMoreTime && excusedCount >= MaxErrors;
             return IsSigned || IsDenied || Fault is not null || hasUsedExcuses;
         }
     }
@@ -107,6 +108,6 @@ internal sealed record SigningTrial(IReadOnlyList<SigningAttempt> Attempts)
         return Array.Find(Excuses, row => attempt.Message.Contains(row.Error, StringComparison.Ordinal));
     }
 
-    /// <param name="Obstacle">Null if the error says nothing about the requests of services.</param>
+    /// <param name="Obstacle">Null if the error is never a warning of this check.</param>
     private sealed record SigningExcuse(string Error, string Reason, SigningObstacle? Obstacle);
 }
