@@ -16,11 +16,17 @@ internal sealed class DiagnosticArchive(SecretFilter filter)
     private static readonly JsonSerializerOptions IndentedJson = new(JsonObjects.Readable) { WriteIndented = true };
 
     private readonly ConcurrentDictionary<string, JsonNode?> objects = new();
+    private readonly ConcurrentDictionary<string, HashSet<string>> consulContainersByFile = new();
     private readonly ConcurrentDictionary<string, string> texts = new();
     private readonly ConcurrentBag<string> missingParts = [];
 
     /// <param name="file">A name that ends with .yaml or .json.</param>
-    public void Add(string file, JsonElement content) => objects[file] = JsonNode.Parse(content.GetRawText());
+    /// <param name="consulContainers">The containers whose commands stay visible. Null for none.</param>
+    public void Add(string file, JsonElement content, HashSet<string>? consulContainers = null)
+    {
+        objects[file] = JsonNode.Parse(content.GetRawText());
+        consulContainersByFile[file] = consulContainers ?? [];
+    }
 
     public void Add(string file, IEnumerable<string> lines) =>
         texts[file] = string.Concat(lines.Select(static line => line + "\n"));
@@ -35,11 +41,10 @@ internal sealed class DiagnosticArchive(SecretFilter filter)
         CancellationToken cancellationToken
     )
     {
-        HashSet<string> consulContainers = summary.Installation.GetConsulContainerNames();
-        foreach (JsonNode? item in objects.Values)
+        foreach ((string file, JsonNode? item) in objects)
         {
             filter.Learn(item);
-            CommandLines.Hide(item, consulContainers);
+            CommandLines.Hide(item, consulContainersByFile[file]);
         }
 
         string[] missingLines = [.. missingParts.Order(StringComparer.Ordinal).Select(filter.Clean)];
@@ -51,6 +56,7 @@ internal sealed class DiagnosticArchive(SecretFilter filter)
             [
                 headline,
                 Legend,
+                "This file covers the servers. For the other components, see 'Not read' in summary.md.",
                 string.Empty,
                 missingLines.Length == 0 ? "Nothing is missing." : "These parts are missing:",
                 .. missingLines,

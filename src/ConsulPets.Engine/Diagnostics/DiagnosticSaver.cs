@@ -59,7 +59,7 @@ internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
     private async Task<DiagnosticSummary> CollectAsync()
     {
         cluster.OnWaiting?.Invoke("reading objects, logs, and the state of each server");
-        DiagnosticTarget target = await DiagnosticTarget.FromPetSetAsync(cluster, set, cancellationToken);
+        DiagnosticTarget target = await DiagnosticTarget.FromPetSetAsync(reads, set);
         var summary = new DiagnosticSummary(reads, target);
         await summary.ReadAsync();
         AddChecks(summary);
@@ -67,7 +67,11 @@ internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
 
         JsonElement workload = target.Json;
         JsonElement[] pods = [];
-        archive.Add($"kubernetes/{KubernetesResource.FromKind(set.Kind).Plural}/{set.Name}.yaml", workload);
+        await AddObjectsAsync(KubernetesResource.FromKind(set.Kind), () =>
+            workload.ValueKind == JsonValueKind.Object
+                ? Task.FromResult<JsonElement[]>([workload])
+                : throw new IOException("For the reason, see summary.md.")
+        );
         await AddObjectsAsync(KubernetesResource.Pods, async () =>
         {
             pods = [.. await LogSource.ListPodsAsync(api, set, cancellationToken)];
@@ -122,12 +126,16 @@ internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
             string folder = $"components/{id.Namespace}/{id.Kind.ToLowerInvariant()}-{id.Name}";
             if (workload.Json.ValueKind == JsonValueKind.Object)
             {
-                archive.Add($"{folder}/{id.Kind.ToLowerInvariant()}.yaml", workload.Json);
+                archive.Add(
+                    $"{folder}/{id.Kind.ToLowerInvariant()}.yaml",
+                    workload.Json,
+                    workload.ConsulContainerNames
+                );
             }
 
             foreach (InstalledPod pod in workload.Pods.Intersect(summary.ExamplePods))
             {
-                archive.Add($"{folder}/{pod.State.Name}/pod.yaml", pod.Json);
+                archive.Add($"{folder}/{pod.State.Name}/pod.yaml", pod.Json, pod.ConsulContainerNames);
             }
 
             foreach (ComponentLog log in summary.Logs.Where(log => log.Pod.State.Owner == id))
@@ -294,9 +302,17 @@ internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
         {
             foreach (JsonElement item in await read())
             {
-                archive.Add($"kubernetes/{resource.Plural}/{item.Name()}.yaml", item);
+                archive.Add($"kubernetes/{resource.Plural}/{item.Name()}.yaml", item, FindConsulContainers(item));
             }
         });
+
+    private HashSet<string> FindConsulContainers(JsonElement item)
+    {
+        JsonElement pod = item.Find("spec", "template") ?? item;
+        return pod.Items("spec", "containers").Any()
+            ? InstalledPod.FromServer(pod, reads.Now).ConsulContainerNames
+            : [];
+    }
 
     private async Task TryAddAsync(string part, Func<Task> read)
     {

@@ -9,6 +9,7 @@ namespace ConsulPets.Engine.Services;
 /// <summary>Collects the facts about the Pod of an application for the page of Get-ConsulDiagnostic.</summary>
 internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget target, DiagnosticSummary summary)
 {
+    private const string ConsulPart = "Registration, intentions, and ACL rules";
     private const string AnnotationPrefix = "consul.hashicorp.com/";
 
     private readonly List<Fact> facts = [];
@@ -31,11 +32,7 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
             return facts;
         }
 
-        var pod = new InstalledPod(
-            json.Value,
-            new ComponentDetector(target.Workload).FindAgentContainer(json.Value),
-            reads.Now
-        );
+        var pod = InstalledPod.FromOther(json.Value, new ComponentDetector(target.Workload), reads.Now);
         var servicesRead = reads.ListAsync(KubernetesResource.Services, id.Namespace);
         var policiesRead = reads.ListAsync(KubernetesResource.NetworkPolicies, id.Namespace);
         var eventsRead = reads.ListAsync(
@@ -66,6 +63,10 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
             // Both read lists that grow with the catalog, and a server gets one such request at a time.
             await RunChecksAsync(id);
             await ReadConsulAsync(pod, services, [.. logs, .. summary.Logs]);
+        }
+        else
+        {
+            reads.AddUnread(ConsulPart, "The servers are not a pet set.");
         }
 
         return facts;
@@ -100,7 +101,7 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
 
     private Task<bool> ReadConsulAsync(InstalledPod pod, IReadOnlyList<JsonElement> services, ComponentLog[] logs) =>
         reads.TryAsync(
-            "Registration, intentions, and ACL rules",
+            ConsulPart,
             async token =>
             {
                 PetSetObservation set = await reads.Cluster.Observer.ObserveAsync(

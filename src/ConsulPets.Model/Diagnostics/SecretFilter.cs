@@ -47,7 +47,7 @@ internal sealed partial class SecretFilter
     {
         foreach (Setting setting in settings.Where(static setting => !setting.IsVisible))
         {
-            LearnField(IsSecret(setting.Path, setting.Value!) ? setting.Path : FreeTextField, setting.Value!);
+            LearnField(FreeTextField, setting.Value!);
         }
     }
 
@@ -206,7 +206,9 @@ internal sealed partial class SecretFilter
     // The annotations, variables, and files that describe only the set. Their values are still searched for secrets.
     [GeneratedRegex(
         @"^annotations:(consulpets\.io/|(meta\.)?helm\.sh/|(pv|volume|volume\.beta)\.kubernetes\.io/"
-            + @"|consul\.hashicorp\.com/(connect-|consul-k8s-|gateway-|kubernetes-|mesh-|transparent-proxy)"
+            + @"|consul\.hashicorp\.com/(connect-inject(-status)?|connect-service(-port|-upstreams)?"
+            + "|(connect|consul)-k8s-version|gateway-(kind|consul-service-name)|kubernetes-service"
+            + "|transparent-proxy-(status|exclude-(inbound-ports|outbound-ports|outbound-cidrs|uids)))$"
             + @"|kubectl\.kubernetes\.io/restartedAt$)"
             + "|^env:(CONSUL_(BIND_INTERFACE|CACERT(_FILE)?|HTTP_ADDR|LOCAL_CONFIG|TLS_SERVER_NAME|ADDRESSES|FULLNAME"
             + "|(LOGIN_)?DATACENTER|LOGIN_AUTH_METHOD|(GRPC|HTTP)_PORT)|GOMAXPROCS|GOMEMLIMIT)$"

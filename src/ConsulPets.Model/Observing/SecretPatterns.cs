@@ -159,9 +159,10 @@ internal static partial class SecretPatterns
     [GeneratedRegex($"{Name}$", Options)]
     private static partial Regex SecretNamePattern();
 
-    // A label can follow a label, as in "Encrypt: Gossip: true" and "GossipKey: Passed: ...".
+    // A label can follow a label, as in "Encrypt: Gossip: true" and "GossipKey: Passed: ...". Advice can
+    // say "Use -Token to specify".
     [GeneratedRegex(
-        @"\A(|(true|false|null),?|[A-Z][a-z]+:|[<\[]?hidden[>\]]?|\$(\(.*|\{\w+\}|[A-Z_]+)|(/[a-z0-9._-]+){2,})\z",
+        @"\A(|to|(true|false|null),?|[A-Z][a-z]+:|[<\[]?hidden[>\]]?|\$(\(.*|\{\w+\}|[A-Z_]+)|(/[a-z0-9._-]+){2,})\z",
         Options
     )]
     private static partial Regex HarmlessValuePattern();

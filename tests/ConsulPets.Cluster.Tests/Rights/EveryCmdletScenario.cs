@@ -298,7 +298,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Assert.Equal("True", One(shell, "Test-ConsulService consul -PetSet $set @kube -Quiet").ToString());
         Assert.NotEmpty(Ok(shell, "Test-ConsulQuorum $set @kube").Output);
         Assert.Contains(
-            "container consul: ready",
+            "state: Running, ready",
             $"{One(shell, "Get-ConsulDiagnostic $set @kube")}",
             StringComparison.Ordinal
         );

@@ -12,6 +12,7 @@ public sealed class SettingReaderTests
         """{"global":{"imageK8S":"a/b:1","tls":{"enabled":true}}}""",
         "global.imageK8S=a/b:1 global.tls.enabled=true"
     )]
+    [InlineData("""{"wait":"1m30s","kv_max_value_size":1048576}""", "wait=1m30s kv_max_value_size=1048576")]
     [InlineData("""{"caCert":{"secretName":"my-ca"}}""", "caCert.secretName=my-ca")]
     [InlineData("""{"extraConfig":"{\"ports\":{\"http\":-1}}"}""", "extraConfig.ports.http=-1")]
     [InlineData("""{"extraConfig":"acl { default_policy = \"deny\" }"}""", "extraConfig.acl.default_policy=deny")]
@@ -25,6 +26,7 @@ public sealed class SettingReaderTests
 
     [Theory]
     [InlineData("""{"anything":"sesame"}""")]
+    [InlineData("""{"livenessProbe":{"httpGet":{"path":"/ping/sesame"}}}""")]
     [InlineData("""{"username":"sesame"}""")]
     [InlineData("""{"password":4711}""")]
     [InlineData("""{"code":471147114711}""")]

@@ -60,7 +60,15 @@ public sealed class LogDigestTests
 
         string line = Assert.Single(FindErrors(log));
 
-        Assert.Matches(@"panic: log not found\nraft.NewRaft\(\)(\nmain.go:1 error){3}$", line);
+        Assert.Matches(@"panic: log not found\nraft.NewRaft\(\)(\nmain.go:1 error){3}\n\.\.\.$", line);
+    }
+
+    [Fact]
+    public void Long_error_ends_with_its_reason_and_not_with_its_stack_trace()
+    {
+        ContainerLines log = Log("injector", Error($"{new string('x', 300)} the reason"), "main.go:1", "main.go:2");
+
+        Assert.EndsWith("the reason\n...", Assert.Single(FindErrors(log)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -71,6 +79,14 @@ public sealed class LogDigestTests
         string line = Assert.Single(FindErrors(log with { HasFailed = true }));
 
         Assert.Contains("-x must be set", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Error_after_the_help_of_another_program_counts()
+    {
+        ContainerLines log = Log("agent", "Usage: sleep N", "N is invalid below zero", Error("cannot join"));
+
+        Assert.EndsWith("cannot join", Assert.Single(FindErrors(log)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -103,6 +119,8 @@ public sealed class LogDigestTests
     [InlineData("2026-01-01T00:00:00.000Z [ERROR] consul-dataplane: connection error", true)]
     [InlineData("2026-01-01T00:00:00.000Z+00:00 [warning] envoy.config(14) stream closed", true)]
     [InlineData("2026-01-01T00:00:00.000Z+00:00 [debug] envoy.http(14) request headers complete", false)]
+    [InlineData("""{"@timestamp":"2026-01-01T00:00:00Z","@module":"envoy.main","@level":"critical"}""", true)]
+    [InlineData("""{"@timestamp":"2026-01-01T00:00:00Z","@module":"envoy.http","@level":"debug"}""", false)]
     [InlineData("'cookie', 'session=error'", false)]
     [InlineData("""{"path":"/orders/error","response_code":500}""", false)]
     public void Proxy_is_quoted_only_about_itself(string line, bool expected) =>

@@ -73,6 +73,25 @@ public sealed class SummaryPageTests
     }
 
     [Fact]
+    public void Hidden_value_does_not_hide_the_word_that_shows_a_secret()
+    {
+        var filter = new SecretFilter();
+        filter.Learn([new Setting("gossipEncryption.secretKey", "password")]);
+
+        Assert.DoesNotContain("sesame", filter.Clean("cannot connect: password=sesame"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("consul.hashicorp.com/connect-service", "web")]
+    [InlineData("consul.hashicorp.com/connect-note", "[hidden]")]
+    public void Only_known_annotations_of_the_injector_are_visible(string name, string expected) =>
+        Assert.Equal(expected, SecretFilter.HideAnnotation(name, "web"));
+
+    [Fact]
+    public void Advice_about_a_token_stays_readable() =>
+        Assert.Contains("Use -Token to specify", Render([Log("a", "Use -Token to specify")]), StringComparison.Ordinal);
+
+    [Fact]
     public void Equal_Pods_share_an_entry_and_another_Pod_shows_only_its_differences()
     {
         PodFact[] usual = [new("state", "ready"), new("ports", "8500"), new("DNS", "ClusterFirst")];

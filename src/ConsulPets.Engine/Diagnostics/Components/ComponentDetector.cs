@@ -65,6 +65,12 @@ internal sealed partial class ComponentDetector(ObservedWorkload set)
             .TextOrNull("name");
     }
 
+    /// <summary>Returns whether a Pod of any release, such as its catalog sync, names the servers of the set.</summary>
+    public bool IsControlPlaneOfSet(JsonElement pod) =>
+        pod.Items("spec", "containers")
+            .SelectMany(static container => container.Items("env"))
+            .Any(item => item.Text("name") == "CONSUL_ADDRESSES" && IsHostOfSet(item.Text("value"), pod.Namespace()));
+
     private static bool IsClientAgent(JsonElement container) =>
         (AgentCommandPattern().IsMatch(container.CommandLine()) || ConsulDetector.IsClient(container))
         && ConsulDetector.Score(container) >= ConsulDetector.ConclusiveScore

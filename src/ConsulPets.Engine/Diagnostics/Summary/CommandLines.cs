@@ -14,11 +14,11 @@ internal static partial class CommandLines
 
     private static readonly string[] Actions =
     [
-        "startupProbe.exec",
-        "readinessProbe.exec",
-        "livenessProbe.exec",
-        "lifecycle.postStart.exec",
-        "lifecycle.preStop.exec",
+        "startupProbe",
+        "readinessProbe",
+        "livenessProbe",
+        "lifecycle.postStart",
+        "lifecycle.preStop",
     ];
 
     public static IEnumerable<Setting> Read(JsonElement container) =>
@@ -66,9 +66,15 @@ internal static partial class CommandLines
     {
         if (node is JsonObject container && container.ContainsKey("image") && container["name"] is { } name)
         {
-            foreach (JsonObject action in Actions.SelectMany(container.ObjectsAt).Prepend(container))
+            bool isConsul = consulContainers.Contains($"{name}");
+            HideCommand(container, isConsul);
+            foreach (JsonObject action in Actions.SelectMany(container.ObjectsAt))
             {
-                HideCommand(action, consulContainers.Contains($"{name}"));
+                HideCommand(action["exec"] as JsonObject ?? [], isConsul);
+                if (!isConsul && action["httpGet"] is JsonObject request)
+                {
+                    request["path"] = SecretPatterns.Hidden;
+                }
             }
 
             return;

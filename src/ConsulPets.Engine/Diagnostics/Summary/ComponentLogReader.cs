@@ -44,7 +44,7 @@ internal sealed class ComponentLogReader(PageReads reads)
             if (!status.Is("ready"))
             {
                 string part = $"Log of '{container.Text("name")}' in {pod.State.Name}";
-                reads.AddUnread(part, "The container is not a program of Consul.");
+                reads.AddUnread(part, "The container can run other programs than Consul.");
             }
 
             yield break;

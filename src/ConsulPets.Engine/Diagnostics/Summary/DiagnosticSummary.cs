@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -32,18 +31,21 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
 
     public async Task ReadAsync()
     {
-        Task checksRead = target.IsPetSet ? RunChecksAsync() : Task.CompletedTask;
         Task<string> versionRead = ReadKubernetesVersionAsync();
         Installation = await new InstallationReader(reads, target).ReadAsync();
         Task secretsRead = new SecretLearner(reads).LearnAsync(Installation, target.Workload);
         Logs = await new ComponentLogReader(reads).ReadAsync(ExamplePods);
-        await Task.WhenAll(checksRead, secretsRead);
+
+        // The checks come after the logs, because a server logs the requests that it denies.
+        await Task.WhenAll(secretsRead, target.IsPetSet ? RunChecksAsync() : Task.CompletedTask);
 
         AddVersions(await versionRead);
         AddFindings();
         AddSettings();
         InstalledPod[] pods = [.. Installation.Pods];
-        facts.AddRange(Installation.Workloads.SelectMany(DescribeWorkload));
+        var workloadFacts = new WorkloadFacts(target, reads.Now);
+        facts.AddRange(Installation.Workloads.SelectMany(workloadFacts.Describe));
+        facts.AddRange(Installation.UnsyncedResources.Select(workloadFacts.Describe));
         facts.AddRange(Installation.NetworkPolicies.Select(NetworkFacts.DescribePolicy));
         facts.AddRange(Installation.Services.Select(service => NetworkFacts.DescribeService(service, pods)));
         facts.AddRange(EventFacts.Describe(Installation.Warnings, pods, reads.Now));
@@ -122,36 +124,5 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
             IEnumerable<string> lines = Fact.Wrap(items.Select(static item => $"{item}").Distinct());
             facts.AddRange(lines.Select(line => new Fact(section, null, line, priority)));
         }
-    }
-
-    private IEnumerable<Fact> DescribeWorkload(InstalledWorkload workload)
-    {
-        string name = LogFacts.NameWorkload(workload.Id, target.Servers.Namespace);
-        JsonElement json = workload.Json;
-        long? desired = json.Number("spec", "replicas") ?? json.Number("status", "desiredNumberScheduled");
-        long? partition = json.Number("spec", "updateStrategy", "rollingUpdate", "partition");
-        string?[] notes =
-        [
-            desired is not null && desired != workload.Pods.Count ? $"{workload.Pods.Count} of {desired} Pods" : null,
-            partition > 0 ? $"partition={partition}" : null,
-            .. json.Items("status", "conditions").Where(IsFailure).Select(static condition => condition.Text("reason")),
-        ];
-        string? noteText = notes.Any(static note => note is not null)
-            ? $" ({string.Join(", ", notes.OfType<string>())})"
-            : null;
-        return workload.Pods.Count == 0
-            ? [new Fact(PageSection.Workloads, null, $"{name}{noteText}: no Pod", FactPriority.High)]
-            : PodFacts.Describe(
-                PageSection.Workloads,
-                $"{name}{noteText}",
-                [.. workload.Pods.Select(static pod => pod.Facts)]
-            );
-
-        static bool IsFailure(JsonElement condition) =>
-            (condition.Text("type"), condition.Text("status"))
-                is
-                    ("Failed" or "ReplicaFailure", "True")
-                    or
-                    ("Progressing", "False");
     }
 }

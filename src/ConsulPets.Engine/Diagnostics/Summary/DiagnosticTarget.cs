@@ -4,17 +4,14 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>The servers that a page describes: a pet set, or Consul in a Deployment or another workload.</summary>
-/// <param name="Json">The workload. If only its Pods can be read, it has only a name and a template.</param>
+/// <param name="Json">The workload, or what its Pods show of it. Undefined if it cannot be read.</param>
 /// <param name="Workload">Unless it is a pet set, only its name, its labels, and its selector have a meaning.</param>
 internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, ObservedWorkload Workload, bool IsPetSet)
 {
-    public static async Task<DiagnosticTarget> FromPetSetAsync(
-        ClusterConnection cluster,
-        ObservedWorkload set,
-        CancellationToken cancellationToken
-    )
+    public static async Task<DiagnosticTarget> FromPetSetAsync(PageReads reads, ObservedWorkload set)
     {
-        JsonElement json = await cluster.GetAsync(set, cancellationToken);
+        JsonElement json = default;
+        await reads.TryAsync($"{set.Kind} {set.Name}", async token => json = await reads.Cluster.GetAsync(set, token));
         return new DiagnosticTarget(new WorkloadId($"{set.Kind}", set.Namespace, set.Name), json, set, IsPetSet: true);
     }
 
@@ -38,9 +35,8 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
             .Select(static owner => (owner.Id, Json: CreateWorkload(owner.Id, owner.Pod)));
         var matches = deployments
             .UnionBy(owners, static workload => workload.Id)
-            .Where(workload =>
-                name is null ? RunsServers(workload.Json) : workload.Id.Name == name && RunsConsul(workload.Json)
-            )
+            .Where(workload => name is null ? RunsServers(workload.Json) : workload.Id.Name == name)
+            .Where(static workload => RunsConsul(workload.Json))
             .ToArray();
         if (matches is not [var (id, json)])
         {
@@ -51,8 +47,13 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
         return new DiagnosticTarget(id, json, workload, IsPetSet: false);
     }
 
-    private static bool RunsConsul(JsonElement workload) =>
-        ConsulRoles.Detect(workload, PetSetKind.StatefulSet, []) >= ConsulRole.Unclear;
+    // Ports and paths are only hints, and the log of this container will be read.
+    private static bool RunsConsul(JsonElement workload)
+    {
+        JsonElement container = ConsulContainer.Find(workload.PodSpec());
+        return ConsulRoles.Detect(workload, PetSetKind.StatefulSet, []) >= ConsulRole.Client
+            && (ConsulDetector.IsNamedConsul(container) || ConsulDetector.IsServer(container));
+    }
 
     private static bool RunsServers(JsonElement workload) =>
         ConsulRoles.Detect(workload, PetSetKind.StatefulSet, []) == ConsulRole.Server

@@ -22,7 +22,8 @@ internal static partial class EventFacts
         Match container = ContainerPattern().Match(item.Text("involvedObject", "fieldPath"));
         bool hasOutput =
             item.Text("reason") is "Unhealthy" or "ProbeWarning" or "FailedPostStartHook" or "FailedPreStopHook";
-        if (!hasOutput || pods.Any(pod => pod.IsConsul(container.Value)))
+        InstalledPod? pod = pods.FirstOrDefault(pod => pod.State.Uid == item.Text("involvedObject", "uid"));
+        if (!hasOutput || pod?.ConsulContainerNames.Contains(container.Value) is true)
         {
             return message;
         }

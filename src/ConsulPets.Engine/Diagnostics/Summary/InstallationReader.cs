@@ -3,6 +3,7 @@ using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Mesh;
+using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -33,7 +34,7 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
         var installation = new Installation(target.Servers) { Workloads = workloads };
         Dictionary<string, string>[] podLabels =
         [
-            target.Json.Template().Labels(),
+            new(target.Workload.TemplateLabels),
             .. installation
                 .Pods.Where(pod => pod.State.Namespace == namespaceName)
                 .Select(static pod => pod.Json.Labels()),
@@ -48,7 +49,23 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             Warnings = [.. (await eventsRead).Where(item => IsAbout(item, installation))],
             ServerConfigMaps = await configMapsRead,
             Release = await releaseRead,
+            UnsyncedResources = workloads.Any(IsInjector) ? await ReadUnsyncedResourcesAsync() : [],
         };
+    }
+
+    private static bool IsInjector(InstalledWorkload workload) =>
+        workload
+            .Pods.Select(static pod => pod.Json)
+            .Append(workload.Json)
+            .Any(static item => ComponentDetector.GetRole(item) == ObservedComponent.Injector);
+
+    private async Task<MeshResource[]> ReadUnsyncedResourcesAsync()
+    {
+        IReadOnlyList<MeshResource> resources = [];
+        await reads.TryAsync("Custom resources", async token =>
+            resources = await MeshResourceReader.ListAsync(reads.Cluster.Api, ResourceKind.All, token)
+        );
+        return [.. resources.Where(static resource => resource.IsSynced is not true)];
     }
 
     private bool IsOwnService(JsonElement service, Dictionary<string, string>[] podLabels) =>
@@ -83,7 +100,10 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             namespaceName,
             target.Workload.Selector
         );
-        InstalledPod[] servers = [.. selectedPods.Select(ReadServer).Where(IsServer)];
+        InstalledPod[] servers =
+        [
+            .. selectedPods.Select(pod => InstalledPod.FromServer(pod, reads.Now)).Where(IsServer),
+        ];
         Dictionary<WorkloadId, JsonElement> objects = (await objectsRead)
             .SelectMany(static kind => kind)
             .ToDictionary(
@@ -94,7 +114,7 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             .Select(static item => item.Json)
             .Concat(await agentsRead)
             .ExceptBy(servers.Select(static pod => pod.State.Uid), static pod => pod.Uid())
-            .Select(pod => new InstalledPod(pod, detector.FindAgentContainer(pod), reads.Now))
+            .Select(pod => InstalledPod.FromOther(pod, detector, reads.Now))
             .ToLookup(static pod => pod.State.Owner);
         InstalledWorkload[] others =
         [
@@ -106,14 +126,11 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
         ];
         if (others.Length > MaxWorkloads)
         {
-            reads.AddUnread("Workloads", $"{others.Length - MaxWorkloads} more run agents.");
+            reads.AddUnread("Workloads", $"{others.Length - MaxWorkloads} more use these servers.");
         }
 
         return [new InstalledWorkload(target.Servers, target.Json, servers), .. others.Take(MaxWorkloads)];
     }
-
-    private InstalledPod ReadServer(JsonElement pod) =>
-        new(pod, ConsulContainer.Find(pod.GetProperty("spec")).Text("name"), reads.Now);
 
     // A change of storage replaces the StatefulSet, and its Pods have no owner meanwhile.
     private bool IsServer(InstalledPod pod) =>
@@ -147,13 +164,14 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
                 $"{MeshPodReader.InjectedLabel}!=injected",
                 null,
                 onlyMetadata: false,
-                AddIfAgent,
+                AddIfClient,
                 cancellationToken
             );
 
-        void AddIfAgent(JsonElement pod)
+        void AddIfClient(JsonElement pod)
         {
-            if (pod.Text("status", "phase") != "Succeeded" && detector.FindAgentContainer(pod) is not null)
+            bool usesServers = detector.FindAgentContainer(pod) is not null || detector.IsControlPlaneOfSet(pod);
+            if (usesServers && pod.Text("status", "phase") != "Succeeded")
             {
                 agents.Add(pod.Clone());
             }

@@ -27,6 +27,11 @@ internal static class LogFacts
                 yield return fact;
             }
 
+            if (banners.Length == 0 && group.Any(static log => log.Pod.IsAgent(log.Container)))
+            {
+                yield return new Fact(PageSection.Start, null, $"{workload}: no log shows it", FactPriority.Normal);
+            }
+
             ContainerLines[] contents = [.. group.Select(static log => log.Content)];
             foreach ((string line, FactPriority priority) in LogDigest.FindErrors(contents, now))
             {

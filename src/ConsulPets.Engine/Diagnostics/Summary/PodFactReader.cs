@@ -45,6 +45,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
             pod.Json.IsDeleting() ? "terminating" : null,
             pod.State.IsReady ? "ready" : "not ready",
             pod.State.IsUnschedulable ? pod.State.Problem : pod.State.UnreadyReason,
+            .. pod.Containers.Where(container => !IsFinishedInit(container)).Select(DescribeState),
         ];
         yield return new PodFact("state", string.Join(", ", state.OfType<string>()));
 
@@ -64,9 +65,14 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
     private IEnumerable<PodFact> ReadDetails()
     {
         yield return new PodFact("placement", string.Join(' ', ReadPlacement()), IsDetail: !pod.State.IsUnschedulable);
-        yield return new PodFact("volumes", string.Join(' ', ReadVolumes()), IsDetail: true);
+        IEnumerable<string> claimVolumes = spec.Items("volumes")
+            .Where(static volume => volume.Find("persistentVolumeClaim") is not null)
+            .Select(static volume => volume.Text("name"));
+        yield return new PodFact("volumes with claims", string.Join(' ', claimVolumes), IsDetail: true);
+        yield return new PodFact("other volumes", string.Join(' ', ReadVolumes()), IsDetail: true);
 
-        IEnumerable<string> identity = FormatIds(spec).Prepend($"serviceAccount={spec.Text("serviceAccountName")}");
+        IEnumerable<string> identity = FormatIds(spec)
+            .Prepend($"serviceAccount={spec.TextOrNull("serviceAccountName") ?? "default"}");
         yield return new PodFact("identity", string.Join(' ', identity), IsDetail: true);
     }
 
@@ -89,11 +95,11 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         ];
     }
 
-    // The names of claims and of projected tokens differ in each Pod.
+    // The name of the volume with the ServiceAccount's token differs in each Pod.
     private IEnumerable<string> ReadVolumes() =>
         from volume in spec.Items("volumes")
         from source in volume.EnumerateObject()
-        where source.Name is not ("name" or "projected" or "downwardAPI")
+        where source.Name is not ("name" or "projected" or "downwardAPI" or "persistentVolumeClaim")
         let origin = source.Value.TextOrNull("secretName") ?? source.Value.TextOrNull("path")
         select $"{volume.Text("name")}({source.Name}{(origin is null ? null : $" {origin}")})";
 
@@ -109,12 +115,9 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         string[] resources =
         [
             .. container.Map("resources", "limits").Select(static limit => $"{limit.Key}Limit={limit.Value}"),
-            .. container
-                .Map("resources", "requests")
-                .Where(_ => pod.State.IsUnschedulable)
-                .Select(static request => $"{request.Key}Request={request.Value}"),
+            .. container.Map("resources", "requests").Select(static request => $"{request.Key}Request={request.Value}"),
         ];
-        string[] summary = [DescribeState(status), container.Text("image"), .. resources, .. FormatIds(container)];
+        string[] summary = [container.Text("image"), .. resources, .. FormatIds(container)];
         yield return new PodFact($"container {name}", string.Join(' ', summary));
         yield return new PodFact(
             $"{name} ports",
@@ -123,7 +126,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
 
         foreach (string probe in Probes)
         {
-            string text = DescribeProbe(container.Find($"{probe}Probe") ?? default);
+            string text = DescribeProbe(container.Find($"{probe}Probe") ?? default, pod.IsConsul(container));
             yield return new PodFact(
                 $"{name} {probe} probe",
                 text,
@@ -154,20 +157,24 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
     private bool IsFinishedInit(JsonElement container) =>
         pod.FindStatus(container) is var status && status.Is("ready") && status.Find("state", "terminated") is not null;
 
-    private static string DescribeState(JsonElement status)
+    // Returns null for a container that has no status yet, or has been ready since its first start.
+    private string? DescribeState(JsonElement container)
     {
-        string state = status.TextOrNull("state", "waiting", "reason") ?? "not started";
-        if (status.Find("state", "running") is not null)
+        JsonElement status = pod.FindStatus(container);
+        JsonElement? end = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
+        if (status.ValueKind == JsonValueKind.Undefined || (status.Is("ready") && end is null))
         {
-            state = status.Is("ready") ? "ready" : "running, not ready";
-        }
-        else if (status.Find("state", "terminated") is not null)
-        {
-            state = "ended";
+            return null;
         }
 
-        JsonElement? end = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
-        return end is { } run ? $"{state} (last exit: {run.Count("exitCode")} {run.Text("reason")})," : $"{state},";
+        string state = status.TextOrNull("state", "waiting", "reason") ?? "ended";
+        if (status.Find("state", "running") is not null)
+        {
+            state = status.Is("ready") ? "ready" : "running unready";
+        }
+
+        string? exit = end is { } run ? $" (last exit: {run.Count("exitCode")} {run.Text("reason")})" : null;
+        return $"'{container.Text("name")}' {state}{exit}";
     }
 
     private static string FormatPort(JsonElement port)
@@ -178,12 +185,12 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         return $"{name}{port.Count("containerPort")}{protocol}{hostPort}";
     }
 
-    // A script can contain secrets, so only the addresses that it calls are shown.
-    private static string DescribeProbe(JsonElement probe)
+    // A script can contain secrets, so only the addresses that it calls are shown, and only for Consul.
+    private static string DescribeProbe(JsonElement probe, bool isConsul)
     {
         if (probe.Find("httpGet") is { } http)
         {
-            string path = http.Text("path").Split('?')[0];
+            string? path = isConsul ? http.Text("path").Split('?')[0] : null;
             return $"{http.Text("scheme")} port {http.Find("port")} {path}";
         }
 
@@ -194,7 +201,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
 
         string script = string.Join(' ', probe.Texts("exec", "command"));
         string[] addresses = [.. AddressPattern().Matches(script).Select(static match => match.Value).Distinct()];
-        if (addresses.Length > 0)
+        if (isConsul && addresses.Length > 0)
         {
             return $"calls {string.Join(' ', addresses)}";
         }
@@ -208,6 +215,6 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         where id is not null
         select $"{field}={id}";
 
-    [GeneratedRegex("""https?://[^\s"'\\;|)]+""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("""https?://(?>[^\s"'\\;|)@]+)(?!@)""", RegexOptions.CultureInvariant)]
     private static partial Regex AddressPattern();
 }

@@ -87,7 +87,8 @@ internal sealed record SigningTrial(IReadOnlyList<SigningAttempt> Attempts)
         {
             // Another error can be the start of a fault, so the trial does not end with it.
             SigningExcuse? lastExcuse = Attempts is [.., var last] ? FindExcuse(last) : null;
-            bool needsMoreTime = !IsOverdue && lastExcuse?.Obstacle is not null;
+            bool canEndSoon = lastExcuse?.Obstacle is not null || Attempts is [.., { Result: SigningResult.NotAsked }];
+            bool needsMoreTime = canEndSoon && !IsOverdue;
             int excusedCount = Attempts.Count(static attempt => FindExcuse(attempt) is not null);
             bool hasUsedExcuses = lastExcuse is not null && !needsMoreTime && excusedCount >= MaxErrors;
             return IsSigned || IsDenied || Fault is not null || hasUsedExcuses;

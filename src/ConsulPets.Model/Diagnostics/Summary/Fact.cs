@@ -10,6 +10,7 @@ internal enum PageSection
     Settings,
     Workloads,
     Network,
+    Resources,
     Start,
     Events,
     Logs,

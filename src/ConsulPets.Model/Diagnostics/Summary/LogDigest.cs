@@ -18,7 +18,10 @@ internal static partial class LogDigest
     private const int MaxKinds = 40;
     private const int MaxBannerLines = 40;
     private const int MaxContinuedLines = 4;
-    private const int MaxShapeLength = 400;
+    private const int MaxShapeLength = 800;
+
+    // A longer line has its reason, which its stack trace would push off the page.
+    private const int MaxContinuedLength = 250;
     private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
 
     private static readonly TimeSpan RecentWindow = TimeSpan.FromMinutes(2);
@@ -78,12 +81,7 @@ internal static partial class LogDigest
     {
         var entries = new List<Entry>();
         int linesToContinue = 0;
-        (DateTimeOffset Time, string Text)[] lines =
-        [
-            .. log
-                .Lines.TakeWhile(static line => !UsagePattern().IsMatch(line.Text))
-                .Where(static line => !string.IsNullOrWhiteSpace(line.Text)),
-        ];
+        (DateTimeOffset Time, string Text)[] lines = [.. SkipHelp(log.Lines)];
         bool isInEntry = false;
         foreach ((DateTimeOffset time, string text) in lines)
         {
@@ -91,15 +89,16 @@ internal static partial class LogDigest
             if (!continuesEntry)
             {
                 isInEntry = IsError(text);
-                linesToContinue = MaxContinuedLines;
+                linesToContinue = text.Length < MaxContinuedLength ? MaxContinuedLines : 0;
                 if (isInEntry)
                 {
                     entries.Add(new Entry(log, time, text));
                 }
             }
-            else if (linesToContinue-- > 0)
+            else if (linesToContinue >= 0)
             {
-                entries[^1] = entries[^1] with { Text = $"{entries[^1].Text}\n{text}" };
+                string continuation = linesToContinue-- > 0 ? text : "...";
+                entries[^1] = entries[^1] with { Text = $"{entries[^1].Text}\n{continuation}" };
             }
         }
 
@@ -109,6 +108,22 @@ internal static partial class LogDigest
         }
 
         return entries;
+    }
+
+    // A program that rejects its arguments prints the reason, and then its help, which can name errors too.
+    private static IEnumerable<(DateTimeOffset Time, string Text)> SkipHelp(
+        IEnumerable<(DateTimeOffset Time, string Text)> lines
+    )
+    {
+        bool isInHelp = false;
+        foreach ((DateTimeOffset time, string text) in lines)
+        {
+            isInHelp = isInHelp ? !LineStartPattern().IsMatch(text) : UsagePattern().IsMatch(text);
+            if (!isInHelp && !string.IsNullOrWhiteSpace(text))
+            {
+                yield return (time, text);
+            }
+        }
     }
 
     // Consul reports some failures, such as that of a member, as information.
@@ -158,7 +173,7 @@ internal static partial class LogDigest
     private static string Shorten(string line)
     {
         ConsulPetLogEntry entry = ParseLine(line);
-        string message = TimePattern().Replace(entry.Message, string.Empty);
+        string message = NoisePattern().Replace(entry.Message, string.Empty);
         return string.IsNullOrEmpty(entry.Component) ? message : $"{entry.Component}: {message}";
     }
 
@@ -193,11 +208,14 @@ internal static partial class LogDigest
     [GeneratedRegex(@"^(\s*\[?\d{4}[-/]\d\d|[IWEF]\d{4} |\{|==> |panic: |fatal error: )", Options)]
     private static partial Regex LineStartPattern();
 
-    [GeneratedRegex(@"^\d{4}[-/]\d\d[-/]\d\d[T ]\S+\s+", Options)]
-    private static partial Regex TimePattern();
+    [GeneratedRegex(@"^\d{4}[-/]\d\d[-/]\d\d[T ]\S+\s+|,\s?""stacktrace"":.*", Options)]
+    private static partial Regex NoisePattern();
 
-    // The random parts of IDs and of the names of Pods have digits too.
-    [GeneratedRegex(@"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b(?=[a-zµ]{0,64}\d)[\wµ.]+", Options)]
+    // The random parts of IDs and of the names of Pods have digits too. Consul logs each flaw of its settings twice.
+    [GeneratedRegex(
+        @"agent(\.auto_config)?:|" + @"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b(?=[a-zµ]{0,64}\d)[\wµ.]+",
+        Options
+    )]
     private static partial Regex NumberPattern();
 
     [GeneratedRegex(@"^[Uu]sage( of \S*)?:", Options)]
@@ -211,7 +229,8 @@ internal static partial class LogDigest
     private static partial Regex BannerPattern();
 
     [GeneratedRegex(
-        @"^(\S+ +\[(info|warn|warning|error|critical)\]|\{""@level"":""(info|warn|error)""|\d{4}/\d\d/\d\d |panic: )",
+        @"^((\S+ +\[|\{(""@timestamp"":""[^""]*"",""@module"":""[^""]*"",)?""@level"":"")(info|warn|error|critical)"
+            + @"|\d{4}/\d\d/\d\d |panic: )",
         Options | RegexOptions.IgnoreCase
     )]
     private static partial Regex ProxyMessagePattern();

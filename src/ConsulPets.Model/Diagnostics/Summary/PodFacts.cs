@@ -55,12 +55,13 @@ internal sealed record PodFacts(string Label, IReadOnlyList<PodFact> Values)
         return [.. groups.Take(1), .. otherGroups];
     }
 
-    private IEnumerable<PodFact> FindDifferences(PodFacts usual)
+    public IEnumerable<PodFact> FindDifferences(PodFacts usual)
     {
         IEnumerable<PodFact> missingValues = usual
             .Values.ExceptBy(Values.Select(static value => value.Name), static value => value.Name)
             .Select(static value => value with { Text = "none" });
-        return Values.Except(usual.Values).Concat(missingValues);
+        HashSet<(string, string)> usualValues = [.. usual.Values.Select(static value => (value.Name, value.Text))];
+        return Values.Where(value => !usualValues.Contains((value.Name, value.Text))).Concat(missingValues);
     }
 }
 

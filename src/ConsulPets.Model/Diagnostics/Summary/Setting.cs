@@ -27,6 +27,11 @@ internal sealed partial record Setting(string Path, string? Value)
                 return false;
             }
 
+            if (Value.All(char.IsAsciiDigit) && name.Split('_')[^1] is "size" or "bytes")
+            {
+                return true;
+            }
+
             // The chart takes a selector as YAML, and labels are no secrets.
             if (IsQuantity(Value) || name.EndsWith("_selector", StringComparison.Ordinal))
             {
@@ -47,7 +52,8 @@ internal sealed partial record Setting(string Path, string? Value)
 
     // The user chooses the names below these, so they say nothing about a value.
     [GeneratedRegex(
-        @"(^|[._])(env|environment_vars|annotations|meta|headers?|args|command|tokens|secrets|data)(\[[^\]]*\])?(\.|$)",
+        @"(^|[._])(env|environment_vars|annotations|meta|headers?|args|command|tokens|secrets|data|http_get)"
+            + @"(\[[^\]]*\])?(\.|$)",
         Options
     )]
     private static partial Regex FreeTextPattern();
@@ -62,7 +68,11 @@ internal sealed partial record Setting(string Path, string? Value)
     )]
     private static partial Regex HarmlessNamePattern();
 
-    [GeneratedRegex(@"\A(-?\d{1,5}(\.\d{1,3})?(ms|s|m|h|[KMGT]i?|%)?|\d{1,3}(\.\d{1,3}){3}([:/]\d{1,5})?)\z", Options)]
+    [GeneratedRegex(
+        @"\A(-?\d{1,5}(\.\d{1,3})?([KMGT]i?|%)?|(\d{1,5}(\.\d{1,3})?(ms|s|m|h)){1,3}"
+            + @"|\d{1,3}(\.\d{1,3}){3}([:/]\d{1,5})?)\z",
+        Options
+    )]
     private static partial Regex QuantityPattern();
 
     [GeneratedRegex(@"\A\$(\{[A-Z_]+\??\}|\([A-Z_]+\)|[A-Z_]+)\z", Options)]

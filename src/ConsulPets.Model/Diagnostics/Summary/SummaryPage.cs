@@ -8,7 +8,7 @@ internal static class SummaryPage
     public const int MaxWords = 1500;
 
     // For the title, the legend, the headings, and the line in each section that counts what is left out.
-    private const int ReservedWords = 130;
+    private const int ReservedWords = 140;
 
     // A long name or address counts as several words, because it takes as long to read.
     private const int CharactersPerWord = 12;
@@ -30,6 +30,7 @@ internal static class SummaryPage
         [PageSection.Settings] = "Settings in the ConfigMaps of the servers",
         [PageSection.Workloads] = "Workloads",
         [PageSection.Network] = "Services and NetworkPolicies",
+        [PageSection.Resources] = "Custom resources that are not synced",
         [PageSection.Start] = "What Consul printed at its start",
         [PageSection.Events] = "Warning Events",
         [PageSection.Logs] = "Distinct errors in logs",

@@ -22,10 +22,10 @@ public sealed class GetConsulDiagnosticCommand : OnePetSetCmdlet
     {
         CheckInput(PetSet);
         ClusterConnection cluster = await OpenAsync();
-        DiagnosticTarget target = await FindTargetAsync(cluster);
+        var reads = new PageReads(WithProgress(cluster, "Reading the facts about Consul"), StopToken);
+        DiagnosticTarget target = await FindTargetAsync(reads);
         NamedPod? pod = Pod is null ? null : new ServiceArgument(Pod, "-Pod").ParsePod(target.Servers.Namespace);
 
-        var reads = new PageReads(WithProgress(cluster, $"Describing {target.Workload.FullName}"), StopToken);
         reads.Filter.AddSecret(FindToken() ?? string.Empty);
         var summary = new DiagnosticSummary(reads, target);
         await summary.ReadAsync();
@@ -35,12 +35,13 @@ public sealed class GetConsulDiagnosticCommand : OnePetSetCmdlet
         await WriteAsync(summary.Render(applicationFacts));
     }
 
-    private async Task<DiagnosticTarget> FindTargetAsync(ClusterConnection cluster)
+    private async Task<DiagnosticTarget> FindTargetAsync(PageReads reads)
     {
+        ClusterConnection cluster = reads.Cluster;
         try
         {
             ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
-            return await DiagnosticTarget.FromPetSetAsync(cluster, set, StopToken);
+            return await DiagnosticTarget.FromPetSetAsync(reads, set);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId == ErrorId.PetSetNotFound && PetSet is not { IsPath: true })

@@ -1,0 +1,104 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Mesh;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Describes workloads with their Pods, and custom resources.</summary>
+internal sealed class WorkloadFacts(DiagnosticTarget target, DateTimeOffset now)
+{
+    public IEnumerable<Fact> Describe(InstalledWorkload workload)
+    {
+        string notes = string.Join(", ", FindNotes(workload));
+        string name = LogFacts.NameWorkload(workload.Id, target.Servers.Namespace);
+        string subject = notes.Length == 0 ? name : $"{name} ({notes})";
+        PodFacts[] pods = [.. workload.Pods.Select(static pod => pod.Facts)];
+        IEnumerable<Fact> podFacts = PodFacts.Describe(PageSection.Workloads, subject, pods);
+        if (workload.Json.Template().ValueKind != JsonValueKind.Object)
+        {
+            return podFacts;
+        }
+
+        PodFacts template = ReadTemplate(workload);
+        if (pods.Length == 0)
+        {
+            return PodFacts.Describe(PageSection.Workloads, subject, [template]);
+        }
+
+        JsonElement status = workload.Json.Find("status") ?? default;
+        int updatedPods = status.Count("updatedReplicas") + status.Count("updatedNumberScheduled");
+        int countedPods = status.Count("replicas") + status.Count("currentNumberScheduled");
+        if (updatedPods >= countedPods)
+        {
+            return podFacts;
+        }
+
+        // Only Pods have a state and the claims of a StatefulSet, and they omit finished init containers.
+        PodFacts usual = PodFacts.Group(pods)[0][0];
+        string[] initContainers =
+        [
+            .. workload.Json.PodSpec().Items("initContainers").Select(static container => container.Text("name")),
+        ];
+        string heading = $"{name}: the template, which {updatedPods} of {countedPods} Pods have, differs in";
+        IEnumerable<Fact> differences = template
+            .FindDifferences(usual)
+            .Where(static value => value.Name is not ("state" or "volumes with claims"))
+            .Where(value => !value.Name.Split(' ').Intersect(initContainers).Any())
+            .Select(static value => $"{value.Name}: {value.Text}")
+            .DefaultIfEmpty("nothing that this page shows")
+            .Select(text => new Fact(PageSection.Workloads, heading, text, FactPriority.High));
+        return podFacts.Concat(differences);
+    }
+
+    public Fact Describe(MeshResource resource)
+    {
+        string state = resource.IsDeleting ? "terminating" : resource.Reason ?? "no result";
+        string name = $"{resource.Kind.Name} {resource.Namespace}/{resource.Name}";
+        string text = $"{name} ({Fact.FormatAge(now - resource.Since)}): {state}";
+        return new Fact(PageSection.Resources, null, text, FactPriority.High);
+    }
+
+    private PodFacts ReadTemplate(InstalledWorkload workload)
+    {
+        JsonElement json = workload.Json.Template();
+        InstalledPod pod =
+            workload.Id == target.Servers
+                ? InstalledPod.FromServer(json, now)
+                : InstalledPod.FromOther(json, new ComponentDetector(target.Workload), now);
+        return new PodFacts(
+            "no Pod, and this template",
+            [.. pod.Facts.Values.Where(static value => value.Name != "state")]
+        )
+        {
+            IsFaulty = true,
+        };
+    }
+
+    private static IEnumerable<string> FindNotes(InstalledWorkload workload)
+    {
+        JsonElement json = workload.Json;
+        long? desired = json.Number("spec", "replicas") ?? json.Number("status", "desiredNumberScheduled");
+        if (desired is not null && desired != workload.Pods.Count)
+        {
+            yield return $"{workload.Pods.Count} of {desired} Pods";
+        }
+
+        if (json.Number("spec", "updateStrategy", "rollingUpdate", "partition") is > 0 and long partition)
+        {
+            yield return $"partition={partition}";
+        }
+
+        foreach (JsonElement condition in json.Items("status", "conditions").Where(IsFailure))
+        {
+            yield return condition.Text("reason");
+        }
+    }
+
+    private static bool IsFailure(JsonElement condition) =>
+        condition.Text("type") switch
+        {
+            "Failed" or "ReplicaFailure" => condition.Text("status") == "True",
+            "Progressing" => condition.Text("status") == "False",
+            _ => false,
+        };
+}
