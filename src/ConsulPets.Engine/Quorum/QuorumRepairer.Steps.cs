@@ -140,7 +140,7 @@ internal sealed partial class QuorumRepairer
             throw new ConsulPetsException(
                 ErrorId.ServersNotConnected,
                 $"{server.Pod} cannot connect to {names}, so the servers cannot elect a leader. {failure?.Message}",
-                "Check the network policies and the nodes, then retry.",
+                Advice.Run("To find the reason", Suggestion.ShowFacts(workload.Name).ToCommand(workload)),
                 workload.FullName,
                 failure
             );
@@ -183,15 +183,7 @@ internal sealed partial class QuorumRepairer
         var helper = new VolumePod(cluster, workload, pod);
         if (!await helper.MovePeersFileAsync(cancellationToken))
         {
-            throw new ConsulPetsException(
-                ErrorId.ServersCanReturn,
-                $"{server} cannot start, and the reason is not a damaged peers.json. "
-                    + "Its data might still be there when it starts.",
-                "To find the reason, run: "
-                    + $"{workload.Scope.FormatCommand($"kubectl logs {server} --previous --tail=50")}. "
-                    + $"{QuorumRepairPlanner.LostDataAdvice}",
-                server
-            );
+            throw QuorumRepairPlanner.RefuseCrashingServer(workload, server).ToException(server);
         }
 
         fixedServers.Add(server);

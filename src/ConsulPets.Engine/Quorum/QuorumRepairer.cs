@@ -1,5 +1,7 @@
 using System.Text.Json;
+using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Agents;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Raft;
 using ConsulPets.Keys;
@@ -91,6 +93,15 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         agents = new AgentReconnector(cluster, workload, observation.Set);
         return (observation, firstDecision);
     }
+
+    /// <inheritdoc cref="RepairCauses.DescribeRemainingCause"/>
+    public async Task<string?> DescribeRemainingCauseAsync(
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    ) =>
+        RepairCauses.BypassesJoin(set)
+            ? RepairCauses.DescribeRemainingCause(await ReadCluesAsync(set, cancellationToken))
+            : null;
 
     /// <param name="confirmedLog">
     /// The end of the data that the user agreed to continue with. Null if no data is lost.
@@ -257,6 +268,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             HasPeersFile = hasPeersFile,
             IsSaved = Data.IsSaved,
             UnblockedServers = fixedServers,
+            ServersWithOtherFault = await FindServersWithOtherFaultAsync(set, cancellationToken),
             GossipKeys = gossipKeys,
             Bootstrap = set.Consul is { HasLeader: true }
                 ? new([], null)
@@ -264,6 +276,29 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             IsStarted = isStarted || serverUnderRepair is not null,
             OnlyRejoins = onlyRejoins && serverUnderRepair is null,
         };
+    }
+
+    // After the confirmation, the step itself looks at the volume.
+    private async Task<string[]> FindServersWithOtherFaultAsync(
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
+    {
+        bool hasCrashingServer = set.Pods.Any(static pod => pod.Phase == "CrashLoopBackOff");
+        if (isStarted || !hasCrashingServer || set.Consul is { HasLeader: true })
+        {
+            return [];
+        }
+
+        return RepairCauses.FindServersWithOtherFault(await ReadCluesAsync(set, cancellationToken));
+    }
+
+    private async Task<Clues> ReadCluesAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        (PetSetObservation diagnosedSet, Evidence evidence) = await new DiagnosisReader(cluster, set).DiagnoseAsync(
+            cancellationToken
+        );
+        return new Clues(diagnosedSet, evidence);
     }
 
     private async Task<bool?> HasPeersFileAsync(

@@ -52,6 +52,9 @@ internal sealed record QuorumRepairObservation
     /// <summary>The servers that could not start because of a <c>peers.json</c>, which is moved now.</summary>
     public IReadOnlyCollection<string> UnblockedServers { get; init; } = [];
 
+    /// <summary>The servers whose logs show that they crash for another reason than a <c>peers.json</c>.</summary>
+    public IReadOnlyCollection<string> ServersWithOtherFault { get; init; } = [];
+
     public ObservedBootstrap Bootstrap { get; init; } = new([], null);
 
     /// <summary>

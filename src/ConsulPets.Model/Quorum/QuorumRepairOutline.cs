@@ -59,7 +59,8 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
             [
                 .. observation
                     .Set.Pods.Where(static pod => pod is { Running: false, Phase: "CrashLoopBackOff" })
-                    .Select(static pod => pod.Name),
+                    .Select(static pod => pod.Name)
+                    .Except(observation.ServersWithOtherFault),
             ];
             if (crashingPods.Length > 0)
             {

@@ -71,10 +71,15 @@ internal static class QuorumRepairPlanner
     )
     {
         PetSetObservation set = observation.Set;
-        ObservedPod? crashingPod = set.Pods.FirstOrDefault(pod => IsCrashing(pod, observation));
+        ObservedPod[] crashingPods = [.. set.Pods.Where(pod => IsCrashing(pod, observation))];
+        ObservedPod? crashingPod = crashingPods.FirstOrDefault(pod =>
+            !observation.ServersWithOtherFault.Contains(pod.Name)
+        ) ?? crashingPods.FirstOrDefault();
         if (crashingPod is not null && diagnosis is not { Loss: LeaderLoss.Election })
         {
-            return new(QuorumRepairStep.MovePeersFile, crashingPod.Name);
+            return observation.ServersWithOtherFault.Contains(crashingPod.Name)
+                ? RefuseCrashingServer(set.Workload, crashingPod.Name)
+                : new Decision<QuorumRepairStep>(QuorumRepairStep.MovePeersFile, crashingPod.Name);
         }
 
         if (BootstrapRules.CanBeConnected(set))
@@ -104,6 +109,13 @@ internal static class QuorumRepairPlanner
             _ => new(Refusal: ConsulPreconditions.Check(set)),
         };
     }
+
+    public static PlanRefusal RefuseCrashingServer(ObservedWorkload workload, string server) =>
+        new(
+            ErrorId.ServersCanReturn,
+            $"{server} cannot start, and the reason is not a damaged peers.json.",
+            Advice.Run("To find the reason", Suggestion.ShowFacts(workload.Name).ToCommand(workload))
+        );
 
     /// <summary>Returns the servers that respond, but that gossip reports as leaving.</summary>
     public static string[] GetServersReportedAsLeaving(PetSetObservation set)

@@ -101,7 +101,7 @@ internal static class ServiceDiscoveryCheck
                 view.SuggestApiCall("peerings")
             ),
             _ => CheckVerdict.Failed(
-                $"The peering '{peer}' is {state}, so it copies no services. Check its mesh gateways.",
+                $"The peering '{peer}' is {state}, so it copies no services.",
                 view.SuggestApiCall("peerings")
             ),
         };

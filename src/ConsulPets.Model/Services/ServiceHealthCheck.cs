@@ -76,7 +76,6 @@ internal static class ServiceHealthCheck
             { Id: "serfHealth" } => " Start the agent of this node, or allow its gossip.",
             { IsMaintenance: true } => " To end the maintenance, use 'consul maint -disable' there.",
             { Type: "ttl" } => $" The application must report to the agent '{instance.Node}' within the TTL.",
-            { Type: "kubernetes-readiness" } => " Find out why the Pod is not ready.",
             { Type: "http" or "tcp" or "grpc" } =>
                 $" The agent '{instance.Node}' runs this check, so the address must work from there.",
             _ => null,

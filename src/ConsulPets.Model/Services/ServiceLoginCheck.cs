@@ -27,7 +27,7 @@ internal static class ServiceLoginCheck
         int count = view.RequirePods().Count(pod => GetTokens(view, pod).Any());
         return count > 0
             ? CheckVerdict.Passed($"Consul has a token for {Phrases.Count(count, "Pod")}.")
-            : CheckVerdict.Skipped("No login and no denied request was found.");
+            : CheckVerdict.Skipped("No Pod has a token from a login, and the servers' logs show no denied request.");
     }
 
     private static IEnumerable<LoginToken> GetTokens(ServiceView view, ServicePod pod) =>
@@ -70,6 +70,17 @@ internal static class ServiceLoginCheck
 
     private static CheckVerdict? CheckMeshPod(ServiceView view, ServicePod pod, MeshPod mesh)
     {
+        if (pod.IsInjected && mesh.AuthMethod is null && view.GetComplaints(pod.State).Any(AsksForToken))
+        {
+            return CheckVerdict.Failed(
+                $"Consul asks the Pod {pod} for a token, but the injector has given it no auth method to log in with. "
+                    + "In HashiCorp's chart, set 'global.acls.manageSystemACLs', or name your own auth method in "
+                    + "'connectInject.overrideAuthMethodName'. Then replace the Pod.",
+                view.SuggestFacts(pod),
+                $"{pod}"
+            );
+        }
+
         var podView = new MeshView(view.Set.ObservedAt, view.Set.Consul!.Datacenter)
         {
             Pods = [mesh],
@@ -116,6 +127,10 @@ internal static class ServiceLoginCheck
         MeshFaults faults = MeshFaults.Evaluate(podView) with { View = viewWithInjectors };
         return CheckLostToken(pod, faults);
     }
+
+    private static bool AsksForToken(Complaint complaint) =>
+        complaint.Line.Text.Contains("ACL token must be provided", StringComparison.Ordinal)
+        || Denial.Parse(complaint.Line.Text, complaint.Line.Time) is { IsAnonymous: true };
 
     private static CheckVerdict? CheckLostToken(ServicePod pod, MeshFaults faults)
     {

@@ -119,9 +119,10 @@ internal static class ServiceRegistrationCheck
             : " The application, the injector, or catalog sync must register it. "
                 + "Consul removes an instance if its agent leaves, "
                 + "or if its check is critical for longer than 'DeregisterCriticalServiceAfter'.";
+        bool isUnexplained = denial is null && spellingHint.Length == 0 && view.RequirePods().Count > 0;
         return CheckVerdict.Failed(
             detail + (spellingHint.Length > 0 ? spellingHint : advice),
-            view.SuggestApiCall("catalog/services")
+            isUnexplained ? view.SuggestFacts(view.RequirePods()[0]) : view.SuggestApiCall("catalog/services")
         );
     }
 
@@ -274,8 +275,8 @@ internal static class ServiceRegistrationCheck
         if (view.IsSynced)
         {
             return CheckVerdict.Failed(
-                $"{detail} Catalog sync must register each ready Pod. Check its log.",
-                view.SuggestListInstances(),
+                $"{detail} Catalog sync must register each ready Pod, and the cause is not known.",
+                view.SuggestFacts(pods[0]),
                 names
             );
         }
@@ -284,11 +285,19 @@ internal static class ServiceRegistrationCheck
         CatalogInstance? defaultIdInstance = view.Instances.FirstOrDefault(instance =>
             instance.Id == view.Name || instance.Id == $"{view.Name}-{instance.Port}"
         );
-        string remedy = defaultIdInstance is null
-            ? "Check that each Pod registers its own address, with an ID that no other Pod uses."
-            : $"Pods that register the same ID '{defaultIdInstance.Id}' on the node '{defaultIdInstance.Node}' "
-                + "overwrite each other. Add the name of the Pod to the ID.";
-        return CheckVerdict.Failed($"{detail} {remedy}", view.SuggestListInstances(), names);
+
+        // The servers register the service 'consul' themselves.
+        if (defaultIdInstance is null || view.Name == "consul")
+        {
+            return CheckVerdict.Failed($"{detail} The cause is not known.", view.SuggestFacts(pods[0]), names);
+        }
+
+        return CheckVerdict.Failed(
+            $"{detail} Pods that register the same ID '{defaultIdInstance.Id}' on the node '{defaultIdInstance.Node}' "
+                + "overwrite each other. Add the name of the Pod to the ID.",
+            view.SuggestListInstances(),
+            names
+        );
     }
 
     private static CheckVerdict? CheckLoneSidecars(ServiceView view)

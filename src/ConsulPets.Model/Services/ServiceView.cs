@@ -187,6 +187,10 @@ internal sealed class ServiceView
             : verdict;
     }
 
+    /// <summary>Returns the errors in the log of a Pod that does not work. They only explain a fault.</summary>
+    public IReadOnlyList<Complaint> GetComplaints(PodState pod) =>
+        readings.Logs.Explanation is { } explanation && explanation.Pod == pod ? explanation.Complaints : [];
+
     /// <summary>Returns what decides whether a Pod gets a sidecar.</summary>
     public InjectionScope GetInjectionScope(ServicePod pod)
     {
@@ -225,6 +229,8 @@ internal sealed class ServiceView
 
     public Suggestion SuggestServiceTest(string name) =>
         new Suggestion.Show($"Test-ConsulService {name} -PetSet {Set.Workload.Name}");
+
+    public Suggestion SuggestFacts(ServicePod? pod) => Suggestion.ShowFacts(Set.Workload.Name, pod?.Id.FullName);
 
     public Suggestion SuggestMeshTest() => new Suggestion.Show($"Test-ConsulPetSet {Set.Workload.Name} -Deep");
 

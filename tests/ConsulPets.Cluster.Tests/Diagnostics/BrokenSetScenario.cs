@@ -33,6 +33,39 @@ public sealed class BrokenSetScenario
         set.AssertHealthy();
     }
 
+    // hashicorp/consul-k8s#834. The steps are those of 'Damaged data' in docs/runbooks/no-leader.md.
+    [Scenario(ClusterKind.Sandbox)]
+    public void Only_server_with_a_gap_in_its_log_is_restored_from_a_snapshot(ClusterKind cluster)
+    {
+        const string Parameters = "-Replicas 1 -ServerConfig @{ raft_trailing_logs = 2 }";
+        using var set = new BrokenSet(TestCluster.Get(cluster), "gap", Parameters);
+        string snapshot = set.Shell.One($"Save-ConsulSnapshot consul @kube -Path '{set.Ns.Folder}'").Text("Path");
+        set.Ns.Api.Run("consul-0", "sh", "-c", "rm -r /consul/data/raft/snapshots/*");
+        set.Ns.Api.KillPods("consul-0");
+
+        PSObject finding = set.WaitForCause("DataDamaged", "raft-log-gap");
+
+        Assert.Matches("log not found.*No other server has the data", finding.Text("Detail"));
+        string[] commands =
+        [
+            "Reset-ConsulPet consul-0",
+            "Repair-ConsulQuorum consul",
+            $"Restore-ConsulSnapshot '{snapshot}' consul",
+        ];
+        Assert.All(commands, command =>
+            Assert.Contains(
+                "'Damaged data'",
+                Assert.Single(set.Shell.Run($"{command} @kube -WhatIf").Errors).ErrorDetails.RecommendedAction,
+                StringComparison.Ordinal
+            )
+        );
+
+        set.Ns.LoseVolumes("consul-0");
+        set.Shell.Ok($"Wait-ConsulPetSet consul @kube -For Leader; Restore-ConsulSnapshot '{snapshot}' consul @kube");
+        File.Delete(snapshot);
+        Assert.Equal("of-consul", set.Ns.Api.GetConsul("consul-0", "kv/of-?keys")[0].GetString());
+    }
+
     // hashicorp/consul#13037
     [Scenario(ClusterKind.Sandbox)]
     public void Copied_node_ID_names_both_servers_and_a_reset_cures_it(ClusterKind cluster)

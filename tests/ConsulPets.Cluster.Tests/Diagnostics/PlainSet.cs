@@ -19,6 +19,9 @@ internal sealed record PlainSet
     /// <summary>More fields of the container.</summary>
     public string Container { get; init; } = $"readinessProbe: {AskForLeader}";
 
+    /// <summary>More fields of the Pod, one on each line.</summary>
+    public string Pod { get; init; } = string.Empty;
+
     public string DataMount { get; init; } = "/consul/data";
 
     public string ServiceManifest =>
@@ -43,6 +46,7 @@ internal sealed record PlainSet
                 metadata: { labels: { app: consul } }
                 spec:
                   terminationGracePeriodSeconds: 5
+                  {{Pod.ReplaceLineEndings("\n      ")}}
                   containers:
                     - name: consul
                       image: {{image}}

@@ -130,6 +130,20 @@ public sealed class ColdStartTests
             )
         );
 
+    [Theory]
+    [InlineData(new[] { "old.invalid" }, true)]
+    [InlineData(new[] { "old.invalid", "consul.default.svc" }, false)]
+    public void Another_name_is_proposed_only_if_it_resolves(string[] unresolvedNames, bool isProposed)
+    {
+        ObservedStart start = Sound with
+        {
+            JoinAddresses = ["old.invalid"],
+            Trial = Sound.Trial! with { UnresolvedNames = unresolvedNames },
+        };
+
+        Assert.Equal(isProposed, Check(start).Detail.Contains("Set 'retry_join'", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void One_address_that_works_is_enough() =>
         Assert.Equal(

@@ -81,7 +81,7 @@ public sealed class ComparisonTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Of(set).Diagnosed().Run();
 
         Assert.Equal(["consul-2"], checks[0].Target);
-        Assert.Contains("consul-2", checks[0].Fix, StringComparison.Ordinal);
+        Assert.Equal("Get-ConsulDiagnostic consul", checks[0].Fix);
         Assert.DoesNotContain(checks, static check =>
             check.Fix?.StartsWith("Restart-ConsulPet consul-1", StringComparison.Ordinal) == true
         );
@@ -192,7 +192,8 @@ public sealed class ComparisonTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Of(set).Diagnosed().Run();
 
         Assert.Equal(("CatchUp", "FallsBehind"), (checks[0].Name, checks[0].Cause));
-        Assert.StartsWith($"{detail} Reduce the writes", checks[0].Detail, StringComparison.Ordinal);
+        Assert.StartsWith(detail, checks[0].Detail, StringComparison.Ordinal);
+        Assert.Equal(kept == 20, checks[0].Detail.Contains("raft_trailing_logs", StringComparison.Ordinal));
         Assert.DoesNotContain(checks, static check =>
             check.Fix?.StartsWith("Restart", StringComparison.Ordinal) == true
         );

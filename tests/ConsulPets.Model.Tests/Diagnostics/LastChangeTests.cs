@@ -124,7 +124,7 @@ public sealed class LastChangeTests
 
     [Theory]
     [InlineData(5L, "Undo-ConsulPetSet consul -ToRevision 5")]
-    [InlineData(null, "Get-ConsulPetLog")]
+    [InlineData(null, "Get-ConsulDiagnostic")]
     public void Template_that_all_servers_have_is_rolled_back_only_once(long? earlier, string fix)
     {
         PetSetObservation set = Crashed.Crashing("consul-0").Crashing("consul-1").NoConsul();

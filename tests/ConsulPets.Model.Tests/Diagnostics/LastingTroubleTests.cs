@@ -126,7 +126,7 @@ public sealed class LastingTroubleTests
     }
 
     [Theory]
-    [InlineData("\"10.0.0.1:8300\"", "ApiNotReachable", "client_addr")]
+    [InlineData("\"10.0.0.1:8300\"", "ApiNotReachable", "but not from outside")]
     [InlineData("curl: (55) broken pipe", "ApiNotReachable", "verify_incoming")]
     [InlineData("curl: (7) Failed to connect", "NotKnown", "inside consul-0 gets: \"curl: (7)")]
     public void Answer_inside_the_Pod_explains_an_API_that_does_not_respond(string answer, string kind, string text)

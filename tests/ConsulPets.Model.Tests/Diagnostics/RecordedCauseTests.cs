@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
+using ConsulPets.Quorum;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
@@ -27,19 +28,19 @@ public sealed class RecordedCauseTests
             "Pods",
             "Crash",
             "log_levl.*changed the ConfigMap 'consul-server'.*Correct or revert",
-            "^Get-ConsulPetLog "
+            "^Get-ConsulDiagnostic consul$"
         ),
         ["changed-secrets"] = (
             "Pods",
             "Crash",
             "'tls.key' of the Secret 'consul-server-secrets' is not the private key",
-            "^Get-ConsulPetLog "
+            "^Get-ConsulDiagnostic consul$"
         ),
         ["follower-never-catches-up"] = (
             "CatchUp",
             "FallsBehind",
             @"trails the leader by \d+ entries. The leader has deleted",
-            "^Get-ConsulPetLog "
+            "^Get-ConsulDiagnostic consul$"
         ),
         ["gossip-key-not-encoded"] = (
             "Pods",
@@ -183,15 +184,31 @@ public sealed class RecordedCauseTests
         );
     }
 
-    [Fact]
-    public void Name_is_not_blamed_if_DNS_does_not_respond()
+    [Theory]
+    [InlineData("join-name-does-not-resolve-1.22.7", "i/o timeout")]
+    [InlineData("joined-only-itself-1.22.7", "read: connection refused")]
+    public void Name_is_not_blamed_if_DNS_does_not_respond(string recording, string error)
     {
-        string text = File.ReadAllText(Path.Combine(Folder, "join-name-does-not-resolve-1.22.7.json"))
-            .Replace("no such host", "i/o timeout", StringComparison.Ordinal);
+        string text = File.ReadAllText(Path.Combine(Folder, $"{recording}.json"))
+            .Replace("no such host", error, StringComparison.Ordinal);
 
         Cause cause = Diagnose(JsonSerializer.Deserialize<Recording>(text, Options)!).Observation.Cause!;
 
-        Assert.Matches("cannot reach the address in 'retry_join'.*i/o timeout", cause.Detail);
+        Assert.Matches($@"name server [\d.]+ .*{error}", cause.Detail);
+        Assert.Matches("^Repair that name server.*each new Pod", cause.Remedy);
+    }
+
+    [Fact]
+    public void Repair_says_that_the_cause_of_a_failed_join_remains()
+    {
+        Recording recording = Read("join-name-does-not-resolve-1.22.7");
+
+        Assert.True(RepairCauses.BypassesJoin(recording.Set));
+        Assert.False(RepairCauses.BypassesJoin(Given.Healthy()));
+        Assert.Matches(
+            "does not remove the cause.*other.invalid.*-ColdStart",
+            RepairCauses.DescribeRemainingCause(new(recording.Set, recording.Evidence))
+        );
     }
 
     [Fact]

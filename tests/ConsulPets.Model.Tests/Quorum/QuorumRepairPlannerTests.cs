@@ -424,4 +424,24 @@ public class QuorumRepairPlannerTests
         // The file of the repaired server is right. Its container also waits before it restarts.
         Assert.NotNull(Decide(set, "consul-1").WaitReason);
     }
+
+    [Theory]
+    [InlineData("panic: log not found", false)]
+    [InlineData("==> Failed to start Raft: recovery failed to parse peers.json: unexpected EOF", true)]
+    [InlineData("", true)]
+    public void Peers_file_is_not_moved_if_the_log_shows_another_fault(string log, bool isMoved)
+    {
+        PetSetObservation set = Leaderless(3, Survivor("consul-0", voters: Five[..3]))
+            .Pod("consul-1", static pod => pod with { Running = false, Phase = "CrashLoopBackOff" });
+        string[] faultyServers = RepairCauses.FindServersWithOtherFault(new(set, GivenTrouble.Log("consul-1", log)));
+
+        Decision<QuorumRepairStep> decision = QuorumRepairPlanner.Decide(
+            new() { Set = set, ServersWithOtherFault = faultyServers }
+        );
+
+        Assert.Equal(
+            (isMoved, !isMoved),
+            (decision.Step == QuorumRepairStep.MovePeersFile, decision.Refusal is not null)
+        );
+    }
 }

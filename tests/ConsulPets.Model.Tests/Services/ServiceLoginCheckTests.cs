@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Mesh;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Services;
@@ -40,7 +41,32 @@ public class ServiceLoginCheckTests
         );
 
         Assert.Equal(fix, $"{ServiceView.Evaluate(readings, ServiceLoginCheck.Run).Fix?.ToCommand("consul")}");
-
-        static Reading<T[]> Read<T>(params T[] items) => new(items);
     }
+
+    [Theory]
+    [InlineData("An ACL token must be provided to call this endpoint", "^Failed: .*no auth method")]
+    [InlineData("open /data: permission denied", "^Skipped: .*the servers' logs")]
+    public void Pod_without_an_auth_method_fails_only_if_Consul_has_asked_it_for_a_token(string error, string result)
+    {
+        var sidecar = new MeshPod(new("shop", "web-1", "uid"), new("shop", "Pod", "web-1"), MeshRole.Sidecar, "consul");
+        var pod = new ServicePod(sidecar.Id, "web", null) { Mesh = sidecar, IsInjected = true };
+        var catalog = new ServiceCatalog("web", [], IsComplete: true, Read<CatalogInstance>(), Read<string>());
+        var routing = new ServiceRouting(Read<ServiceRoute>(), new(new ServiceDefaults()));
+        var readings = new ServiceReadings(
+            new ServiceState(Given.Healthy(), catalog, new ServicePods([pod], [], []), routing),
+            new(new AccessSettings(HasAcls: true, AllowsConnections: false)),
+            Read<MeshPod>(),
+            new Dictionary<ResourceKind, Reading<MeshResource[]>>(),
+            new ServiceLogs([], [], new PodExplanation(pod.State, [], [new(new(ConsulLogLevel.Error, error), 14)])),
+            ServiceLogins.None,
+            Access: null,
+            CatalogNames: []
+        );
+
+        CheckVerdict verdict = ServiceView.Evaluate(readings, ServiceLoginCheck.Run);
+
+        Assert.Matches(result, $"{verdict.Result}: {verdict.Detail}");
+    }
+
+    private static Reading<T[]> Read<T>(params T[] items) => new(items);
 }

@@ -61,7 +61,7 @@ public class TrafficRulesTests
     [Theory]
     [InlineData("10.0.0.1,,,", "Passed")]
     [InlineData("10.0.0.9,10.0.0.1,,", "Failed: Wrong answer.*final dot")]
-    [InlineData("10.0.0.9,10.0.0.9,,", "Failed: Wrong answer.*where DNS forwards")]
+    [InlineData("10.0.0.9,10.0.0.9,,", "Failed: Wrong answer.*not known")]
     [InlineData(",10.0.0.1,,", "Failed: .*search path")]
     [InlineData(",,10.0.0.9,", "Failed: .*do reach Consul")]
     [InlineData(",,,10.96.0.1", "Warning: .*does not forward")]

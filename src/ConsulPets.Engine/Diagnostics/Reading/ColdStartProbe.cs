@@ -14,12 +14,19 @@ namespace ConsulPets.Engine.Diagnostics;
 internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservation set, JsonElement workloadJson)
 {
     // A lookup can fail for a moment. If the name in $CONTROL fails too, a NetworkPolicy can keep only this Pod from
-    // DNS.
+    // DNS. $SERVICE is the name that the finding would propose. Only nslookup shows whether the name server answers.
     private const string LookupScript = $"""
         command -v getent > /dev/null || exit
         for name; do {LookupWithRetry} || echo "$name"; done > /dev/termination-log
-        [ ! -s /dev/termination-log ] || [ -z "$CONTROL" ] || getent hosts "$CONTROL" > /dev/null
+        [ -s /dev/termination-log ] || exit 0
+        [ -z "$CONTROL" ] || getent hosts "$CONTROL" > /dev/null || exit
+        [ -n "$SERVICE" ] && ! getent hosts "$SERVICE" > /dev/null || exit 0
+        echo "$SERVICE" >> /dev/termination-log
+        [ -z "$CONTROL" ] && nslookup "$SERVICE" 2>&1 | grep -q 'no servers could be reached' || exit 0
+        grep '^{NameServerPrefix}' /etc/resolv.conf >> /dev/termination-log
         """;
+
+    private const string NameServerPrefix = "nameserver ";
 
     private const string LookupWithRetry =
         """getent hosts "$name" > /dev/null || { sleep 1; getent hosts "$name" > /dev/null; }""";
@@ -76,24 +83,33 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
                 .Select(address => JoinName.Parse(address, workload)?.Host)
                 .OfType<string>(),
         ];
-        Task<string[]?> unresolvedNames = FindUnresolvedNamesAsync(joinHosts, cancellationToken);
-        await Task.WhenAll(consulCheck, pullChecks, unresolvedNames);
+        Task<string[]?> lookups = LookUpAsync(joinHosts, cancellationToken);
+        await Task.WhenAll(consulCheck, pullChecks, lookups);
         if (await consulCheck is { Version: null, IsConclusive: false } skippedCheck)
         {
             cluster.OnDetail?.Invoke($"{workload.FullName}: cannot try a new Pod: {skippedCheck.Problem}");
         }
 
         string?[] pullProblems = await pullChecks;
+        string[]? failures = await lookups;
+        string[] nameServers =
+        [
+            .. (failures ?? []).Where(IsNameServer).Select(static line => line[NameServerPrefix.Length..]),
+        ];
         return new StartDryRun
         {
             Consul = await consulCheck,
             IsStartKnown = ImageChecker.IsStartKnown(workload),
             MissingImages = [.. otherImages.Where((_, index) => pullProblems[index] is not null)],
-            UnresolvedNames = await unresolvedNames,
+            UnresolvedNames = failures?.Where(static line => !IsNameServer(line)).ToArray(),
+            SilentNameServers = nameServers.Length > 0 ? string.Join(" or ", nameServers) : null,
         };
+
+        static bool IsNameServer(string line) => line.StartsWith(NameServerPrefix, StringComparison.Ordinal);
     }
 
-    private async Task<string[]?> FindUnresolvedNamesAsync(string[] names, CancellationToken cancellationToken)
+    // Returns the lines of the script. Null if it did not run to its end.
+    private async Task<string[]?> LookUpAsync(string[] names, CancellationToken cancellationToken)
     {
         if (names.Length == 0)
         {
@@ -123,7 +139,8 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
 
         bool usesClusterDns = (string?)pod["spec"]!["dnsPolicy"] is not ("Default" or "None");
         pod["spec"]!["containers"]![0]!["env"] = new JsonArray(
-            HelperPod.CreateVariable("CONTROL", usesClusterDns ? "kubernetes.default.svc" : string.Empty)
+            HelperPod.CreateVariable("CONTROL", usesClusterDns ? "kubernetes.default.svc" : string.Empty),
+            HelperPod.CreateVariable("SERVICE", JoinRules.GetServiceHost(workload) ?? string.Empty)
         );
         TemporaryPodResult? result = await cluster.TryAsync(
             $"{workload.FullName}: cannot look up the names in retry_join",

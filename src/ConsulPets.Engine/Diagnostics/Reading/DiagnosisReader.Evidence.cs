@@ -243,9 +243,16 @@ internal sealed partial class DiagnosisReader
                 : ("sinceSeconds", FormattableString.Invariant($"{LogTail.RecentWindow.TotalSeconds}"));
         }
 
-        IReadOnlyList<LogLine> lastLines = await ReadAsync(runOption, ("tailLines", "400"), ("limitBytes", "400000"));
+        // After a fatal error, the stacks of all threads follow the reason.
+        string lineCount = pod.IsFailing(container, set.ObservedAt) ? "1500" : "400";
+        IReadOnlyList<LogLine> lastLines = await ReadAsync(
+            runOption,
+            ("tailLines", lineCount),
+            ("limitBytes", "1500000")
+        );
         var log = new LogTail(pod.Name, container.Name, lastLines);
-        if (container.Name == pod.Container && Causes.HasNotJoined(set, pod))
+        bool isSilent = pod.Running && set is { Consul: null, ConsulRefusal: null };
+        if (container.Name == pod.Container && (isSilent || Causes.HasNotJoined(set, pod)))
         {
             log = log with { Start = await ReadAsync(("limitBytes", "16000")) };
         }

@@ -88,9 +88,8 @@ internal static class ElectionsCheck
         }
 
         return CheckVerdict.Warning(
-            $"{detail} Writes fail during each election. Check the network between the nodes, "
-                + "and whether the servers lack CPU or wait for their disks.",
-            Suggestion.ShowWarnings(subject.Name),
+            $"{detail} Writes fail during each election. The cause is not known.",
+            Suggestion.ShowFacts(subject.Name),
             leaders
         );
 

@@ -104,12 +104,9 @@ internal static class WritesCheck
         ObservedLoad[] slowServers = [.. loads.Where(static load => load.Writes.DiskMilliseconds is >= SlowDisk)];
         if (!slowServers.Contains(leader) && slowServers.Length <= (loads.Count - 1) / 2)
         {
-            string? networkAdvice = subject.Observation.Consul is { Peers.Count: > 1 }
-                ? ", and the network to the followers, for which the leader waits"
-                : null;
             return CheckVerdict.Warning(
-                $"{measurements} No disk explains that in the metrics. Check the CPU of the servers{networkAdvice}.",
-                new Suggestion.Show($"Get-ConsulPet -PetSet {subject.Name}")
+                $"{measurements} No disk explains that in the metrics, and the cause is not known.",
+                Suggestion.ShowFacts(subject.Name)
             );
         }
 

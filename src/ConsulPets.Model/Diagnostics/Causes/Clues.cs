@@ -41,6 +41,12 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
         return log ?? new LogTail(pod.Name, pod.Container, []);
     }
 
+    /// <summary>Returns the line of Consul's start with the addresses and ports of its API. Null if not read.</summary>
+    public string? FindListeners(ObservedPod pod) =>
+        GetLog(pod)
+            .Start.FirstOrDefault(static line => line.Text.StartsWith("Client Addr:", StringComparison.Ordinal))
+            ?.Text;
+
     public ObservedWarning? FindWarning(string? objectName, Func<ObservedWarning, bool>? filter = null) =>
         evidence.Warnings.FirstOrDefault(warning =>
             warning.Subject == objectName

@@ -104,10 +104,14 @@ internal static class ConsulCauses
         // A successful response is a JSON string.
         if (clues.Evidence.LocalApiResponses.GetValueOrDefault(firstPod.Name) is ['"', ..])
         {
-            return CreateCause(
-                "responds inside the Pod, but not from outside",
-                "Set 'client_addr' to 0.0.0.0. Also check that no NetworkPolicy or firewall blocks the API server."
-            );
+            const string Problem = "responds inside the Pod, but not from outside";
+            bool listensOnLoopback = clues.FindListeners(firstPod)?.Split('[', ']') is [_, "127.0.0.1" or "::1", ..];
+            return listensOnLoopback
+                ? CreateCause($"{Problem}, because it listens only on loopback", "Set 'client_addr' to 0.0.0.0.")
+                : CreateCause(Problem, "The reason is not known.") with
+                {
+                    Fix = Suggestion.ShowFacts(clues.Workload.Name),
+                };
         }
 
         bool requiresCertificate = clues.Evidence.Certificates.Any(certificate =>

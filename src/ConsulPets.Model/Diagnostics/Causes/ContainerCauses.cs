@@ -97,7 +97,7 @@ internal static partial class ContainerCauses
         Suggestion showLog = PodChecks.SuggestLogs(clues.Workload, pod, container.Name);
         LogQuote[] logs = [];
         string problem;
-        string remedy;
+        string remedy = string.Empty;
         if (signal is null)
         {
             string verb = names.Length == 1 ? "exits" : "exit";
@@ -109,9 +109,6 @@ internal static partial class ContainerCauses
             }
 
             problem = FormattableString.Invariant($"{verb} with code {exitCode}.{reason}");
-            remedy =
-                "Correct the error in the Pod template or in the files that the Pod mounts. "
-                + "Kubernetes starts the container again within five minutes.";
         }
         else
         {
@@ -122,14 +119,15 @@ internal static partial class ContainerCauses
         }
 
         bool isRepeated = container.Restarts >= 2;
+        bool isVague = signal is null && probeFailure is null;
         return new Cause(CauseKind.Crash, "Pods", $"{DescribeContainers(pod, container, names)} {problem}", names)
         {
             Remedy = remedy,
-            Fix = showLog,
+            Fix = isVague ? Suggestion.ShowFacts(clues.Workload.Name) : showLog,
             Logs = logs,
             // Other containers often wait for something by exiting.
             Occurrence = container.Name == pod.Container && isRepeated ? GetLastExitTime(crashes) : null,
-            IsVague = signal is null && probeFailure is null,
+            IsVague = isVague,
             CanFollowChange = signal is null || isRepeated,
         };
     }

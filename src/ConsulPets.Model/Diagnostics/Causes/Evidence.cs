@@ -113,6 +113,12 @@ internal sealed partial record LogLine(ConsulLogLevel Level, string Text, DateTi
     public static string Normalize(string text) =>
         string.Concat(text.Where(static character => !char.IsAsciiHexDigit(character)));
 
+    /// <summary>Returns the text without the stack trace that follows a panic.</summary>
+    public static string RemoveStack(string text) => StackPattern().Replace(text, string.Empty);
+
+    [GeneratedRegex(@" goroutine \d+ .*", RegexOptions.CultureInvariant)]
+    private static partial Regex StackPattern();
+
     [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
     private static partial Regex FieldsPattern();
 }
@@ -126,11 +132,14 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
     public static readonly TimeSpan RecentWindow = TimeSpan.FromSeconds(45);
 
     private const int MaxLineLength = 300;
+
+    // Long enough for the outer calls of a stack trace, which show what the server was doing.
+    private const int MaxJoinedLength = 6000;
     private const ConsulLogLevel NoLevel = (ConsulLogLevel)(-1);
 
     /// <summary>
-    /// The first lines, for a server that has not joined. If its Service lists its own address, it joins itself, and
-    /// does not try again.
+    /// The first lines, for a server that does not respond or has not joined. If a server can resolve only its own
+    /// address, it joins itself, and does not try again.
     /// </summary>
     public IReadOnlyList<LogLine> Start { get; init; } = [];
 
@@ -153,7 +162,7 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
             string text = string.Join(' ', words);
             if (entry.Severity == NoLevel && lines is [.., { Level: >= ConsulLogLevel.Warning } previousLine])
             {
-                if (previousLine.Text.Length <= 4 * MaxLineLength)
+                if (previousLine.Text.Length <= MaxJoinedLength)
                 {
                     lines[^1] = previousLine with { Text = $"{previousLine.Text} {text}".TrimEnd() };
                 }
@@ -171,6 +180,7 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
     /// <summary>Returns text from outside as a quotation that ends a sentence.</summary>
     public static string Quote(string text)
     {
+        text = LogLine.RemoveStack(text);
         string excerpt = text.Length > MaxLineLength ? text[..MaxLineLength] + "..." : text;
         excerpt = excerpt.Replace("\\\"", "'", StringComparison.Ordinal).Replace('"', '\'');
         return $"\"{excerpt}\".";

@@ -27,6 +27,9 @@ internal sealed record KnownLine(
 
     public bool CanFollowChange { get; init; } = true;
 
+    /// <summary>Returns whether the line has another reason on this server.</summary>
+    public Func<Clues, ObservedPod, bool> IsRuledOut { get; init; } = static (_, _) => false;
+
     /// <summary>Returns the last line that matches. A problem with another datacenter stops no server.</summary>
     public LogLine? FindLastMatch(LogTail log)
     {
@@ -93,12 +96,15 @@ internal static class KnownLines
         new(
             CauseKind.DataDamaged,
             "Pods",
-            "Failed to start Raft: .*invalid database|NodeID in .* is invalid|fatal error: fault .*bolt|panic: "
-                + "[^/]*(freelist|page)[^/]* goroutine .*bolt",
+            @"Failed to start Raft|^(panic|fatal error): .*\.setupRaft\(|NodeID in .* is invalid|"
+                + "fatal error: fault .*bolt|panic: [^/]*(freelist|page)[^/]* goroutine .*bolt",
             "1.8.7, 1.22, 2.1",
             "cannot start, because files on the volume are damaged",
             static (clues, pods) => Remedies.SuggestEmptyVolume(clues, pods, "The server needs an empty volume.")
-        ),
+        )
+        {
+            IsRuledOut = DataDamage.HasOtherExplanation,
+        },
         new(
             CauseKind.GossipKeyDiffers,
             "Members",
@@ -143,10 +149,9 @@ internal static class KnownLines
             "1.8.7, 2.1",
             "cannot reach the address in 'retry_join'",
             static (clues, _) =>
-                (
-                    "Check 'retry_join', DNS, and the gossip port between the servers, for TCP and UDP.",
-                    Remedies.SuggestReconnect(clues)
-                )
+                Remedies.SuggestReconnect(clues) is { } repair
+                    ? (Remedies.ReconnectNote, repair)
+                    : (string.Empty, Suggestion.ShowFacts(clues.Workload.Name))
         )
         {
             CanBeTransient = true,

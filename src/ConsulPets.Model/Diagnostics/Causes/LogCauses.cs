@@ -96,7 +96,12 @@ internal static class LogCauses
             : clues.Set.Pods.Where(pod =>
                 !pod.Deleting && (!pod.Ready || clues.IsUnhealthy(pod) || knownLine.Kind == CauseKind.VolumeFull)
             );
-        ObservedPod[] pods = [.. suspects.Where(pod => knownLine.FindLastMatch(clues.GetLog(pod)) is not null)];
+        ObservedPod[] pods =
+        [
+            .. suspects.Where(pod =>
+                knownLine.FindLastMatch(clues.GetLog(pod)) is not null && !knownLine.IsRuledOut(clues, pod)
+            ),
+        ];
         if (pods is not [var firstPod, ..])
         {
             return null;

@@ -50,6 +50,11 @@ internal static partial class PodCauses
         string remedy = canCreateAgain
             ? "Change the quota or the policy, or run New-ConsulPetSet again with other values, such as -Resources."
             : "Change the quota, the policy, or the Pod template.";
+        if (!PolicyPattern().IsMatch(reason))
+        {
+            remedy = string.Empty;
+        }
+
         if (InjectorExemption.MentionsInjector(reason))
         {
             remedy = canCreateAgain
@@ -116,10 +121,11 @@ internal static partial class PodCauses
         string volumeNote = claimEvent is null
             ? string.Empty
             : $" The claim {claimEvent.Subject} has no volume: {QuoteClaimEvent(claimEvent)}";
-        string resetAdvice = VolumeConflictPattern().IsMatch(detail)
-            ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume. "
-                + "That deletes its data, and copies the data of the other servers."
-            : string.Empty;
+        string resetAdvice =
+            clues.Workload.Replicas > 1 && VolumeConflictPattern().IsMatch(detail)
+                ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume. "
+                    + "That deletes its data, and copies the data of the other servers."
+                : string.Empty;
         string state = pod.PhaseDetail is null
             ? $"Kubernetes has not scheduled {Clues.FormatNames(pods)}."
             : $"No node accepts {Clues.FormatNames(pods)}: {reason}";
@@ -176,7 +182,6 @@ internal static partial class PodCauses
                     [pod.Name]
                 )
                 {
-                    Remedy = "Fix the reported problem.",
                     Fix = new Suggestion.Show($"kubectl describe pod {pod.Name}"),
                     IsVague = true,
                     CanFollowChange = true,
@@ -206,8 +211,7 @@ internal static partial class PodCauses
             $"Consul is healthy, but a readiness probe of {Clues.FormatNames(pods)} fails." + QuoteEvent(probeEvent);
         return new Cause(CauseKind.ProbeFails, "Pods", detail, Clues.GetNames(pods))
         {
-            Remedy = "Correct the probe in the Pod template.",
-            Fix = new Suggestion.Show($"kubectl describe pod {pods[0].Name}"),
+            Fix = Suggestion.ShowFacts(clues.Workload.Name),
             IsVague = true,
             CanFollowChange = true,
         };
@@ -317,6 +321,10 @@ internal static partial class PodCauses
 
     [GeneratedRegex("volume node affinity conflict|PersistentVolume's node affinity", RegexOptions.CultureInvariant)]
     private static partial Regex VolumeConflictPattern();
+
+    // A missing ServiceAccount or a webhook that is down also keeps Kubernetes from creating a Pod.
+    [GeneratedRegex("quota|violates|denied|usage per|ratio per", RegexOptions.CultureInvariant)]
+    private static partial Regex PolicyPattern();
 
     // With one of these reasons, the node of the volume can still exist and accept the Pod later.
     [GeneratedRegex(

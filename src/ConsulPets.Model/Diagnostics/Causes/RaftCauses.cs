@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using static System.FormattableString;
 
@@ -58,9 +57,7 @@ internal static partial class RaftCauses
             + $"{Clues.FormatNames(pods)} fail: {LogTail.Quote(firstServer.Line.Text)}";
         return new Cause(CauseKind.RaftPortBlocked, clues.HasLeader ? "Voters" : "Leader", detail, [])
         {
-            Remedy =
-                "Allow this TCP port between the servers. Check NetworkPolicies, firewalls, "
-                + "and the sidecars of a service mesh.",
+            Remedy = "Allow this TCP port between the servers.",
             Fix = new Suggestion.Show($"kubectl describe networkpolicies"),
             Occurrence =
                 clues.PersistentlyUnhealthyPods.Length > 0
@@ -87,6 +84,9 @@ internal static partial class RaftCauses
             return null;
         }
 
+        string remedy = FindExceededTrailingLogs(clues.Set, firstServer.Name) is null
+            ? "The reason is not known. "
+            : "Reduce the writes, or raise 'raft_trailing_logs'. ";
         return new Cause(
             CauseKind.FallsBehind,
             "CatchUp",
@@ -94,10 +94,8 @@ internal static partial class RaftCauses
             Clues.GetNames(pods)
         )
         {
-            Remedy =
-                $"Reduce the writes, and check the network and the disk of {firstServer.Name}. "
-                + "Then raise 'raft_trailing_logs'. Do not restart the server.",
-            Fix = Suggestion.ShowWarnings(clues.Workload.Name),
+            Remedy = remedy + "Do not restart the server.",
+            Fix = Suggestion.ShowFacts(clues.Workload.Name),
             IsVague = true,
         };
     }
@@ -107,26 +105,16 @@ internal static partial class RaftCauses
     /// </summary>
     public static string? DescribeLag(PetSetObservation set, string pod)
     {
-        ObservedServer? leader = set.Servers.FirstOrDefault(server =>
-            server.NodeId is not null && server.NodeId == set.Consul?.Leader?.Id
-        );
-        ObservedServer? follower = set.Servers.FirstOrDefault(server => server.Pod == pod);
-        if (leader?.Log is not { } leaderLog || follower?.Log is not { } followerLog)
+        if (FindLeader(set)?.Log is not { } leaderLog || FindLog(set, pod) is not { } followerLog)
         {
             return null;
         }
 
-        bool areEntriesDeleted =
-            long.TryParse(leader.Settings.GetValueOrDefault("RaftTrailingLogs"), out long trailingLogs)
-            && leader.SnapshotIndex is { } snapshotIndex
-            && followerLog.Index < snapshotIndex - trailingLogs;
         string lag = Invariant($"{pod} trails the leader by {leaderLog.Index - followerLog.Index} entries.");
-        if (areEntriesDeleted)
+        if (FindExceededTrailingLogs(set, pod) is { } trailingLogs)
         {
-            return string.Create(
-                CultureInfo.InvariantCulture,
-                $"{lag} The leader has deleted some, because it keeps only {trailingLogs} entries "
-                    + $"before its snapshot."
+            return Invariant(
+                $"{lag} The leader has deleted some, because it keeps only {trailingLogs} entries before its snapshot."
             );
         }
 
@@ -156,6 +144,27 @@ internal static partial class RaftCauses
         {
             Fix = verdict.Fix,
         };
+    }
+
+    private static ObservedServer? FindLeader(PetSetObservation set) =>
+        set.Servers.FirstOrDefault(server => server.NodeId is not null && server.NodeId == set.Consul?.Leader?.Id);
+
+    private static RaftLog? FindLog(PetSetObservation set, string pod) =>
+        set.Servers.FirstOrDefault(server => server.Pod == pod)?.Log;
+
+    // Returns how many entries the leader keeps, if a server needs older ones.
+    private static long? FindExceededTrailingLogs(PetSetObservation set, string pod)
+    {
+        if (
+            FindLeader(set) is not { SnapshotIndex: { } snapshotIndex } leader
+            || FindLog(set, pod) is not { } followerLog
+            || !long.TryParse(leader.Settings.GetValueOrDefault("RaftTrailingLogs"), out long trailingLogs)
+        )
+        {
+            return null;
+        }
+
+        return followerLog.Index < snapshotIndex - trailingLogs ? trailingLogs : null;
     }
 
     private static bool IsConnectionError(LogLine line, string address) =>

@@ -5,6 +5,9 @@ internal static class Remedies
 {
     public const string FreeNodeMemory = "Free memory on the node, or raise the memory request.";
 
+    public const string ReconnectNote =
+        "Repair-ConsulQuorum connects the servers now, but each new Pod has the same problem.";
+
     // Twice a small limit can still be too little to read the data at the start.
     private const long MinMemoryLimit = 512 << 20;
 
@@ -28,9 +31,27 @@ internal static class Remedies
             );
         }
 
+        const string Runbook = "docs/runbooks/no-leader.md in the module folder";
+        int otherServers = clues.Workload.Replicas - pods.Length;
+        if (clues.HasLeader || otherServers >= RaftQuorum.Majority(clues.Workload.Replicas))
+        {
+            return (
+                $"{reason} Reset-ConsulPet needs a quorum of the other servers. If they have no quorum, see {Runbook}.",
+                null
+            );
+        }
+
+        if (otherServers > 0)
+        {
+            return (
+                $"{reason} Too few other servers remain. Follow 'Recover from a lost majority' in {Runbook}.",
+                null
+            );
+        }
+
         return (
-            $"{reason} Reset-ConsulPet needs a quorum of the other servers. "
-                + "If they have no quorum, see docs/runbooks/no-leader.md in the module folder.",
+            $"{reason} No other server has the data. Keep a copy of the volume if you can, and restore a backup, "
+                + $"as in 'Damaged data' in {Runbook}.",
             null
         );
     }
@@ -138,7 +159,8 @@ internal static class Remedies
         bool revisionWorksElsewhere = clues
             .GetHealthyPods(cause)
             .Any(healthyPod => healthyPod.Revision == pod.Revision);
-        if (!revisionWorksElsewhere || clues.Evidence.Start is null || !CanReset(clues, pod))
+        bool canBeDamaged = revisionWorksElsewhere && !DataDamage.HasOtherExplanation(clues, pod);
+        if (!canBeDamaged || clues.Evidence.Start is null || !CanReset(clues, pod))
         {
             return null;
         }

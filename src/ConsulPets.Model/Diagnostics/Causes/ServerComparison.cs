@@ -30,6 +30,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
         {
             DescribeDifferences(),
             DescribeLag(),
+            QuoteListeners(),
             QuoteLocalResponse(),
             QuoteAffectedLogs(),
             QuoteOtherLogs(),
@@ -158,6 +159,11 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
                 .Select(pod => RaftCauses.DescribeLag(clues.Set, pod.Name))
                 .FirstOrDefault(static lag => lag is not null);
 
+    private string? QuoteListeners() =>
+        clues.Set.Consul is null && affectedPods is [var pod, ..] && clues.FindListeners(pod) is { } listeners
+            ? $"At its start, {pod.Name} printed: {LogTail.Quote(listeners)}"
+            : null;
+
     private string? QuoteLocalResponse()
     {
         foreach (ObservedPod pod in affectedPods)
@@ -180,21 +186,34 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
         IEnumerable<(ObservedPod Pod, LogLine Line)> startupLines = affectedPods.SelectMany(pod =>
             clues.GetLog(pod).Start.Select(line => (pod, line))
         );
+        (ObservedPod Pod, LogLine Line)[] recent = [.. RankLines(GetLines(affectedPods)).Where(IsWorthQuoting)];
+        IEnumerable<(ObservedPod Pod, LogLine Line)> onlyAtStart = RankLines(startupLines)
+            .Where(IsWorthQuoting)
+            .ExceptBy(recent.Select(static entry => entry.Line.NormalizedText), static entry =>
+                entry.Line.NormalizedText
+            );
+
+        // The cause can be a single line of the start, which its symptoms must not displace.
         string? prefix = healthyPods.Length > 0 ? "Only " : null;
         string[] sentences =
         [
-            .. RankLines(GetLines(affectedPods))
-                .Concat(RankLines(startupLines))
-                .DistinctBy(static entry => entry.Line.NormalizedText)
-                .Where(entry =>
-                    !healthyServerLines.Contains(entry.Line.NormalizedText) && IsNotQuotedYet(entry.Line.Text)
-                )
-                // The healthy servers had the same warnings when they started.
-                .Where(entry => cause.Kind != CauseKind.Crash || entry.Line.Level >= ConsulLogLevel.Error)
+            .. recent
+                .Take(1)
+                .Concat(onlyAtStart)
+                .Concat(recent.Skip(1))
                 .Take(MaxLines)
                 .Select(entry => $"{prefix}{entry.Pod.Name} logs: {LogTail.Quote(entry.Line.Text)}"),
         ];
         return sentences.Length > 0 ? string.Join(' ', sentences) : null;
+
+        bool IsWorthQuoting((ObservedPod Pod, LogLine Line) entry)
+        {
+            // The healthy servers had the same warnings when they started.
+            bool isStartWarning = cause.Kind == CauseKind.Crash && entry.Line.Level < ConsulLogLevel.Error;
+            return !isStartWarning
+                && !healthyServerLines.Contains(entry.Line.NormalizedText)
+                && IsNotQuotedYet(entry.Line.Text);
+        }
     }
 
     // Other servers always log errors about a server that does not run, so only running servers count.

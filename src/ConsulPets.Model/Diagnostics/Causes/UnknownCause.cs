@@ -5,6 +5,9 @@ internal static class UnknownCause
 {
     private const string UnknownSuffix = "for more than a minute, and the cause is not known.";
 
+    // Autopilot lists a server this soon after its start.
+    private static readonly TimeSpan MaxReportDelay = TimeSpan.FromSeconds(10);
+
     public static Cause? FindForServers(Clues clues)
     {
         ObservedPod[] pods =
@@ -16,9 +19,6 @@ internal static class UnknownCause
             return null;
         }
 
-        Suggestion fix = firstPod.Running
-            ? PodChecks.SuggestLogs(clues.Workload, firstPod)
-            : new Suggestion.Show($"kubectl describe pod {firstPod.Name}");
         string verb = pods.Length == 1 ? "has" : "have";
         string problem = $"{Clues.FormatNames(pods)} {verb} not been healthy {UnknownSuffix}";
         (string check, string detail) = clues.Set switch
@@ -32,17 +32,13 @@ internal static class UnknownCause
             ),
             _ => (pods.Any(clues.IsUnhealthy) ? "Voters" : "Pods", problem),
         };
-        return CreateCause(check, detail, Clues.GetNames(pods), fix);
+        return CreateCause(clues, check, detail, Clues.GetNames(pods));
     }
 
     /// <summary>Finds trouble that belongs to no Pod.</summary>
     public static Cause? FindForSet(Clues clues)
     {
         ObservedWorkload workload = clues.Workload;
-        var describeWorkload = new Suggestion.Show(
-            $"kubectl describe {workload.Kind.ToString().ToLowerInvariant()}/{workload.Name}"
-        );
-        var showWarnings = Suggestion.ShowWarnings(workload.Name);
         if (workload.Replicas == 0 || Progress.DescribeLatest(clues.Set, includeConsul: false) is not null)
         {
             return null;
@@ -55,23 +51,17 @@ internal static class UnknownCause
         )
         {
             return CreateCause(
+                clues,
                 "Pods",
                 $"Kubernetes has created only {clues.Set.Pods.Count} of {workload.Replicas} Pods {UnknownSuffix}",
-                [],
-                describeWorkload
+                []
             );
         }
 
         // Each new leader starts Autopilot's times again.
         if (clues.Set.Pods.Any(pod => clues.GetLog(pod).Count("New leader elected") >= 3))
         {
-            return CreateCause(
-                "Leader",
-                "The leader changes again and again, and the cause is not known. "
-                    + "A slow disk or too little CPU can cause that.",
-                [],
-                showWarnings
-            );
+            return CreateCause(clues, "Leader", "The leader changes again and again, and the cause is not known.", []);
         }
 
         string[] lostVoters = [.. FindLostVoters(clues).Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
@@ -82,10 +72,10 @@ internal static class UnknownCause
 
         string verb = lostVoters.Length == 1 ? "has" : "have";
         return CreateCause(
+            clues,
             "Voters",
             $"{Phrases.List(lostVoters)} outside the set {verb} not been healthy {UnknownSuffix}",
-            lostVoters,
-            showWarnings
+            lostVoters
         );
     }
 
@@ -97,10 +87,16 @@ internal static class UnknownCause
         where !clues.Set.Pods.Any(pod => pod.Name == peer.Name || clues.FindMember(pod)?.NodeId == peer.Id)
         select peer;
 
-    private static Cause CreateCause(string check, string detail, IReadOnlyList<string> servers, Suggestion fix) =>
+    /// <summary>Returns whether a server has not been healthy since its last start.</summary>
+    public static bool HasRestartFailed(Clues clues, ObservedPod pod) =>
+        clues.FindHealth(pod) is { Healthy: false, StableSince: { } unhealthySince }
+        && pod.RunningSince is { } startTime
+        && unhealthySince < startTime + MaxReportDelay;
+
+    private static Cause CreateCause(Clues clues, string check, string detail, IReadOnlyList<string> servers) =>
         new(CauseKind.NotKnown, check, detail, servers)
         {
-            Fix = fix,
+            Fix = Suggestion.ShowFacts(clues.Workload.Name),
             IsVague = true,
             CanFollowChange = true,
         };

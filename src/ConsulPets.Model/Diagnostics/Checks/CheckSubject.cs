@@ -81,7 +81,9 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             return SuggestWait();
         }
 
-        if (HasQuorumWithout(pod))
+        bool hasRestartFailed =
+            Observation.Cause is { Kind: CauseKind.NotKnown } && UnknownCause.HasRestartFailed(Clues, pod);
+        if (HasQuorumWithout(pod) && !hasRestartFailed)
         {
             return new Suggestion.Restart([pod.Name]);
         }

@@ -23,6 +23,9 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     /// <summary>Whether it explains the stopped component that should register a service.</summary>
     public bool ExplainsRegistrar { get; init; }
 
+    /// <summary>Whether the cause is not known, so that the check suggests the page of facts.</summary>
+    public bool LacksCause { get; init; }
+
     public IReadOnlyList<LogQuote> Logs { get; init; } = [];
 
     private bool NamesUnreadPart { get; init; }

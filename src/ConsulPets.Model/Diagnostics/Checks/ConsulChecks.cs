@@ -33,10 +33,7 @@ internal static class ConsulChecks
 
         if (isRestrictedByAcls && observation.TokenProblem is { } tokenProblem)
         {
-            return CheckVerdict.Unknown(
-                $"{tokenProblem} Specify a token with -Token. {ConsulPreconditions.NewTokenAdvice}",
-                subject.RetryWithToken
-            );
+            return ReportTokenProblem(subject, tokenProblem);
         }
 
         return observation.Consul switch
@@ -60,6 +57,28 @@ internal static class ConsulChecks
             ),
             { } consul => ReportResponse(consul),
         };
+    }
+
+    // A token is lost only if it has existed. A Job that has not completed can have failed before it created one.
+    private static CheckVerdict ReportTokenProblem(CheckSubject subject, string tokenProblem)
+    {
+        subject.Surroundings.Components.TryGet(out ObservedComponents? components, out _);
+        ObservedComponent? job = components?.Items.FirstOrDefault(static item => item.Role == ObservedComponent.AclJob);
+        bool hasTokenExisted =
+            subject.Observation.Consul!.IsTokenUnknown
+            || (job?.Explanation?.Complaints ?? []).Any(static complaint =>
+                complaint.Line.Text.Contains("already bootstrapped", StringComparison.Ordinal)
+            );
+        if (job is null || hasTokenExisted)
+        {
+            return CheckVerdict.Unknown(
+                $"{tokenProblem} Specify a token with -Token. {ConsulPreconditions.NewTokenAdvice}",
+                subject.RetryWithToken
+            );
+        }
+
+        var verdict = CheckVerdict.Unknown($"{tokenProblem} The {job.Id}, which creates the token, has not completed.");
+        return (job.Explanation?.AddTo(verdict) ?? verdict) with { Fix = Suggestion.ShowFacts(subject.Name) };
     }
 
     private static CheckVerdict ReportResponse(ObservedConsul consul)

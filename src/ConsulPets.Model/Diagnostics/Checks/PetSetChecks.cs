@@ -101,7 +101,7 @@ internal static class PetSetChecks
         int causeIndex = Array.FindIndex(results, result => result.Check.Name == observation.Cause?.Check);
         if (causeIndex >= 0)
         {
-            results[causeIndex].Verdict = ReplaceWithCause(results[causeIndex].Verdict, observation, hasFailedCheck);
+            results[causeIndex].Verdict = ReplaceWithCause(results[causeIndex].Verdict, subject, hasFailedCheck);
         }
 
         IEnumerable<(Check, CheckVerdict)> sortedResults = results
@@ -150,12 +150,9 @@ internal static class PetSetChecks
         };
 
     /// <param name="hasFailedCheck">Whether any check fails by itself.</param>
-    private static CheckVerdict ReplaceWithCause(
-        CheckVerdict checkVerdict,
-        PetSetObservation observation,
-        bool hasFailedCheck
-    )
+    private static CheckVerdict ReplaceWithCause(CheckVerdict checkVerdict, CheckSubject subject, bool hasFailedCheck)
     {
+        PetSetObservation observation = subject.Observation;
         Cause cause = observation.Cause!;
         bool isSetWorking = cause.Kind switch
         {
@@ -167,10 +164,20 @@ internal static class PetSetChecks
         bool checkHasBetterFix =
             cause is { Kind: CauseKind.NotKnown, NeedsRevertAtSource: false, Fix: not { MakesChanges: true } }
             && checkVerdict.Fix is { MakesChanges: true };
-        return CheckVerdict.FromCause(cause) with
+        CheckVerdict verdict = CheckVerdict.FromCause(cause) with
         {
             Result = isSetWorking ? CheckResult.Warning : CheckResult.Failed,
-            Fix = checkHasBetterFix ? checkVerdict.Fix : cause.Fix,
+        };
+        if (!checkHasBetterFix)
+        {
+            return verdict;
+        }
+
+        Advice showFacts = Advice.Run("For more facts", Suggestion.ShowFacts(subject.Name).ToCommand(subject.Name));
+        return verdict with
+        {
+            Detail = $"{verdict.Detail} {showFacts.Format(subject.Workload.Scope)}",
+            Fix = checkVerdict.Fix,
         };
     }
 

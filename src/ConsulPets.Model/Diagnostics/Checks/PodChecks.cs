@@ -176,11 +176,10 @@ internal static class PodChecks
         }
 
         bool isCrashing = pod is { Running: false, Restarts: > 0 } && FindImageProblem(pod) is null;
-        VersionChange? change = isCrashing ? VersionChange.Find(set, pod.Image) : null;
-        if (change?.To is { } podVersion && podVersion.Series < change.Servers[^1].Build.Series)
+        if (isCrashing && FindNewerImage(set, pod) is { } newerImage)
         {
             // An older version crashes on newer data. Another rollback would continue the one that has caused this.
-            return new Suggestion.Update(change.Servers[^1].Pod.Image, UnhealthyFirst: true);
+            return new Suggestion.Update(newerImage, UnhealthyFirst: true);
         }
 
         // If a rollback has written its template and has not helped, the rollout was not the cause.
@@ -191,6 +190,14 @@ internal static class PodChecks
             _ => outdatedPods.Count > 0,
         };
         return canRollbackHelp ? new Suggestion.Undo() : null;
+    }
+
+    /// <summary>Returns the image of the newest server if a Pod has an older release series. Otherwise, null.</summary>
+    public static string? FindNewerImage(PetSetObservation set, ObservedPod pod)
+    {
+        VersionChange? change = VersionChange.Find(set, pod.Image);
+        bool isOlder = change?.To is { } podVersion && podVersion.Series < change.Servers[^1].Build.Series;
+        return isOlder ? change!.Servers[^1].Pod.Image : null;
     }
 
     /// <summary>

@@ -8,9 +8,6 @@ internal static partial class WanChecks
         "All servers need the same gossip key, and must reach each other with TCP and UDP on the WAN port "
         + "(8302, unless 'ports.serf_wan' sets another port).";
 
-    private const string ReplicationRemedy =
-        "Check 'retry_join_wan' or the mesh gateways, and the token in 'acl.tokens.replication'.";
-
     /// <summary>
     /// Returns whether the servers can be a secondary datacenter with ACLs. Without a valid token, their settings are
     /// unknown.
@@ -78,17 +75,31 @@ internal static partial class WanChecks
             var error => $" The error is: {LogTail.Quote(error)}",
         };
         bool isDenied = subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
+        string? remedy = SuggestReplicationRemedy(replication.Error ?? string.Empty);
+        Suggestion? fix = remedy is null ? Suggestion.ShowFacts(subject.Name) : null;
         return isDenied && replication.Error is not null
             ? CheckVerdict.Failed(
                 $"The servers cannot get the ACLs of the primary datacenter {primary}, "
-                    + $"so they cannot verify tokens.{reason} {ReplicationRemedy}",
-                null
+                    + $"so they cannot verify tokens.{reason}{remedy}",
+                fix
             )
             : CheckVerdict.Warning(
-                $"New tokens and policies of the primary datacenter {primary} do not arrive "
-                    + $"here.{reason} {ReplicationRemedy}",
-                null
+                $"New tokens and policies of the primary datacenter {primary} do not arrive here.{reason}{remedy}",
+                fix
             );
+    }
+
+    private static string? SuggestReplicationRemedy(string error)
+    {
+        if (error.Contains("No path to datacenter", StringComparison.Ordinal))
+        {
+            return " Check 'retry_join_wan' or the mesh gateways.";
+        }
+
+        bool isTokenRejected =
+            error.Contains("ACL not found", StringComparison.Ordinal)
+            || error.Contains("Permission denied", StringComparison.Ordinal);
+        return isTokenRejected ? " Correct the token in 'acl.tokens.replication'." : null;
     }
 
     private static CheckVerdict CheckWanGossip(CheckSubject subject)

@@ -192,8 +192,7 @@ internal static class ApplicationsCheck
 
         return ReportServiceFault(
             service.Name,
-            $"{DescribeFailedStep(result)}, because no server is ready, so the Service has no endpoints. "
-                + "Find out why the readiness probe fails."
+            $"{DescribeFailedStep(result)}, because no server is ready, so the Service has no endpoints."
         );
     }
 
@@ -221,20 +220,13 @@ internal static class ApplicationsCheck
             );
         }
 
-        string advice = result.Outcome switch
-        {
-            EndpointOutcome.NotResolved => "The Service exists, so check the DNS of the cluster.",
-            EndpointOutcome.NotConnected => "The Service is correct. Check that 'client_addr' is 0.0.0.0, "
-                + "and that no firewall or network plugin blocks the port.",
-            _ => "Read the servers' logs with Get-ConsulPetLog. "
-                + $"If they show nothing, check that the Service selects only the Pods of '{subject.Name}'.",
-        };
-        return ReportServiceFault(
-            service,
+        string problem =
             result.Text.Length == 0
-                ? $"{DescribeFailedStep(result)}. {advice}"
-                : $"{DescribeFailedStep(result)}: {LogTail.Quote(result.Text)} {advice}"
-        );
+                ? $"{DescribeFailedStep(result)}."
+                : $"{DescribeFailedStep(result)}: {LogTail.Quote(result.Text)}";
+        return result.Outcome == EndpointOutcome.NotResolved
+            ? ReportServiceFault(service, $"{problem} The Service exists, so check the DNS of the cluster.")
+            : CheckVerdict.Failed($"{problem} The cause is not known.", Suggestion.ShowFacts(subject.Name), service);
     }
 
     private static CheckVerdict ReportSuccess(CheckSubject subject, ObservedApplications observation)

@@ -12,12 +12,18 @@ internal sealed class JoinRules(
     bool isColdStart
 )
 {
+    public const string RepairDns = "Repair that name server, or give the Pods another one.";
+
     private readonly ObservedWorkload workload = set.Workload;
 
     private string UseServiceAdvice =>
-        workload.ServiceName is { } name
-            ? $"Set 'retry_join' to the name of the headless Service: {name}.{workload.Namespace}.svc."
+        GetServiceHost(workload) is { } host
+            ? $"Set 'retry_join' to the name of the headless Service: {host}."
             : "Set 'retry_join' to the name of a headless Service that selects the servers.";
+
+    /// <summary>Returns the name that the findings propose for <c>retry_join</c>. Null without a Service.</summary>
+    public static string? GetServiceHost(ObservedWorkload workload) =>
+        workload.ServiceName is { } name ? $"{name}.{workload.Namespace}.svc" : null;
 
     /// <summary>Returns the addresses that a new Pod would join.</summary>
     public static IReadOnlyList<string> GetAddressesForNewPod(PetSetObservation set, ObservedStart start) =>
@@ -71,15 +77,29 @@ internal sealed class JoinRules(
             return problem;
         }
 
-        string alternativeAdvice = name.BelongsToSet
-            ? "If the name is correct, check DNS."
-            : "But if the servers are meant to join another cluster, check that cluster and DNS.";
-        return unresolvedNames.Contains(name.Host)
-            ? new StartProblem(
-                $"The name '{name.Host}' in 'retry_join' does not resolve.",
-                $"{UseServiceAdvice} {alternativeAdvice}"
-            )
-            : null;
+        return unresolvedNames.Contains(name.Host) ? DescribeUnresolvedName(name) : null;
+    }
+
+    private StartProblem DescribeUnresolvedName(JoinName name)
+    {
+        string detail = $"The name '{name.Host}' in 'retry_join' does not resolve";
+        if (start.Trial?.SilentNameServers is { } nameServers)
+        {
+            return new StartProblem($"{detail}, because the name server {nameServers} does not answer.", RepairDns);
+        }
+
+        if (GetServiceHost(workload) is { } host && unresolvedNames.Contains(host))
+        {
+            return new StartProblem(
+                $"{detail}.",
+                "The Pods cannot resolve the name of their own Service, so another name does not help."
+            );
+        }
+
+        string? otherCluster = name.BelongsToSet
+            ? null
+            : " But if the servers are meant to join another cluster, check that cluster and DNS.";
+        return new StartProblem($"{detail}.", UseServiceAdvice + otherCluster);
     }
 
     private StartProblem? CheckService(ObservedService? service, JoinName name)

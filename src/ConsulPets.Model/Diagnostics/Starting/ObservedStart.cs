@@ -74,8 +74,14 @@ internal sealed record StartDryRun
     /// <summary>The images of the other containers that a node cannot get.</summary>
     public IReadOnlyList<string> MissingImages { get; init; } = [];
 
-    /// <summary>The names in <c>retry_join</c> that do not resolve. Null if they were not tried.</summary>
+    /// <summary>
+    /// The names in <c>retry_join</c> that do not resolve, and then also that of the headless Service if it does not.
+    /// Null if they were not tried.
+    /// </summary>
     public IReadOnlyList<string>? UnresolvedNames { get; init; }
+
+    /// <summary>The addresses of the Pod's name servers, if none of them answers.</summary>
+    public string? SilentNameServers { get; init; }
 }
 
 /// <summary>A reason why a set does not start.</summary>

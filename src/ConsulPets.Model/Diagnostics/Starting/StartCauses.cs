@@ -31,42 +31,29 @@ internal static partial class StartCauses
 
     public static Cause? FindJoinFailure(Clues clues)
     {
-        ObservedPod[] pods = [.. clues.PersistentlyUnhealthyPods.Where(pod => Causes.HasNotJoined(clues.Set, pod))];
-        if (pods.Length == 0 || clues.Evidence.Start is not { } start)
+        if (FindJoinProblem(clues) is not { } problem)
         {
             return null;
         }
 
-        string[] unresolvedNames =
-        [
-            .. from pod in pods
-            from line in clues.GetLog(pod).Start.Concat(clues.GetLog(pod).Lines)
-            from name in UnresolvedNamePattern().Matches(line.Text)
-            select name.Value,
-        ];
-        var rules = new JoinRules(clues.Set, start, unresolvedNames, isColdStart: false);
-        string[] addresses = [.. pods.SelectMany(pod => clues.FindServer(pod)?.JoinAddresses ?? []).Distinct()];
-
-        // A server that hangs reports no addresses, although it can have some.
-        bool areAddressesKnown =
-            addresses.Length > 0 || pods.Any(pod => clues.FindServer(pod) is { Settings.Count: > 0 });
-        if (!areAddressesKnown || rules.FindProblem(addresses) is not { } problem)
-        {
-            return null;
-        }
-
+        ObservedPod[] pods = FindUnjoinedPods(clues);
         Suggestion? fix = Remedies.SuggestReconnect(clues);
         string verb = pods.Length == 1 ? "runs" : "run";
         string detail = $"{Clues.FormatNames(pods)} {verb}, but cannot join the other servers. {problem.Detail}";
-        string? repairNote = fix is null
-            ? null
-            : " Repair-ConsulQuorum connects the servers now, but each new Pod has the same problem.";
         return new Cause(CauseKind.JoinFails, "Members", detail, clues.HasLeader ? Clues.GetNames(pods) : [])
         {
-            Remedy = problem.Remedy + repairNote,
+            Remedy = fix is null ? problem.Remedy : $"{problem.Remedy} {Remedies.ReconnectNote}",
             Fix = fix,
             CanFollowChange = true,
         };
+    }
+
+    /// <summary>Returns why servers have not found the others. Null if all have, or if that is not known.</summary>
+    public static StartProblem? FindJoinProblem(Clues clues)
+    {
+        ObservedPod[] pods = FindUnjoinedPods(clues);
+        return CheckJoinAddresses(clues, pods)
+            ?? pods.Select(pod => FindFailedLookup(clues, pod)).FirstOrDefault(static problem => problem is not null);
     }
 
     /// <summary>Adds the file or the probe that keeps the servers of a cause from starting.</summary>
@@ -102,6 +89,80 @@ internal static partial class StartCauses
             Facts = [problem.Detail],
         };
     }
+
+    private static ObservedPod[] FindUnjoinedPods(Clues clues) =>
+        [.. clues.PersistentlyUnhealthyPods.Where(pod => Causes.HasNotJoined(clues.Set, pod))];
+
+    private static StartProblem? CheckJoinAddresses(Clues clues, ObservedPod[] pods)
+    {
+        string[] addresses = [.. pods.SelectMany(pod => clues.FindServer(pod)?.JoinAddresses ?? []).Distinct()];
+
+        // A server that hangs reports no addresses, although it can have some.
+        bool areAddressesKnown =
+            addresses.Length > 0 || pods.Any(pod => clues.FindServer(pod) is { Settings.Count: > 0 });
+        if (!areAddressesKnown || clues.Evidence.Start is not { } start)
+        {
+            return null;
+        }
+
+        string[] unresolvedNames =
+        [
+            .. from pod in pods
+            from line in clues.GetLog(pod).Start.Concat(clues.GetLog(pod).Lines)
+            from name in UnresolvedNamePattern().Matches(line.Text)
+            select name.Value,
+        ];
+        return new JoinRules(clues.Set, start, unresolvedNames, isColdStart: false).FindProblem(addresses);
+    }
+
+    // A failed lookup explains nothing if the server has got the address of another server since.
+    private static StartProblem? FindFailedLookup(Clues clues, ObservedPod pod)
+    {
+        LogTail log = clues.GetLog(pod);
+        LogLine? lastAttempt = log.Start.Concat(log.Lines).LastOrDefault(IsAboutJoin);
+        if (lastAttempt is null || lastAttempt.Text.Contains("Failed to join", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        Match lookup = FailedLookupPattern().Match(lastAttempt.Text);
+        if (!lookup.Success)
+        {
+            return null;
+        }
+
+        return new StartProblem(
+            $"The name server {lookup.Groups["server"]} gave no answer for a name in 'retry_join': "
+                + LogTail.Quote(lookup.Groups["error"].Value),
+            JoinRules.RepairDns
+        );
+
+        bool IsAboutJoin(LogLine line)
+        {
+            bool hasMetOther =
+                MemberJoinPattern().Match(line.Text) is { Success: true } member && member.Value != pod.PodIP;
+            bool isFailure =
+                JoinFailurePattern().IsMatch(line.Text)
+                && !line.Text.Contains("WAN", StringComparison.Ordinal)
+                && !line.Component.EndsWith(".wan", StringComparison.Ordinal);
+            return hasMetOther || isFailure;
+        }
+    }
+
+    [GeneratedRegex("Failed to (resolve|join) ", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    private static partial Regex JoinFailurePattern();
+
+    [GeneratedRegex(@"(?<=EventMemberJoin: \S+ )\S+", RegexOptions.CultureInvariant)]
+    private static partial Regex MemberJoinPattern();
+
+    // lookup consul.shop.svc on 10.96.0.10:53: read udp 10.244.1.5:4711->10.96.0.10:53: i/o timeout
+    [GeneratedRegex(
+        @"lookup \S+ on (?<server>\S+):53: ((read|write|dial) \w+ \S+ )?"
+            + @"(?<error>(\w+: )?(i/o timeout|connection refused|no route to host|network is unreachable|"
+            + "operation not permitted|server misbehaving))",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
+    private static partial Regex FailedLookupPattern();
 
     // After another error, such as a timeout, the name can be correct.
     [GeneratedRegex(

@@ -38,6 +38,11 @@ internal abstract record Suggestion
 
     public static Suggestion ShowWarnings(string set) => new Show($"Get-ConsulPetLog {set} -Level Warning -Tail 20");
 
+    /// <summary>Returns the command with which a finding ends if its cause is not known.</summary>
+    /// <param name="pod">The <c>namespace/name</c> of an application's Pod.</param>
+    public static Suggestion ShowFacts(string set, string? pod = null) =>
+        new Show($"Get-ConsulDiagnostic {set}{pod:-Pod}");
+
     /// <summary>Returns the command as a user can paste it.</summary>
     public string ToCommandText(ObservedWorkload workload) =>
         this is Sequence sequence

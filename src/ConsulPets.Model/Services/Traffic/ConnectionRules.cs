@@ -108,7 +108,7 @@ internal static class ConnectionRules
     private static CheckVerdict DescribeRefusal(string connection, TrafficOrigin origin)
     {
         string detail =
-            $"{connection} is refused. Check that the program listens on this port, and not only on loopback.";
+            $"{connection} is refused, as it is if the program listens on another port, or only on loopback.";
         if (origin.IsTemporary)
         {
             detail = AppendFromPodAdvice($"{detail} NetworkPolicies can also refuse it.", origin);
@@ -146,10 +146,17 @@ internal static class ConnectionRules
                 null
             ),
             TrafficOutcome.Refused => DescribeRefusal(connection, traffic.Origin),
-            TrafficOutcome.TimedOut => DescribeBlocked(
-                $"{connection} times out. Check NetworkPolicies, firewalls, and whether the address is still in use.",
+            TrafficOutcome.TimedOut when isDead => DescribeBlocked(
+                $"{connection} times out, because no Pod has this address.",
                 traffic.Origin
             ),
+            TrafficOutcome.TimedOut => DescribeBlocked(
+                $"{connection} times out, and the cause is not known.",
+                traffic.Origin
+            ) with
+            {
+                LacksCause = true,
+            },
             TrafficOutcome.Unreachable when isDead => CheckVerdict.Failed(
                 $"{connection} finds no route, because no Pod has this address.",
                 null
@@ -158,7 +165,7 @@ internal static class ConnectionRules
                 $"{connection} finds no route. A NetworkPolicy or a firewall can reject it in this way.",
                 traffic.Origin
             ),
-            _ => CheckVerdict.Unknown($"{connection} fails for an unknown reason."),
+            _ => CheckVerdict.Unknown($"{connection} fails for an unknown reason.") with { LacksCause = true },
         };
     }
 

@@ -60,11 +60,14 @@ internal static class DnsAnswerRules
         string advice = MatchesCatalog(plan.AbsoluteName)
             ? $"'{plan.AbsoluteName}' with a final dot is right, so the search path or a host alias captures the "
                 + $"name. Use the final dot, or remove what captures it, such as a Service named '{plan.Domain}'."
-            : $"Check where DNS forwards '.{plan.Domain}', and how long it caches answers.";
+            : "The cause is not known.";
         return CheckVerdict.Failed(
             $"Wrong answer: {answer}, but the catalog has {Phrases.List(expectation.Addresses)}. {advice}",
             null
-        );
+        ) with
+        {
+            LacksCause = !MatchesCatalog(plan.AbsoluteName),
+        };
 
         // One match is enough, because an instance can also have an address of the other IP family.
         bool MatchesCatalog(TrafficTarget name) =>
@@ -74,8 +77,7 @@ internal static class DnsAnswerRules
     /// <summary>Explains a name without an answer if the Pod also gets none for the names of Kubernetes.</summary>
     public static CheckVerdict DescribeMissingClusterDns(string problem, TrafficOrigin origin) =>
         ConnectionRules.DescribeBlocked(
-            $"{problem} Neither does {TrafficTarget.ClusterName}. Check the DNS of the cluster, "
-                + "the Pod's 'dnsPolicy', and NetworkPolicies.",
+            $"{problem} Neither does {TrafficTarget.ClusterName}, so the DNS of the cluster does not work there.",
             origin
         );
 

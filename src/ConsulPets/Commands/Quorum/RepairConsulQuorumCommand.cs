@@ -39,6 +39,7 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             StepTimeout,
             StopToken
         );
+        string? remainingCause = null;
         string result = $"Nothing to do: {target} has a leader.";
         if (!decision.IsDone)
         {
@@ -51,7 +52,13 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
                 outline.Steps
             );
             string question = $"Repair {DescribePetSet(cluster, workload)}? {outline.LossSummary}";
+            remainingCause = await repairer.DescribeRemainingCauseAsync(observation.Set, StopToken);
             string[] notes = await DescribePendingChangeAsync(cluster, observation.Set);
+            if (remainingCause is not null)
+            {
+                notes = [.. notes, remainingCause];
+            }
+
             if (!await ConfirmAsync(description, question, notes, []))
             {
                 return;
@@ -73,6 +80,12 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
         }
 
         await FinishAsync(cluster, workload, result);
+
+        // A warning would stop a script whose repair has succeeded.
+        if (remainingCause is not null)
+        {
+            await InformAsync(remainingCause, isLogged: true);
+        }
     }
 
     // Without a leader, no rollout can complete first. So a pending change is only a note, and does not prevent the
