@@ -183,7 +183,7 @@ internal sealed partial class QuorumRepairer
         var helper = new VolumePod(cluster, workload, pod);
         if (!await helper.MovePeersFileAsync(cancellationToken))
         {
-            throw QuorumRepairPlanner.RefuseCrashingServer(workload, server).ToException(server);
+            throw QuorumRepairPlanner.RefuseCrashingServer(set, server).ToException(server);
         }
 
         fixedServers.Add(server);

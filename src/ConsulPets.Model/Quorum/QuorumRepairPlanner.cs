@@ -78,7 +78,7 @@ internal static class QuorumRepairPlanner
         if (crashingPod is not null && diagnosis is not { Loss: LeaderLoss.Election })
         {
             return observation.ServersWithOtherFault.Contains(crashingPod.Name)
-                ? RefuseCrashingServer(set.Workload, crashingPod.Name)
+                ? RefuseCrashingServer(set, crashingPod.Name)
                 : new Decision<QuorumRepairStep>(QuorumRepairStep.MovePeersFile, crashingPod.Name);
         }
 
@@ -110,12 +110,18 @@ internal static class QuorumRepairPlanner
         };
     }
 
-    public static PlanRefusal RefuseCrashingServer(ObservedWorkload workload, string server) =>
-        new(
-            ErrorId.ServersCanReturn,
-            $"{server} cannot start, and the reason is not a damaged peers.json.",
-            Advice.Run("To find the reason", Suggestion.ShowFacts(workload.Name).ToCommand(workload))
+    public static PlanRefusal RefuseCrashingServer(PetSetObservation set, string server)
+    {
+        Advice advice = Advice.Run(
+            "To find the reason",
+            Suggestion.ShowFacts(set.Workload.Name).ToCommand(set.Workload)
         );
+        return new PlanRefusal(
+            ErrorId.ServersCanReturn,
+            $"A repair cannot start {server}, because the reason for its crash is not a damaged peers.json.",
+            set.Servers.Any(static other => other.HasData) ? advice + $". {LostDataAdvice}" : advice
+        );
+    }
 
     /// <summary>Returns the servers that respond, but that gossip reports as leaving.</summary>
     public static string[] GetServersReportedAsLeaving(PetSetObservation set)

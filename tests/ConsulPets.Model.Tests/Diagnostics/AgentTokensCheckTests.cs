@@ -36,6 +36,22 @@ public class AgentTokensCheckTests
     }
 
     [Fact]
+    public void Token_is_not_to_be_set_again_while_the_Job_that_sets_it_has_not_completed()
+    {
+        var job = new ObservedComponent(new("Job", "default", "acl-init"), ObservedComponent.AclJob, []);
+
+        ConsulPetSetCheck finding = Rejected.WithSurroundings(around =>
+            around with
+            {
+                Components = new(new ObservedComponents([job])),
+            }
+        )["AgentTokens"];
+
+        Assert.EndsWith("has not completed.", finding.Detail, StringComparison.Ordinal);
+        Assert.Equal("Get-ConsulDiagnostic consul", finding.Fix);
+    }
+
+    [Fact]
     public void Server_without_ACLs_needs_no_token() =>
         Assert.Equal(
             CheckResult.Passed,

@@ -22,7 +22,7 @@ public sealed class ApplicationsTests
             Refused(Http with { Port = Api with { Target = 80 } })
         ),
         ["Failed: .*do not offer HTTP"] = Seen(Refused(Http with { ListeningPort = null })),
-        ["Failed: .*refused.*The cause is not known"] = Seen(Refused(Http)),
+        ["Failed: .*cannot connect.*The cause is not known"] = Seen(Refused(Http)),
         ["Unknown: .*NetworkPolicy 'deny'"] = Seen(Refused(Http)) with { Policies = ["deny"] },
         ["Failed: A Pod cannot resolve.*DNS of the cluster"] = Seen(
             new EndpointResult(Http, EndpointOutcome.NotResolved)

@@ -188,6 +188,9 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
         );
         (ObservedPod Pod, LogLine Line)[] recent = [.. RankLines(GetLines(affectedPods)).Where(IsWorthQuoting)];
         IEnumerable<(ObservedPod Pod, LogLine Line)> onlyAtStart = RankLines(startupLines)
+            .Where(static entry =>
+                entry.Line.Level == ConsulLogLevel.Error || FailurePattern().IsMatch(entry.Line.Text)
+            )
             .Where(IsWorthQuoting)
             .ExceptBy(recent.Select(static entry => entry.Line.NormalizedText), static entry =>
                 entry.Line.NormalizedText
@@ -302,6 +305,10 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
 
     private IEnumerable<(ObservedPod Pod, LogLine Line)> GetLines(IEnumerable<ObservedPod> pods) =>
         pods.SelectMany(pod => clues.GetLog(pod).Lines.Select(line => (pod, line)));
+
+    // Most warnings of a start are only notices about the configuration.
+    [GeneratedRegex("fail|error|unable", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex FailurePattern();
 
     // What each server without a leader logs, and the notices of each start.
     [GeneratedRegex(

@@ -34,6 +34,12 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>What the logs of the last minutes can show.</summary>
     public LogCoverage RecentLogs => new(Observation, Surroundings.Serving.Logs);
 
+    /// <summary>The chart's Job that creates the ACL tokens, unless it has completed or was not read.</summary>
+    public ObservedComponent? UnfinishedAclJob =>
+        Surroundings.Components.TryGet(out ObservedComponents? components, out _)
+            ? components.Items.FirstOrDefault(static component => component.Role == ObservedComponent.AclJob)
+            : null;
+
     public ObservedWorkload Workload => Observation.Workload;
 
     public string Name => Workload.Name;

@@ -62,8 +62,7 @@ internal static class ConsulChecks
     // A token is lost only if it has existed. A Job that has not completed can have failed before it created one.
     private static CheckVerdict ReportTokenProblem(CheckSubject subject, string tokenProblem)
     {
-        subject.Surroundings.Components.TryGet(out ObservedComponents? components, out _);
-        ObservedComponent? job = components?.Items.FirstOrDefault(static item => item.Role == ObservedComponent.AclJob);
+        ObservedComponent? job = subject.UnfinishedAclJob;
         bool hasTokenExisted =
             subject.Observation.Consul!.IsTokenUnknown
             || (job?.Explanation?.Complaints ?? []).Any(static complaint =>

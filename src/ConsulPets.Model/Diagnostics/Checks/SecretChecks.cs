@@ -177,11 +177,7 @@ internal static class SecretChecks
         string[] serversWithoutToken = [.. rejectedServers.Except(startingServers)];
         if (serversWithoutToken.Length > 0)
         {
-            return CheckVerdict.Warning(
-                CatalogRules.DescribeMissingToken(subject.Workload, serversWithoutToken),
-                SuggestShowChart(subject.Workload),
-                serversWithoutToken
-            );
+            return ReportMissingTokens(subject, serversWithoutToken);
         }
 
         if (rejectedServers.Length > 0)
@@ -229,6 +225,31 @@ internal static class SecretChecks
             return lastLine.Time - firstLine.Time > TimeSpan.FromSeconds(10)
                 && subject.Observation.ObservedAt - lastLine.Time < LogTail.RecentWindow;
         }
+    }
+
+    // Another run of the chart's Job does not help while the present one cannot complete.
+    private static CheckVerdict ReportMissingTokens(CheckSubject subject, string[] servers)
+    {
+        string? obstacle = subject switch
+        {
+            { Observation.Consul: null } => "A token can be set only when Consul responds.",
+            { UnfinishedAclJob: { } job } => $"The {job.Id}, which sets the tokens, has not completed.",
+            _ => null,
+        };
+        if (obstacle is not null)
+        {
+            return CheckVerdict.Warning(
+                $"Without an ACL token for the agent, {Phrases.List(servers)} cannot update the catalog. {obstacle}",
+                Suggestion.ShowFacts(subject.Name),
+                servers
+            );
+        }
+
+        return CheckVerdict.Warning(
+            CatalogRules.DescribeMissingToken(subject.Workload, servers),
+            SuggestShowChart(subject.Workload),
+            servers
+        );
     }
 
     // Helm does not record where a chart came from, so only the user can write the command for the upgrade.
