@@ -63,7 +63,9 @@ internal static class ServiceChecks
         ];
 
         void Add(ServiceCheckName name, Func<ServiceView, CheckVerdict> link) =>
-            checks.Add((name, ServiceView.Evaluate(readings, link)));
+            checks.Add(
+                (name, ServiceView.Evaluate(readings, link).SuggestFactsIfUnexplained(readings.Service.Set.Workload))
+            );
     }
 
     /// <summary>Returns the only result if the instances cannot be read. Null if the servers are the cause.</summary>

@@ -183,7 +183,7 @@ internal sealed class ServiceView
         }
 
         return readings.Logs.Explanation is { } explanation && explanation.Pod == pod
-            ? explanation.AddTo(verdict)
+            ? explanation.AddTo(verdict).SuggestFactsIfUnexplained(Set.Workload, $"{pod.Namespace}/{pod.Name}")
             : verdict;
     }
 

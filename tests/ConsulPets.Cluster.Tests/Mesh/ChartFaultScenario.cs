@@ -30,7 +30,7 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
 
         PSObject finding = steps.WaitForFirst(TestSet, $"^Components: Warning: {Cause}");
         steps.WaitForFirst(TestDeep, $"^Components: Failed: {Cause}");
-        Assert.StartsWith("kubectl logs consul-server-acl-init", finding.Text("Fix"), StringComparison.Ordinal);
+        Assert.StartsWith("Get-ConsulDiagnostic consul-server", finding.Text("Fix"), StringComparison.Ordinal);
 
         new Kubectl(ns).Run("delete job consul-server-acl-init");
         chart.Upgrade();

@@ -64,8 +64,12 @@ public class ServiceLoginCheckTests
         );
 
         CheckVerdict verdict = ServiceView.Evaluate(readings, ServiceLoginCheck.Run);
+        CheckVerdict podVerdict = ServiceView.Evaluate(readings, view =>
+            view.Explain(pod.State, CheckVerdict.Failed("It fails.", null))
+        );
 
         Assert.Matches(result, $"{verdict.Result}: {verdict.Detail}");
+        Assert.Equal("Get-ConsulDiagnostic consul -Pod shop/web-1", $"{podVerdict.Fix!.ToCommand("consul")}");
     }
 
     private static Reading<T[]> Read<T>(params T[] items) => new(items);

@@ -67,6 +67,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         IEnumerable<ObservedComponent> faultyComponents = faults
             .Lasting.Concat(faults.Find(ComponentHealth.Starting))
             .Concat(faults.Find(ComponentHealth.Starting).Select(faults.FindBlockingJob).OfType<ObservedComponent>())
+            .Concat(components.Values.Where(IsJobOfMissingToken))
             .Distinct()
             .Take(MaxExplained);
         foreach (ObservedComponent component in await Task.WhenAll(faultyComponents.Select(ExplainAsync)))
@@ -91,6 +92,9 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         }
 
         return new(result);
+
+        bool IsJobOfMissingToken(ObservedComponent component) =>
+            component.Role == ObservedComponent.AclJob && set.TokenProblem is not null;
 
         async Task<ObservedComponent> ExplainAsync(ObservedComponent component) =>
             component.FindFaultyPod(set.ObservedAt) is { } pod

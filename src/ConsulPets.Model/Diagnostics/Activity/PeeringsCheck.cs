@@ -91,8 +91,8 @@ internal static class PeeringsCheck
             )
             .MaxBy(static logLine => logLine.Time);
         string? error = lastErrorLine?.Text.Split(["error=", "desc = "], StringSplitOptions.None)[^1].Trim('"', '\\');
-        string? quotation = error is null ? null : $"The leader logs: {LogTail.Quote(error)} ";
-        return $"{quotation}Check that the servers reach {Phrases.List(peering.Addresses)}. "
+        string reason = error is null ? "The cause is not known." : $"The leader logs: {LogTail.Quote(error)}";
+        return $"{reason} The servers try {Phrases.List(peering.Addresses)}. "
             + "If the peer has changed, establish the peering with a new token.";
     }
 }

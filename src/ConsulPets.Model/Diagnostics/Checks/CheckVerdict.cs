@@ -23,7 +23,7 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     /// <summary>Whether it explains the stopped component that should register a service.</summary>
     public bool ExplainsRegistrar { get; init; }
 
-    /// <summary>Whether the cause is not known, so that the check suggests the page of facts.</summary>
+    /// <summary>Whether the cause is not known, and the finding does not suggest the page of facts yet.</summary>
     public bool LacksCause { get; init; }
 
     public IReadOnlyList<LogQuote> Logs { get; init; } = [];
@@ -43,6 +43,17 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
             _ => $"{Detail} To see the log, run: {string.Join("; ", commands)}",
         };
     }
+
+    /// <summary>Returns the finding with the command for the page of facts, unless its cause is known.</summary>
+    /// <param name="pod">The <c>namespace/name</c> of an application's Pod.</param>
+    public CheckVerdict SuggestFactsIfUnexplained(ObservedWorkload set, string? pod = null) =>
+        LacksCause && Result is not (CheckResult.Passed or CheckResult.Skipped)
+            ? this with
+            {
+                Fix = Suggestion.ShowFacts(set.Name, pod),
+                LacksCause = false,
+            }
+            : this;
 
     /// <summary>Names a part that was not read, so that a result without a fault does not vouch for it.</summary>
     public CheckVerdict NameUnread(string part, bool isUnread)

@@ -94,7 +94,10 @@ internal static class PetSetChecks
         IEnumerable<Check> checks = Checks.Where(check =>
             check.GetRequiredData is null || check.GetRequiredData(surroundings) is not null
         );
-        (Check Check, CheckVerdict Verdict)[] results = [.. checks.Select(check => (check, check.Run(subject)))];
+        (Check Check, CheckVerdict Verdict)[] results =
+        [
+            .. checks.Select(check => (check, check.Run(subject).SuggestFactsIfUnexplained(observation.Workload))),
+        ];
         bool hasFailedCheck = results.Any(static result =>
             result.Verdict.Result is CheckResult.Failed or CheckResult.Unknown
         );

@@ -32,19 +32,19 @@ internal static partial class ComplaintRules
         if (host == pod.NodeAddress || (isLocal && pod.Address is not null && pod.Address == pod.NodeAddress))
         {
             return mayHaveAgents
-                ? $"{subject}, which is its node. Check that the agent there runs, and has this host port."
+                ? $"{subject}, which is its node, where no agent answers on this host port."
                 : $"{subject}, which is its node, where no agent runs. {cure}";
         }
 
         if (isLocal)
         {
             return pod.HasAgent
-                ? $"{subject}, which is this Pod. Check the log of its agent."
+                ? $"{subject}, which is this Pod, but its agent does not answer there."
                 : $"{subject}, but this Pod has no agent. {cure}";
         }
 
         return set.Pods.FirstOrDefault(server => server.PodIP == host) is { } server
-            ? $"{subject}, which is {server.Name}. Check that this server offers the port, and that policies allow it."
+            ? $"{subject}, which is {server.Name}."
             : null;
     }
 

@@ -73,12 +73,14 @@ internal sealed record PodExplanation(
             {
                 Detail = detail,
                 Fix = DescribePod,
+                LacksCause = Cure is null && FindDecidingEvent() is null && Pod.HasStarted,
             }
             : verdict with
             {
                 Detail = detail,
                 Logs = [QuoteLog(CountFreeWords(detail), maxQuotations)],
                 Fix = ShowLog,
+                LacksCause = Cure is null,
             };
     }
 

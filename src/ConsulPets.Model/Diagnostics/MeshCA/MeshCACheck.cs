@@ -117,8 +117,8 @@ internal static class MeshCACheck
             .MaxBy(static certificate => certificate.NotBefore);
         if (intermediate is not null)
         {
-            const string IntermediateAdvice = "Consul has not renewed it. Check the leader's log and the CA provider.";
-            verdicts.Add(CheckExpiry("intermediate", intermediate, IntermediateAdvice, now));
+            const string IntermediateAdvice = "Consul has not renewed it, and the cause is not known.";
+            verdicts.Add(CheckExpiry("intermediate", intermediate, IntermediateAdvice, now) with { LacksCause = true });
         }
 
         CheckVerdict? failedVerdict = verdicts.Find(static verdict => verdict.Result == CheckResult.Failed);
@@ -154,12 +154,14 @@ internal static class MeshCACheck
             return CheckVerdict.Skipped("The service mesh has no CA yet.");
         }
 
-        string? quotation = error is null ? null : $"The leader logs: {LogTail.Quote(error.Text)} ";
-        return CheckVerdict.Failed(
-            $"{Harm}, because the mesh has no CA. {quotation}"
-                + "Correct 'connect.ca_provider' and 'connect.ca_config', or make the provider reachable.",
-            error is null ? new Suggestion.Show($"Get-ConsulPetLog {subject.Name} -Level Error -Tail 20") : null
-        );
+        string reason = error is null
+            ? "The cause is not known."
+            : $"The leader logs: {LogTail.Quote(error.Text)} "
+                + "Correct 'connect.ca_provider' and 'connect.ca_config', or make the provider reachable.";
+        return CheckVerdict.Failed($"{Harm}, because the mesh has no CA. {reason}", null) with
+        {
+            LacksCause = error is null,
+        };
     }
 
     private static CheckVerdict ReportFault(CheckSubject subject, SigningAttempt fault, MeshCASettings? settings)

@@ -48,11 +48,7 @@ internal static class ServiceTrafficCheck
             .Distinct();
         string detail = string.Join(' ', sortedVerdicts.Select(static verdict => verdict.Detail).Concat(limits));
         CheckVerdict result = sortedVerdicts[0] with { Detail = detail };
-        if (result.LacksCause)
-        {
-            result = result with { Fix = view.SuggestFacts(view.RequestedPod) };
-        }
-
+        result = result.SuggestFactsIfUnexplained(view.Set.Workload, view.RequestedPod?.Id.FullName);
         return result.NameUnread(
             "the Pod's address for Consul, which is in no variable or option",
             consul is { Address: null }
