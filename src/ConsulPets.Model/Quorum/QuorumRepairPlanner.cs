@@ -71,10 +71,15 @@ internal static class QuorumRepairPlanner
     )
     {
         PetSetObservation set = observation.Set;
-        ObservedPod? crashingPod = set.Pods.FirstOrDefault(pod => IsCrashing(pod, observation));
+        ObservedPod[] crashingPods = [.. set.Pods.Where(pod => IsCrashing(pod, observation))];
+        ObservedPod? crashingPod = crashingPods.FirstOrDefault(pod =>
+            !observation.ServersWithOtherFault.Contains(pod.Name)
+        ) ?? crashingPods.FirstOrDefault();
         if (crashingPod is not null && diagnosis is not { Loss: LeaderLoss.Election })
         {
-            return new(QuorumRepairStep.MovePeersFile, crashingPod.Name);
+            return observation.ServersWithOtherFault.Contains(crashingPod.Name)
+                ? RefuseCrashingServer(set, crashingPod.Name)
+                : new Decision<QuorumRepairStep>(QuorumRepairStep.MovePeersFile, crashingPod.Name);
         }
 
         if (BootstrapRules.CanBeConnected(set))
@@ -103,6 +108,19 @@ internal static class QuorumRepairPlanner
             LeaderLoss.ServersCanReturn => new(Refusal: RefuseWhileServersCanReturn(set, diagnosis)),
             _ => new(Refusal: ConsulPreconditions.Check(set)),
         };
+    }
+
+    public static PlanRefusal RefuseCrashingServer(PetSetObservation set, string server)
+    {
+        Advice advice = Advice.Run(
+            "To find the reason",
+            Suggestion.ShowFacts(set.Workload.Name).ToCommand(set.Workload)
+        );
+        return new PlanRefusal(
+            ErrorId.ServersCanReturn,
+            $"A repair cannot start {server}, because the reason for its crash is not a damaged peers.json.",
+            set.Servers.Any(static other => other.HasData) ? advice + $". {LostDataAdvice}" : advice
+        );
     }
 
     /// <summary>Returns the servers that respond, but that gossip reports as leaving.</summary>

@@ -34,6 +34,12 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>What the logs of the last minutes can show.</summary>
     public LogCoverage RecentLogs => new(Observation, Surroundings.Serving.Logs);
 
+    /// <summary>The chart's Job that creates the ACL tokens, unless it has completed or was not read.</summary>
+    public ObservedComponent? UnfinishedAclJob =>
+        Surroundings.Components.TryGet(out ObservedComponents? components, out _)
+            ? components.Items.FirstOrDefault(static component => component.Role == ObservedComponent.AclJob)
+            : null;
+
     public ObservedWorkload Workload => Observation.Workload;
 
     public string Name => Workload.Name;
@@ -81,7 +87,9 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             return SuggestWait();
         }
 
-        if (HasQuorumWithout(pod))
+        bool hasRestartFailed =
+            Observation.Cause is { Kind: CauseKind.NotKnown } && UnknownCause.HasRestartFailed(Clues, pod);
+        if (HasQuorumWithout(pod) && !hasRestartFailed)
         {
             return new Suggestion.Restart([pod.Name]);
         }
