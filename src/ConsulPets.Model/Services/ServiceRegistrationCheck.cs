@@ -261,6 +261,12 @@ internal static class ServiceRegistrationCheck
 
         string[] names = [.. pods.Select(static pod => $"{pod}")];
         string detail = $"'{view.Name}' has no instance for {Phrases.List(names)}.";
+        if (view.Name == "consul")
+        {
+            string owner = $"Only the servers of '{view.Set.Workload.Name}' register this service.";
+            return CheckVerdict.Failed($"{detail} {owner}", null, names);
+        }
+
         if (ExplainByPath(view, CheckVerdict.Failed(detail, null, names)) is { } explained)
         {
             return explained;
@@ -280,15 +286,29 @@ internal static class ServiceRegistrationCheck
             );
         }
 
+        // The link Pod says why it is not ready. An application can register only after its start.
+        if (!pods[0].IsReady)
+        {
+            return CheckVerdict.Failed(detail, null, names);
+        }
+
         // These are the default IDs of Consul and of Spring Cloud.
-        CatalogInstance? defaultIdInstance = view.Instances.FirstOrDefault(instance =>
-            instance.Id == view.Name || instance.Id == $"{view.Name}-{instance.Port}"
-        );
+        CatalogInstance? defaultIdInstance = view
+            .Instances.Where(instance => instance.Id == view.Name || instance.Id == $"{view.Name}-{instance.Port}")
+            .FirstOrDefault(IsFromOtherPod);
         string remedy = defaultIdInstance is null
             ? "Check that each Pod registers its own address, with an ID that no other Pod uses."
             : $"Pods that register the same ID '{defaultIdInstance.Id}' on the node '{defaultIdInstance.Node}' "
                 + "overwrite each other. Add the name of the Pod to the ID.";
         return CheckVerdict.Failed($"{detail} {remedy}", view.SuggestListInstances(), names);
+
+        // With -Pod, the other Pods are not read.
+        bool IsFromOtherPod(CatalogInstance instance) =>
+            view.RequirePods().Any(pod => pod.Owns(instance))
+            || (
+                NetworkAddress.Parse(instance.Address) is { } address
+                && address.IsInSameNetwork(NetworkAddress.Parse(pods[0].Address))
+            );
     }
 
     private static CheckVerdict? CheckLoneSidecars(ServiceView view)

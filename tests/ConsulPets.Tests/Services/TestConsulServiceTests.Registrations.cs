@@ -41,6 +41,37 @@ public sealed partial class TestConsulServiceTests
         );
     }
 
+    [Theory]
+    [InlineData("web", "10.9.0.2", true, "overwrite each other")]
+    [InlineData("web", "10.9.0.2", false, @"no instance for shop/web-1\. (?!Pods that|Check that)")]
+    [InlineData("web", "192.0.2.1", true, @"no instance for shop/web-1[^.]*\. Check that")]
+    [InlineData("consul", "192.0.2.1", true, "Only the servers of 'consul' register")]
+    public void Shared_ID_is_blamed_only_if_two_running_Pods_can_have_used_it(
+        string service,
+        string address,
+        bool isReady,
+        string expected
+    )
+    {
+        LeaveMesh();
+        Set.Cluster.Remove("shop", "services", "web");
+        AddService(service);
+        JsonObject otherPod = Set.Cluster.Find("shop", "pods", "web-1")!;
+        otherPod["metadata"]!["name"] = "web-2";
+        otherPod["metadata"]!["uid"] = "other";
+        otherPod["status"]!["podIP"] = "10.9.0.2";
+        Set.Cluster.Put("pods", otherPod);
+        ChangePod(pod => pod["status"]!["conditions"]![0]!["status"] = $"{isReady}");
+        Answer("(health|catalog)/service/.*", "[]");
+        Answer("catalog/services", $$"""{"{{service}}":[]}""");
+        Answer(
+            $"health/service/{service}",
+            $$"""[{"Node":{"Node":"n"},"Service":{"ID":"{{service}}","Address":"{{address}}","Port":8080} }]"""
+        );
+
+        Assert.Matches(expected, Results("-Pod shop/web-1"));
+    }
+
     [Fact]
     public void Misspelled_name_is_not_blamed_on_a_component()
     {
