@@ -3,10 +3,13 @@ namespace ConsulPets;
 /// <summary>Parts of sentences in messages.</summary>
 internal static class Phrases
 {
-    public static string NameServices(IReadOnlyList<string> names)
+    public static string NameServices(IReadOnlyList<string> names) => NameObjects("Service", names);
+
+    /// <summary>Returns "the Secret 'a'" or "the Secrets 'a', 'b'".</summary>
+    public static string NameObjects(string kind, IReadOnlyList<string> names, int maxNames = 3)
     {
-        string quotedNames = List([.. names.Select(static name => $"'{name}'")]);
-        return names.Count > 1 ? $"the Services {quotedNames}" : $"the Service {quotedNames}";
+        string quotedNames = List([.. names.Select(static name => $"'{name}'")], maxNames);
+        return names.Count > 1 ? $"the {kind}s {quotedNames}" : $"the {kind} {quotedNames}";
     }
 
     /// <summary>Returns the first names in one line, even if an application has put a line break into a name.</summary>

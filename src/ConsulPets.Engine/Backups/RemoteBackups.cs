@@ -214,9 +214,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
         new(
             ErrorId.DestinationNotUsable,
             Phrases.EndWithPeriod(problem),
-            action
-                ?? $"Check that the bucket exists, and that the Secret '{destination.Secret}' has the right "
-                    + "address, credentials, and password. Then retry.",
+            action ?? $"Fix the reported problem, then retry. The Secret '{destination.Secret}' defines the remote.",
             destination.Path
         );
 }

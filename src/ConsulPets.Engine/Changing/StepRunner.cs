@@ -43,7 +43,8 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
 
     /// <summary>What the user can do if there is no progress.</summary>
     public Advice Advice { get; init; } =
-        "Fix the reported problem, then run the command again. It continues where it stopped.";
+        new Advice("If you run the command again, it continues where it stopped. ")
+        + Advice.CollectFacts(workload.Name);
 
     /// <param name="timeout">The maximum time without progress.</param>
     /// <param name="cancellationToken">Stops the change after the current write. The next run continues it.</param>

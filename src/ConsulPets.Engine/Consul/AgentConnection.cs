@@ -456,7 +456,7 @@ internal sealed partial class AgentConnection(
             _ => new(
                 ErrorId.PodUnreachable,
                 $"Cannot connect to Consul in Pod '{name}': {problem}.",
-                Advice.Run("To check the Pod", $"Get-ConsulPet {name}"),
+                Advice.UnknownCause,
                 name,
                 cause
             ),

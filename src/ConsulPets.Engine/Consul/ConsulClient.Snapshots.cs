@@ -152,7 +152,7 @@ internal sealed partial class ConsulClient
             throw new ConsulPetsException(
                 ErrorId.NoConsulLeader,
                 $"Consul on '{Name}' cannot save its data, because it has had no leader since its last start.",
-                Advice.Run("Start the other servers, so that they can elect a leader. To check them", $"Get-ConsulPet"),
+                Advice.UnknownCause,
                 Name
             );
         }

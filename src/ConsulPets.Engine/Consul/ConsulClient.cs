@@ -152,7 +152,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             throw new ConsulPetsException(
                 ErrorId.ConsulRequestFailed,
                 $"Consul on '{Name}' did not transfer leadership.",
-                "Check the leader's log.",
+                Advice.UnknownCause,
                 Name
             );
         }
@@ -352,7 +352,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             throw new ConsulPetsException(
                 ErrorId.NoConsulLeader,
                 $"Consul on '{Name}' has no leader.",
-                Advice.Run("Wait for an election. To find the cause", $"Test-ConsulPetSet"),
+                Advice.UnknownCause,
                 Name
             );
         }
@@ -373,7 +373,9 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         throw new ConsulPetsException(
             ErrorId.ConsulRequestFailed,
             FormattableString.Invariant($"Consul on '{Name}' returned status {response.Status}: {excerpt}."),
-            "Check the server's log.",
+            response.Status == 400
+                ? "Consul rejects the request itself, so a retry does not help."
+                : Advice.UnknownCause,
             Name
         )
         {

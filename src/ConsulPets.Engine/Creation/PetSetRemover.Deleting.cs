@@ -91,7 +91,10 @@ internal sealed partial class PetSetRemover
                     $"Kubernetes has not deleted {remainingObjects} of '{namespaceName}/{name}' within "
                         + $"{timeout.TotalSeconds:0} seconds."
                 ),
-                Advice.Run("Kubernetes continues the deletion. To check it", $"Get-ConsulPetSet"),
+                Advice.Run(
+                    "Kubernetes continues the deletion. To see what is left",
+                    $"kubectl get 'pods,statefulsets,daemonsets'"
+                ),
                 $"{namespaceName}/{name}"
             );
     }
@@ -112,7 +115,7 @@ internal sealed partial class PetSetRemover
             string[] remainingPods = [.. pods.Where(pod => IsRemovedByPlan(plan, pod)).Select(KubernetesJson.Name)];
             if (remainingPods.Length > 0)
             {
-                return string.Join(", ", remainingPods);
+                return Phrases.NameObjects("Pod", remainingPods);
             }
         }
 

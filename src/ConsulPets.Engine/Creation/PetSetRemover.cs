@@ -37,6 +37,9 @@ internal sealed record RemovalPlan(
     /// </summary>
     public IReadOnlyList<string> LostClaims { get; init; } = [];
 
+    /// <summary>Sentences about what depends on the set, and stays.</summary>
+    public IReadOnlyList<string> Leftovers { get; init; } = [];
+
     /// <summary>What other sets and datacenters lose.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 }
@@ -138,7 +141,25 @@ internal sealed partial class PetSetRemover(ClusterConnection cluster)
             Observation = observation,
         };
         plan = await AddSideEffectsAsync(plan, scope, existingClaims, cancellationToken);
-        return plan with { LostClaims = await CheckDataLossAsync(plan, cancellationToken) };
+        plan = plan with { LostClaims = await CheckDataLossAsync(plan, cancellationToken) };
+        if (observation is null)
+        {
+            return plan;
+        }
+
+        var reader = new RemovalLeftoverReader(cluster, observation.Workload, targets, otherSets);
+        RemovalLeftovers leftovers = await reader.ReadAsync(cancellationToken);
+
+        // The other servers of the Consul cluster keep the data, and need the token.
+        if (observation.Neighbors.Count > 0)
+        {
+            leftovers = leftovers with { Secrets = [] };
+        }
+
+        return plan with
+        {
+            Leftovers = leftovers.Describe(keepsData: !scope.Volumes && claims.Length > 0),
+        };
     }
 
     private async Task<PetSetObservation> ObserveWithNeighborsAsync(

@@ -6,6 +6,9 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Runs the checks of a pet set, and finds its cause.</summary>
 internal sealed class PetSetChecker(ClusterConnection cluster)
 {
+    // A server that has had no leader since its start holds a request for this long, and each is asked in turn.
+    private static readonly TimeSpan TimePerServer = TimeSpan.FromSeconds(5);
+
     /// <summary>Whether to add the check 'ColdStart'.</summary>
     public bool ColdStart { get; init; }
 
@@ -91,7 +94,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
     public async Task<Cause?> FindCauseAsync(PetSetObservation set, CancellationToken cancellationToken) =>
         (await new DiagnosisReader(cluster, set).DiagnoseAsync(cancellationToken)).Set.Cause;
 
-    /// <summary>Returns a timeout or a refusal with the cause that the set has now.</summary>
+    /// <summary>Returns an error that shows only a symptom with the cause that the set has now.</summary>
     /// <inheritdoc cref="CauseErrors.Explain"/>
     public async Task<ConsulPetsException> ExplainAsync(
         ConsulPetsException error,
@@ -101,22 +104,29 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        if (!CauseErrors.IsSymptom(error))
+        bool lacksAdvice = error.Advice == Advice.UnknownCause;
+        if (!lacksAdvice && !CauseErrors.IsSymptom(error))
         {
             return error;
         }
 
         ReadAhead.DiscardPrefetchedResponses();
-        PetSetObservation? set = await cluster.ReadOptionalAsync(
-            timeoutToken => cluster.Observer.ObserveAgainAsync(workload, new(ToleratesRefusal: true), timeoutToken),
-            cancellationToken
+        Reading<PetSetObservation> reading = await cluster.ReadEvidenceAsync<PetSetObservation>(
+            async timeoutToken =>
+                await cluster.Observer.ObserveAgainAsync(workload, new(ToleratesRefusal: true), timeoutToken),
+            cancellationToken,
+            TimePerServer * (workload.Replicas + 2)
         );
-        if (set is null)
+        if (reading.TryGet(out PetSetObservation? set, out _))
         {
-            return error;
+            set = set with { Cause = await FindCauseAsync(set, cancellationToken) };
         }
 
-        Cause? cause = await FindCauseAsync(set, cancellationToken);
-        return CauseErrors.Explain(error, set with { Cause = cause }, command, parameters);
+        if (lacksAdvice)
+        {
+            return ErrorAdvice.Complete(error, workload, set, command, parameters);
+        }
+
+        return set is null ? error : CauseErrors.Explain(error, set, command, parameters);
     }
 }

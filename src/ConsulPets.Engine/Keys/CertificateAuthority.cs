@@ -72,12 +72,12 @@ internal sealed class CertificateAuthority : IDisposable
         {
             var pair = X509Certificate2.CreateFromPem(certificate, key);
             return FindProblem(pair) is { } problem
-                ? throw CreateInvalidCAError(problem, null)
+                ? throw CreateInvalidCAError(problem, null, hasExpired: pair.NotAfter < DateTime.Now)
                 : new CertificateAuthority(pair);
         }
         catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
-            throw CreateInvalidCAError(exception.Message.TrimEnd('.'), exception);
+            throw CreateInvalidCAError(exception.Message.TrimEnd('.'), exception, hasExpired: false);
         }
     }
 
@@ -269,15 +269,13 @@ internal sealed class CertificateAuthority : IDisposable
 
     private static string ExportPem(AsymmetricAlgorithm key) => key.ExportPkcs8PrivateKeyPem() + "\n";
 
-    private static ConsulPetsException CreateInvalidCAError(string problem, Exception? cause) =>
+    private static ConsulPetsException CreateInvalidCAError(string problem, Exception? cause, bool hasExpired) =>
         new(
             ErrorId.CACertificateInvalid,
             $"Cannot use the CA: {problem}.",
-            Advice.Run(
-                "Specify matching PEM files with -CACertificate and -CAKey. The key must not have a password. "
-                    + "To replace an expired CA",
-                $"Update-ConsulCA"
-            ),
+            hasExpired
+                ? Advice.Run("Specify a valid CA. To replace the CA of a pet set", $"Update-ConsulCA")
+                : "Specify matching PEM files with -CACertificate and -CAKey. The key must not have a password.",
             "CACertificate",
             cause
         );

@@ -18,7 +18,7 @@ internal sealed partial class KubernetesApi
     )
     {
         (string? namespaceName, string name) = GetNamespaceAndName(manifest);
-        var call = new KubernetesCall("create", resource.QualifiedName, namespaceName, name);
+        var call = new KubernetesCall("create", resource, namespaceName, name);
         return await TryWriteAsync(
             HttpMethod.Post,
             resource.Path(namespaceName),
@@ -49,11 +49,7 @@ internal sealed partial class KubernetesApi
         );
         return response.StatusCode == HttpStatusCode.Conflict
             ? null
-            : await ReadAsync(
-                new KubernetesCall("create", resource.QualifiedName, namespaceName, name),
-                response,
-                cancellationToken
-            );
+            : await ReadAsync(new KubernetesCall("create", resource, namespaceName, name), response, cancellationToken);
     }
 
     /// <summary>Replaces an object.</summary>
@@ -65,7 +61,7 @@ internal sealed partial class KubernetesApi
     )
     {
         (string? namespaceName, string name) = GetNamespaceAndName(manifest);
-        var call = new KubernetesCall("update", resource.QualifiedName, namespaceName, name);
+        var call = new KubernetesCall("update", resource, namespaceName, name);
         return await TryWriteAsync(
             HttpMethod.Put,
             resource.Path(namespaceName, name),
@@ -99,7 +95,7 @@ internal sealed partial class KubernetesApi
         CancellationToken cancellationToken
     )
     {
-        var call = new KubernetesCall("patch", resource.QualifiedName, namespaceName, name);
+        var call = new KubernetesCall("patch", resource, namespaceName, name);
         return TryWriteAsync(
             HttpMethod.Patch,
             resource.Path(namespaceName, name),
@@ -125,7 +121,7 @@ internal sealed partial class KubernetesApi
             KubernetesResource.Pods.Path(namespaceName, name),
             patch,
             StrategicMergePatch,
-            new KubernetesCall("patch", KubernetesResource.Pods.QualifiedName, namespaceName, name),
+            new KubernetesCall("patch", KubernetesResource.Pods, namespaceName, name),
             cancellationToken,
             dryRun
         );
@@ -176,11 +172,7 @@ internal sealed partial class KubernetesApi
             content,
             cancellationToken
         );
-        return await ReadAsync(
-            new KubernetesCall("patch", resource.QualifiedName, namespaceName, name),
-            response,
-            cancellationToken
-        );
+        return await ReadAsync(new KubernetesCall("patch", resource, namespaceName, name), response, cancellationToken);
     }
 
     private static (string? Namespace, string Name) GetNamespaceAndName(JsonObject manifest) =>

@@ -30,7 +30,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         CancellationToken cancellationToken
     )
     {
-        var call = new KubernetesCall("get", resource.QualifiedName, namespaceName, name);
+        var call = new KubernetesCall("get", resource, namespaceName, name);
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Get,
             resource.Path(namespaceName, name),
@@ -75,6 +75,27 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         return items;
     }
 
+    /// <summary>Returns the names of the objects whose metadata match. It reads no other part of them.</summary>
+    public async Task<IReadOnlyList<string>> ListNamesAsync(
+        KubernetesResource resource,
+        string namespaceName,
+        Func<JsonElement, bool> matches,
+        CancellationToken cancellationToken
+    )
+    {
+        var names = new List<string>();
+        await ForEachAsync(resource, namespaceName, null, null, onlyMetadata: true, AddIfMatching, cancellationToken);
+        return names;
+
+        void AddIfMatching(JsonElement item)
+        {
+            if (matches(item))
+            {
+                names.Add(item.Name());
+            }
+        }
+    }
+
     /// <summary>Reads a list with one object in memory at a time.</summary>
     /// <param name="onItem">Receives each object, which is valid only during the call.</param>
     public async Task ForEachAsync(
@@ -88,7 +109,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         bool onlyFirstPage = false
     )
     {
-        var call = new KubernetesCall("list", resource.QualifiedName, namespaceName, null);
+        var call = new KubernetesCall("list", resource, namespaceName, null);
         string continueToken = string.Empty;
         do
         {
@@ -128,7 +149,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var call = new KubernetesCall("watch", resource.QualifiedName, namespaceName, null);
+        var call = new KubernetesCall("watch", resource, namespaceName, null);
         string path =
             resource.Path(namespaceName)
             + BuildQuery(
@@ -182,11 +203,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
 
         using var content = new StringContent(YamlJson.Write(manifest), Encoding.UTF8, "application/apply-patch+yaml");
         using HttpResponseMessage response = await SendAsync(HttpMethod.Patch, path, content, cancellationToken);
-        return await ReadAsync(
-            new KubernetesCall("patch", resource.QualifiedName, namespaceName, name),
-            response,
-            cancellationToken
-        );
+        return await ReadAsync(new KubernetesCall("patch", resource, namespaceName, name), response, cancellationToken);
     }
 
     /// <param name="uid">The UID that the object must have; null for any.</param>
@@ -212,11 +229,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
             return false;
         }
 
-        await ReadAsync(
-            new KubernetesCall("delete", resource.QualifiedName, namespaceName, name),
-            response,
-            cancellationToken
-        );
+        await ReadAsync(new KubernetesCall("delete", resource, namespaceName, name), response, cancellationToken);
         return true;
     }
 

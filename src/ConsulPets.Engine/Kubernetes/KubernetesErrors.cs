@@ -10,6 +10,15 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <param name="Namespace">The namespace; null for all, or for a cluster-wide kind.</param>
 internal sealed record KubernetesCall(string Verb, string Resource, string? Namespace, string? Name)
 {
+    public KubernetesCall(string verb, KubernetesResource resource, string? namespaceName, string? name)
+        : this(verb, resource.QualifiedName, namespaceName, name) => Kind = resource.Kind;
+
+    /// <summary>The object in a message, for example <c>the Service 'shop/consul'</c>.</summary>
+    public string Subject => Name is null ? $"'{Target}'" : $"the {Kind} '{Target}'";
+
+    // Only the calls for the subresources of a Pod have a name and no resource.
+    private string Kind { get; } = "Pod";
+
     public string Target =>
         (Namespace, Name) switch
         {
@@ -92,11 +101,11 @@ internal static class KubernetesErrors
                     call.Target
                 );
             case HttpStatusCode.Conflict when ParseConflicts(status) is { Count: > 0 } conflicts:
-                return CreateFieldConflictError(call.Target, conflicts);
+                return CreateFieldConflictError(call, conflicts);
             case HttpStatusCode.Conflict:
                 return new(
                     ErrorId.KubernetesConflict,
-                    $"'{call.Target}' changed while the command ran: {message}.",
+                    $"Another client changed {call.Subject} while the command ran: {message}.",
                     "Retry.",
                     call.Target
                 );
@@ -109,7 +118,7 @@ internal static class KubernetesErrors
                 when message.Contains("failed to create typed patch object", StringComparison.Ordinal):
                 return new(
                     ErrorId.KubernetesInvalid,
-                    $"The cluster rejected '{call.Target}': {message}.",
+                    $"The cluster rejected {call.Subject}: {message}.",
                     "Fix the reported problem, then retry.",
                     call.Target
                 );
@@ -137,7 +146,7 @@ internal static class KubernetesErrors
                 return new(
                     ErrorId.KubernetesRequestFailed,
                     $"The API server could not {call.Verb} {call.Resource}: {message}.",
-                    "Retry. If the error persists, check the API server.",
+                    "Retry. If the error persists, show it to an administrator of the cluster.",
                     call.Target
                 );
         }
@@ -227,7 +236,7 @@ internal static class KubernetesErrors
     ) =>
         new(
             ErrorId.KubernetesRequestFailed,
-            $"The admission webhook '{webhook}' does not respond, and blocks '{call.Target}': {message}.",
+            $"The admission webhook '{webhook}' does not respond, and blocks {call.Subject}: {message}.",
             Advice
                 .Run(
                     "Repair the webhook, or exclude this namespace from it, then retry. To list the webhooks",
@@ -282,7 +291,7 @@ internal static class KubernetesErrors
     // wrote with a merge patch. A person who changed a field with kubectl does not manage it either, and nothing would
     // revert the next change.
     private static ConsulPetsException CreateFieldConflictError(
-        string target,
+        KubernetesCall call,
         IReadOnlyList<(string Field, string Manager)> conflicts
     )
     {
@@ -297,17 +306,17 @@ internal static class KubernetesErrors
         {
             return new ConsulPetsException(
                 ErrorId.OwnFieldConflict,
-                $"Another command changed fields of '{target}': {fields}.",
+                $"Another command changed fields of {call.Subject}: {fields}.",
                 "Change the pet set with Update-ConsulPetSet or Resize-ConsulPetSet.",
-                target
+                call.Target
             );
         }
 
         return new ConsulPetsException(
             ErrorId.FieldConflict,
-            $"Another tool manages fields of '{target}': {fields}.",
+            $"Another tool manages fields of {call.Subject}: {fields}.",
             "Change the fields with that tool, or use -Force to take them over.",
-            target
+            call.Target
         );
     }
 

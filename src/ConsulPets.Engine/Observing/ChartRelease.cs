@@ -14,6 +14,12 @@ internal sealed class ChartRelease(ClusterConnection cluster, ObservedWorkload w
         return [.. services.Where(service => ServiceSelectors.IsForClients(service, workload))];
     }
 
+    public async Task<bool> HasInjectorAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<JsonElement> services = await ListAsync(KubernetesResource.Services, cancellationToken);
+        return services.Any(static service => service.Text("metadata", "labels", "component") == "connect-injector");
+    }
+
     /// <summary>Returns the Pod labels of each DaemonSet that has a ready client agent.</summary>
     public async Task<Dictionary<string, string>[]> ListReadyAgentLabelsAsync(CancellationToken cancellationToken)
     {

@@ -43,6 +43,10 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     public Func<PetSetObservation, CancellationToken, Task<Cause?>> FindCause { get; init; } =
         static (_, _) => Task.FromResult<Cause?>(null);
 
+    /// <summary>Returns why the Pods of another workload do not run. Null if they run, or if it is unknown.</summary>
+    public Func<UnmanagedWorkload, CancellationToken, Task<Cause?>> FindUnmanagedCause { get; init; } =
+        static (_, _) => Task.FromResult<Cause?>(null);
+
     /// <summary>Returns why the servers of a set can fail to catch up after an operation has restarted them.</summary>
     public Func<PetSetObservation, OperationKind, CancellationToken, Task<string[]>> FindRisks { get; init; } =
         static (_, _, _) => Task.FromResult<string[]>([]);

@@ -58,7 +58,12 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         );
         if (matches.Count > 0)
         {
-            return WorkloadFinder.CreateNotServersError(matches[0].Workload, matches[0].Role);
+            (ObservedWorkload workload, ConsulRole role) = matches[0];
+            return await new MissingSetExplainer(cluster, workload.Namespace).ExplainNotServersAsync(
+                workload,
+                role,
+                cancellationToken
+            );
         }
 
         IReadOnlyList<ObservedWorkload> otherSets = await FindWorkloadsAsync(namespaceName, null, cancellationToken);
@@ -89,7 +94,9 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             return notFound;
         }
 
-        notFound = await WorkloadFinder.FindDeploymentErrorAsync(cluster, namespaceName, name, cancellationToken)
+        var explainer = new MissingSetExplainer(cluster, namespaceName);
+        notFound = await explainer.FindDeploymentErrorAsync(name, cancellationToken)
+            ?? await explainer.FindLeftoverErrorAsync(name, notFound, cancellationToken)
             ?? notFound;
         return await new StatefulSetCopy(cluster, namespaceName, name).CreateNotFoundErrorAsync(
             notFound,

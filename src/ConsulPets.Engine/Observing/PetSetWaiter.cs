@@ -161,8 +161,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             }
 
             string message = $"'{workload.FullName}' {timeoutProblem}: {reason.TrimEnd('.')}.";
-            Advice advice = leavingServer?.Remedy
-                ?? Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}");
+            Advice advice = leavingServer?.Remedy ?? Advice.UnknownCause;
             return new ConsulPetsException(ErrorId.WaitTimedOut, message, advice, workload.FullName)
             {
                 HasCause = leavingServer is not null,

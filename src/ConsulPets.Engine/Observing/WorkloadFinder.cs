@@ -51,52 +51,6 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         );
     }
 
-    /// <summary>
-    /// Returns the error for a Deployment that runs Consul. Null if there is none, or if it cannot be read, as with the
-    /// module's own roles.
-    /// </summary>
-    /// <param name="name">Null for any Deployment that runs servers.</param>
-    public static async Task<ConsulPetsException?> FindDeploymentErrorAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? name,
-        CancellationToken cancellationToken
-    )
-    {
-        string? selector = name is null ? null : $"metadata.name={name}";
-        IReadOnlyList<JsonElement>? deployments = await cluster.TryAsync("cannot look for a Deployment", () =>
-            cluster.Api.ListAsync(KubernetesResource.Deployments, namespaceName, null, selector, cancellationToken)
-        );
-        ConsulRole minRole = name is null ? ConsulRole.Server : ConsulRole.Agent;
-        JsonElement[] matches =
-        [
-            .. (deployments ?? []).Where(item => ConsulRoles.Detect(item, PetSetKind.StatefulSet, []) >= minRole),
-        ];
-        if (matches is not [var deployment, ..])
-        {
-            return null;
-        }
-
-        name = deployment.Name();
-        string? risk = ConsulDetector.IsDevelopment(ConsulContainer.Find(deployment.PodSpec()))
-            ? " It runs Consul with -dev, so each restart loses all data."
-            : null;
-
-        // The Service of the Deployment usually has its name.
-        return new ConsulPetsException(
-            ErrorId.PetSetNotFound,
-            $"'{name}' is a Deployment, which ConsulPets does not manage.{risk}",
-            Advice
-                .Run(
-                    "Move its data into a pet set, as in 'Servers in a Deployment' in docs/runbooks/replace-set.md "
-                        + "in the module folder. To start",
-                    $"New-ConsulPetSet {name}-pets"
-                )
-                .Format(cluster.Api.Connection.GetCommandScope(namespaceName)),
-            $"{namespaceName}/{name}"
-        );
-    }
-
     private async Task<(ObservedWorkload Workload, ConsulRole Role)[]> FindAsync(
         PetSetKind kind,
         string? namespaceName,
@@ -154,7 +108,8 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         return templates.Max(template => ConsulRoles.Detect(template, workload.Kind, maps));
     }
 
-    private async Task<IReadOnlyList<JsonElement>> ReadConfigMapsAsync(
+    /// <summary>Returns the ConfigMaps that the Consul container uses.</summary>
+    public async Task<IReadOnlyList<JsonElement>> ReadConfigMapsAsync(
         JsonElement podSpec,
         string namespaceName,
         CancellationToken cancellationToken

@@ -83,10 +83,7 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
             $"'{Target}' has no leader, and only a leader can change Autopilot's configuration.",
             observation is null
                 ? Advice.Run("To find unavailable servers", $"Get-ConsulMember -Address {agent.Name}")
-                : Advice.Run(
-                    "To wait for a leader",
-                    new Suggestion.Wait(WaitCondition.Leader).ToCommand(observation.Workload.Name)
-                ),
+                : Advice.UnknownCause,
             Target
         );
 }

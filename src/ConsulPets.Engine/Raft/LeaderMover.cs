@@ -123,7 +123,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
                 ErrorId.LeaderTransferTimedOut,
                 $"Leadership of '{workload.Name}' was not transferred from '{previousLeader.Name}' to "
                     + $"'{successor.Name}': {reason}",
-                Advice.Run("To check the servers' health", $"Get-ConsulAutopilot -PetSet {workload.Name}"),
+                Advice.UnknownCause,
                 targetName ?? workload.Name,
                 failure
             );

@@ -107,7 +107,7 @@ internal static class SnapshotFile
         new(
             ErrorId.SnapshotInvalid,
             $"The snapshot that arrived cannot be used: {problem}.",
-            "Retry. If the error persists, check the log of the leader and the network.",
+            Advice.UnknownCause,
             path
         );
 }

@@ -10,6 +10,9 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ConsulWriteTimeout = TimeSpan.FromMinutes(15);
 
+    // After a start, a server loads its last Raft snapshot, and applies its log only when it has a leader.
+    private bool hasServerWithLoadedData;
+
     /// <summary>
     /// Saves a snapshot. If it arrives incomplete, or if a server fails, this method asks the next server.
     /// </summary>
@@ -84,7 +87,9 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         new(
             ErrorId.NoConsulLeader,
             $"'{workload.Name}' has no leader, so its newest data is unknown.",
-            Advice.Run("To save the data of one server now", $"Save-ConsulSnapshot {workload.Name} -Stale"),
+            hasServerWithLoadedData
+                ? Advice.Run("To save the data of one server now", $"Save-ConsulSnapshot {workload.Name} -Stale")
+                : Advice.UnknownCause,
             workload.Name,
             cause
         );
@@ -157,6 +162,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
             throw ConsulPreconditions.Check(observation)!.ToException(workload.Name);
         }
 
+        hasServerWithLoadedData = states.Any(static state => state.Index != 0);
         var newestFirst = states.OrderByDescending(static state => state.Index).ToList();
         var leaders = newestFirst.Where(static state => state.IsLeader);
         var followers = newestFirst.Where(static state => !state.IsLeader);

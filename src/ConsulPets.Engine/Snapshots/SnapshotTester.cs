@@ -71,7 +71,7 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
         throw new ConsulPetsException(
             ErrorId.ConsulRequestFailed,
             $"The snapshot from '{server.Name}' cannot be used: {content.Problem}.",
-            "Retry. If the error persists, check the server's log.",
+            Advice.UnknownCause,
             server.Name
         );
     }

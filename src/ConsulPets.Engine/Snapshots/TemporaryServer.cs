@@ -239,8 +239,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         new(
             ErrorId.TemporaryServerFailed,
             $"Cannot start a temporary server for '{workload.Name}': {problem.TrimEnd('.')}.",
-            "Fix the reported problem, then retry. The Pod asks for the resources of a server, "
-                + "or for what the quota has left.",
+            "Fix the reported problem, then retry.",
             $"{workload.Namespace}/{Name}"
         );
 }

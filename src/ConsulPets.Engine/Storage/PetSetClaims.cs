@@ -75,12 +75,19 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
         string[] podNames = [.. runningPods.Select(KubernetesJson.Name)];
         if (podNames.Length > 0)
         {
+            string? otherPod = podNames.FirstOrDefault(name => PodNaming.ParseOrdinal(name, setName) is null);
+            Advice advice = otherPod is null
+                ? Advice.Run("To continue with these servers", $"New-ConsulPetSet {setName} -AdoptVolumes")
+                    + Advice.Run(". To delete the servers", $"Remove-ConsulPetSet {setName}")
+                : Advice.Run(
+                    $"Stop {otherPod}, which is not a server, then retry. To see its owner",
+                    $"kubectl describe pod {otherPod}"
+                );
             throw new ConsulPetsException(
                 ErrorId.VolumesInUse,
                 $"Pods use the volumes of '{setName}', so the volumes cannot be deleted: "
                     + $"{string.Join(", ", podNames)}.",
-                Advice.Run("To continue with these servers", $"New-ConsulPetSet {setName} -AdoptVolumes")
-                    + Advice.Run(". To delete the servers", $"Remove-ConsulPetSet {setName}"),
+                advice,
                 $"{namespaceName}/{setName}"
             );
         }
@@ -100,12 +107,13 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
             null,
             null
         );
+        string[] podNames = [];
         await new ClusterWaiter(cluster.Clock, timeout) { Events = events }.WaitAsync(
             async () =>
             {
                 await CheckUnusedAsync(claims, cancellationToken);
                 IReadOnlyList<JsonElement> pods = await ListMountingPodsAsync(claims, cancellationToken);
-                string[] podNames = [.. pods.Select(KubernetesJson.Name)];
+                podNames = [.. pods.Select(KubernetesJson.Name)];
                 return podNames.Length == 0 ? null : string.Join(", ", podNames);
             },
             remainingPods => new ConsulPetsException(
@@ -113,7 +121,10 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
                 FormattableString.Invariant(
                     $"These Pods still use the volumes after {timeout.TotalSeconds:0} seconds: {remainingPods}."
                 ),
-                "Wait until Kubernetes has deleted the Pods, then run the command again.",
+                Advice.Run(
+                    "Run the command again when the Pods are gone. To see why they stay",
+                    $"kubectl describe pod {podNames[0]}"
+                ),
                 remainingPods
             ),
             cancellationToken
@@ -141,6 +152,7 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
             null,
             null
         );
+        string[] remainingClaims = [];
         await new ClusterWaiter(cluster.Clock, timeout) { Events = events, OnWaiting = cluster.OnWaiting }.WaitAsync(
             async () =>
             {
@@ -151,18 +163,21 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
                     null,
                     cancellationToken
                 );
-                string[] remainingClaims = [.. liveClaims.Select(KubernetesJson.Name).Intersect(claims)];
+                remainingClaims = [.. liveClaims.Select(KubernetesJson.Name).Intersect(claims)];
                 return remainingClaims.Length == 0 ? null : string.Join(", ", remainingClaims);
             },
-            remainingClaims => new ConsulPetsException(
+            claimNames => new ConsulPetsException(
                 ErrorId.WaitTimedOut,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"Kubernetes has not deleted these volumes within {timeout.TotalSeconds:0} seconds, "
-                        + $"because Pods use them: {remainingClaims}."
+                    $"Kubernetes has not deleted these PersistentVolumeClaims within {timeout.TotalSeconds:0} "
+                        + $"seconds: {claimNames}."
                 ),
-                "Delete the Pods that use the volumes, then run the command again.",
-                remainingClaims
+                Advice.Run(
+                    "To see the Pods and finalizers that hold a claim",
+                    $"kubectl describe persistentvolumeclaim {remainingClaims[0]}"
+                ),
+                claimNames
             ),
             cancellationToken
         );

@@ -10,6 +10,12 @@ namespace ConsulPets;
 /// <param name="Rest">What follows the command.</param>
 internal sealed record Advice(string Text, ShellCommand? Command = null, Advice? Rest = null)
 {
+    /// <summary>
+    /// The advice of an error that shows only a symptom. A command for a pet set replaces it with the advice of the
+    /// diagnosis, or else with <see cref="CollectFacts"/>.
+    /// </summary>
+    public static readonly Advice UnknownCause = new("The cause is not known. Consul's log can show it.");
+
     public IEnumerable<ShellCommand> Commands => (Rest?.Commands ?? []).Prepend(Command).OfType<ShellCommand>();
 
     /// <summary>The sentences that lead to no command.</summary>
@@ -33,6 +39,9 @@ internal sealed record Advice(string Text, ShellCommand? Command = null, Advice?
 
     /// <summary>Returns "To list the servers, run: Get-ConsulPet".</summary>
     public static Advice Run(string purpose, ShellCommand command) => new($"{purpose}, run: ", command);
+
+    public static Advice CollectFacts(string set) =>
+        Run("The cause is not known. To collect the facts", $"Get-ConsulDiagnostic {set}");
 
     public string Format(CommandScope scope)
     {

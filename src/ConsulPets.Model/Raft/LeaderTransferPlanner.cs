@@ -140,10 +140,7 @@ internal static class LeaderTransferPlanner
         new(
             ErrorId.PetCannotBeLeader,
             $"'{pod.Name}' cannot become the leader: {problem}.",
-            Advice.Run(
-                "Specify another server, or wait until this one is healthy. To wait",
-                new Suggestion.Wait(WaitCondition.Stable).ToCommand(set)
-            )
+            Advice.Run("Specify another server. To list the servers", $"Get-ConsulPet -PetSet {set}")
         );
 
     private static PlanRefusal RefuseOnlyVoter(ObservedPeer leader, string set) =>

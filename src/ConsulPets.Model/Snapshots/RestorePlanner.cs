@@ -174,10 +174,7 @@ internal static class RestorePlanner
         return new(
             ErrorId.SnapshotNotRestored,
             $"The snapshot was not restored, and '{workload.Name}' has its previous data: {reason}.",
-            Advice.Run(
-                "Check the log of the leader. To wait until all servers are healthy",
-                new Suggestion.Wait(WaitCondition.Stable).ToCommand(workload)
-            ) + ". Then run the command again."
+            progress.Failure is null ? "Run the command again." : Advice.UnknownCause
         );
     }
 

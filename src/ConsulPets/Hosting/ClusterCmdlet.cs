@@ -203,6 +203,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         return cluster with
         {
             FindCause = checker.FindCauseAsync,
+            FindUnmanagedCause = (workload, cancellationToken) =>
+                DiagnosisReader.FindUnmanagedCauseAsync(cluster, workload, cancellationToken),
             FindRisks = (set, operation, cancellationToken) =>
                 new CapacityReader(cluster, set).ReadWarningsAsync(operation, cancellationToken),
             OnUsed = set =>

@@ -93,7 +93,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
 
         if (workloads.Count == 0)
         {
-            throw await WorkloadFinder.FindDeploymentErrorAsync(cluster, namespaceName, null, StopToken)
+            throw await new MissingSetExplainer(cluster, namespaceName).FindDeploymentErrorAsync(null, StopToken)
                 ?? new ConsulPetsException(
                     ErrorId.PetSetNotFound,
                     $"Namespace '{namespaceName}' has no StatefulSet or DaemonSet that runs Consul servers.",
@@ -239,7 +239,10 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
 
         string message = $"Namespace '{namespaceName}' has no pet sets.";
-        if (await WorkloadFinder.FindDeploymentErrorAsync(cluster, namespaceName, null, StopToken) is { } deployment)
+        if (
+            await new MissingSetExplainer(cluster, namespaceName).FindDeploymentErrorAsync(null, StopToken) is
+            { } deployment
+        )
         {
             return $"{message} {deployment.Message} {deployment.Advice.Format(Location)}";
         }

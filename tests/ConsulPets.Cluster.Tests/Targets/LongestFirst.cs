@@ -30,6 +30,7 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
         nameof(HealthyInstallationScenario),
         nameof(ExistingEntryScenario),
         nameof(UIScenario),
+        nameof(UninstallScenario),
     ];
 
     // More busy scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster,

@@ -126,7 +126,7 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
         ConsulPetsException exception = await FailsAsync(ErrorId.WaitTimedOut, () =>
             remover.RemoveAsync(plan, waits: true, TimeSpan.Zero, Token)
         );
-        Assert.Contains("consul-0, consul-1, consul-2", exception.Message, StringComparison.Ordinal);
+        Assert.Contains("Pods 'consul-0', 'consul-1', 'consul-2'", exception.Message, StringComparison.Ordinal);
     }
 
     /// <summary>

@@ -120,6 +120,7 @@ public sealed class SnapshotSaverTests : FakeClusterTest
         int requests
     )
     {
+        Lab.Server.On("GET", ".*/v1/agent/self", 200, """{"Stats":{"raft":{"applied_index":"40"}}}""");
         Answer((status, Encoding.UTF8.GetBytes(text)));
         ConsulPetsException failure = await FailsAsync(errorId, () => SaveAsync());
         Assert.Contains(recommended, failure.RecommendedAction, StringComparison.Ordinal);

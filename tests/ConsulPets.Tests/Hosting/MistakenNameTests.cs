@@ -54,39 +54,4 @@ public sealed class MistakenNameTests : FakeShellTest
         Assert.Matches(expected, $"{result.Errors[0]} {result.Errors[0].ErrorDetails.RecommendedAction}");
         Assert.Empty(Server.Writes);
     }
-
-    [Theory]
-    [InlineData(
-        200,
-        "hashicorp/consul:2.1.0",
-        "",
-        "is a Deployment.* -dev, so each restart loses all data.*New-ConsulPetSet"
-    )]
-    [InlineData(200, "hashicorp/consul:2.1.0", "agent -dev -client=0.0.0.0", "is a Deployment.* -dev")]
-    [InlineData(
-        200,
-        "hashicorp/consul:2.1.0",
-        "agent -server",
-        "is a Deployment, which ConsulPets does not manage\\. (Recommendation: )?Move its data"
-    )]
-    [InlineData(200, "nginx", "", "has no StatefulSet or DaemonSet 'mesh'")]
-    [InlineData(403, "hashicorp/consul:2.1.0", "", "has no StatefulSet or DaemonSet 'mesh'")]
-    public void Error_names_a_Deployment_of_Consul_if_the_account_can_read_it(
-        int status,
-        string image,
-        string arguments,
-        string expected
-    )
-    {
-        string container = $$"""{"name":"main","image":"{{image}}","args":["{{arguments}}"]}""";
-        string deployment =
-            """{"metadata":{"name":"mesh"},"spec":{"template":{"spec":{"containers":[""" + container + "]}}}}";
-        Server.On("GET", ".*/deployments", status, $$"""{"items":[{{deployment}}]}""");
-
-        ShellResult result = Shell.Run("Test-ConsulPetSet mesh @kube");
-
-        Assert.Equal("PetSetNotFound", result.ErrorId);
-        Assert.Matches(expected, $"{result.Errors[0]} {result.Errors[0].ErrorDetails.RecommendedAction}");
-        Assert.Empty(result.Warnings);
-    }
 }

@@ -64,6 +64,19 @@ internal static class SecretNames
         return secrets.Where(static secret => secret.IsNeeded).Select(static secret => secret.Name);
     }
 
+    /// <summary>Returns the Secrets that jobs of HashiCorp's chart create, and that an uninstallation keeps.</summary>
+    public static IReadOnlyList<string> GetFromChartJobs(string set)
+    {
+        const string Suffix = "-server";
+        if (!set.EndsWith(Suffix, StringComparison.Ordinal))
+        {
+            return [];
+        }
+
+        string prefix = set[..^Suffix.Length];
+        return [$"{prefix}-bootstrap-acl-token", $"{prefix}-gossip-encryption-key"];
+    }
+
     public static IReadOnlyList<string> GetAll(string set) =>
         [.. GetRequired(set, new PetSetSecurity(GossipEncryption: true, Tls: true, Acl: true)), LegacyCA(set)];
 }

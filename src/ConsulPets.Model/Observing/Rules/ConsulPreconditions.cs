@@ -47,7 +47,7 @@ internal static class ConsulPreconditions
             return new PlanRefusal(
                 ErrorId.ConsulHealthUnknown,
                 $"Autopilot did not report the health of the servers of '{setName}'{problem}.",
-                "Retry. If the error persists, check the log of the leader."
+                Advice.UnknownCause
             );
         }
 

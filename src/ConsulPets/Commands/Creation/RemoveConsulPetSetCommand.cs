@@ -96,7 +96,14 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
             $"Delete pet set '{petSet.Name}' {DescribeLocation(cluster, namespaceName)}? {serverNote} {dataNote}";
         string backups = PurgeVolumes ? await DescribeBackupsAsync(cluster, namespaceName, petSet.Name) : string.Empty;
         string description = $"{TableText.FormatPlan(target, plan.Steps)}\n  {dataNote}{backups}";
-        if (!await ConfirmAsync(description, question, [.. plan.Copies, .. plan.Notes], gitOpsWarnings))
+        if (
+            !await ConfirmAsync(
+                description,
+                question,
+                [.. plan.Copies, .. plan.Leftovers, .. plan.Notes],
+                gitOpsWarnings
+            )
+        )
         {
             return;
         }
@@ -111,7 +118,7 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
             _ => target,
         };
         string[] remainingDataNotes = PurgeVolumes || plan.Claims.Count == 0 ? [.. plan.Copies] : [DescribeData(plan)];
-        await NotifyAsync(string.Join(' ', [$"Removed {removedObjects}.", .. remainingDataNotes]));
+        await NotifyAsync(string.Join(' ', [$"Removed {removedObjects}.", .. remainingDataNotes, .. plan.Leftovers]));
     }
 
     private string DescribeData(RemovalPlan plan)

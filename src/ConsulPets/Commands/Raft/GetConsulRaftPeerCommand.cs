@@ -20,7 +20,7 @@ public sealed class GetConsulRaftPeerCommand : AgentCmdlet
             throw new ConsulPetsException(
                 consul.IsDenied ? ErrorId.ConsulPermissionDenied : ErrorId.RaftPeersUnavailable,
                 $"'{consul.AnsweredBy}' did not return the Raft configuration: {reason}.",
-                "Use -Token with a token that has operator:read. If the error persists, check the server's log.",
+                consul.IsDenied ? "Use -Token with a token that has operator:read." : Advice.UnknownCause,
                 consul.AnsweredBy
             );
         }

@@ -1,0 +1,100 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>Finds why the Pods of a workload that is not a pet set do not run.</summary>
+internal static class UnmanagedCauses
+{
+    // The rules of a pet set that need no answer from Consul, in the same order.
+    private static readonly Func<Clues, Cause?>[] Rules =
+    [
+        PodCauses.FindUnreadyNode,
+        BlockedPods.FindOverdueDeletion,
+        PodCauses.FindRejectedPod,
+        PodCauses.FindUnschedulablePods,
+        PodCauses.FindMissingImage,
+        BlockedPods.FindMissingFile,
+        ContainerCauses.FindOutOfMemory,
+        LogCauses.FindKnownLine,
+        ContainerCauses.FindCrash,
+        PodCauses.FindPodThatCannotStart,
+    ];
+
+    // The remedies of the other kinds can name commands that work only for a pet set.
+    private static readonly CauseKind[] KindsWithGeneralRemedy =
+    [
+        CauseKind.NodeNotReady,
+        CauseKind.PodCannotEnd,
+        CauseKind.PodRejected,
+        CauseKind.PodCannotStart,
+        CauseKind.VolumeNotWritable,
+        CauseKind.EntryPointNeedsRoot,
+    ];
+
+    private static readonly Version FirstVersionOnlyFromHashiCorp = new(1, 16);
+
+    /// <summary>Returns a cause whose command is one of kubectl. Null if no rule applies.</summary>
+    public static Cause? Find(UnmanagedWorkload workload, Evidence evidence)
+    {
+        // Another container can be an application, whose log is not quoted.
+        PetSetObservation set = workload.Set;
+        LogTail[] consulLogs = [.. evidence.Logs.Where(log => set.Pods.Any(pod => pod.Container == log.Container))];
+        var clues = new Clues(set, evidence with { Logs = consulLogs });
+        Cause? cause = Rules.Select(rule => rule(clues)).FirstOrDefault(static cause => cause is not null);
+        if (cause is null || clues.GetAffectedPods(cause) is not [var pod, ..])
+        {
+            return cause;
+        }
+
+        if (KindsWithGeneralRemedy.Contains(cause.Kind))
+        {
+            bool needsPetSet = cause.Fix is not null && cause.Fix.ToCommand(set.Workload).Name != "kubectl";
+            return needsPetSet ? cause with { Fix = ShowPod(pod) } : cause;
+        }
+
+        (string remedy, Suggestion? fix) = cause.Kind switch
+        {
+            CauseKind.ImageMissing => SuggestImage(workload, pod),
+            CauseKind.OutOfMemory => ("Give the container more memory.", null),
+            _ => (string.Empty, null),
+        };
+        return cause with { Remedy = remedy, Fix = fix ?? ShowPod(pod) };
+    }
+
+    private static (string Remedy, Suggestion? Fix) SuggestImage(UnmanagedWorkload workload, ObservedPod pod)
+    {
+        var image = ImageReference.Parse(pod.Image);
+        bool isConsulMissing = pod.Waiting.Any(container => container.IsImageProblem && container.Image == pod.Image);
+        bool isTooNew = image.IsFloating || image.Version >= FirstVersionOnlyFromHashiCorp;
+        bool isInTemplate = pod.Image == workload.Set.Workload.Image;
+        if (!isConsulMissing || !isTooNew || !isInTemplate || !ImageReference.AreSame(image.Repository, "consul"))
+        {
+            return (string.Empty, null);
+        }
+
+        const string Remedy =
+            "Docker Hub's image 'consul' ends at 1.15, and has no tag 'latest'. Use 'hashicorp/consul:<version>'.";
+
+        // The version of the data on a volume is not known.
+        if (image.Version is null && (pod.KeepsData || workload.HasReadyPod))
+        {
+            return (Remedy, null);
+        }
+
+        string newImage = image.Version is null ? ConsulRelease.Image : image.WithVersion(image.Version);
+        return (Remedy, new Suggestion.Configure($"kubectl set image {workload.Reference} {pod.Container}={newImage}"));
+    }
+
+    private static Suggestion.Show ShowPod(ObservedPod pod)
+    {
+        ObservedContainer? failedContainer = pod.Containers.FirstOrDefault(static container =>
+            container is { Ready: false, Restarts: > 0, End.IsOutOfMemory: false }
+        );
+        if (failedContainer is null)
+        {
+            return new Suggestion.Show($"kubectl describe pod {pod.Name}");
+        }
+
+        return new Suggestion.Show(
+            $"kubectl logs {pod.Name} --container {failedContainer.Name}{failedContainer.Running:--previous}"
+        );
+    }
+}
