@@ -262,6 +262,12 @@ internal static class ServiceRegistrationCheck
 
         string[] names = [.. pods.Select(static pod => $"{pod}")];
         string detail = $"'{view.Name}' has no instance for {Phrases.List(names)}.";
+        if (view.Name == "consul")
+        {
+            string owner = $"Only the servers of '{view.Set.Workload.Name}' register this service.";
+            return CheckVerdict.Failed($"{detail} {owner}", null, names);
+        }
+
         if (ExplainByPath(view, CheckVerdict.Failed(detail, null, names)) is { } explained)
         {
             return explained;
@@ -281,13 +287,17 @@ internal static class ServiceRegistrationCheck
             );
         }
 
-        // These are the default IDs of Consul and of Spring Cloud.
-        CatalogInstance? defaultIdInstance = view.Instances.FirstOrDefault(instance =>
-            instance.Id == view.Name || instance.Id == $"{view.Name}-{instance.Port}"
-        );
+        // The link Pod says why it is not ready. An application can register only after its start.
+        if (!pods[0].IsReady)
+        {
+            return CheckVerdict.Failed(detail, null, names);
+        }
 
-        // The servers register the service 'consul' themselves.
-        if (defaultIdInstance is null || view.Name == "consul")
+        // These are the default IDs of Consul and of Spring Cloud.
+        CatalogInstance? defaultIdInstance = view
+            .Instances.Where(instance => instance.Id == view.Name || instance.Id == $"{view.Name}-{instance.Port}")
+            .FirstOrDefault(IsFromOtherPod);
+        if (defaultIdInstance is null)
         {
             return CheckVerdict.Failed($"{detail} The cause is not known.", view.SuggestFacts(pods[0]), names);
         }
@@ -298,6 +308,14 @@ internal static class ServiceRegistrationCheck
             view.SuggestListInstances(),
             names
         );
+
+        // With -Pod, the other Pods are not read.
+        bool IsFromOtherPod(CatalogInstance instance) =>
+            view.RequirePods().Any(pod => pod.Owns(instance))
+            || (
+                NetworkAddress.Parse(instance.Address) is { } address
+                && address.IsInSameNetwork(NetworkAddress.Parse(pods[0].Address))
+            );
     }
 
     private static CheckVerdict? CheckLoneSidecars(ServiceView view)
