@@ -51,8 +51,11 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
     private static bool RunsConsul(JsonElement workload)
     {
         JsonElement container = ConsulContainer.Find(workload.PodSpec());
-        return ConsulRoles.Detect(workload, PetSetKind.StatefulSet, []) >= ConsulRole.Client
-            && (ConsulDetector.IsNamedConsul(container) || ConsulDetector.IsServer(container));
+        bool namesProgram =
+            ConsulDetector.IsNamedConsul(container)
+            || ConsulDetector.IsServer(container)
+            || ComponentDetector.FindAgents(workload.Template()).Any();
+        return namesProgram && ConsulRoles.Detect(workload, PetSetKind.StatefulSet, []) >= ConsulRole.Client;
     }
 
     private static bool RunsServers(JsonElement workload) =>
