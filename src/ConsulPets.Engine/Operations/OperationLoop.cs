@@ -39,6 +39,7 @@ internal sealed class OperationLoop(
     private readonly SelectorWatch selectorWatch = new(cluster, rollout.Workload);
     private readonly List<StepOutcome> outcomes = [];
     private OperationView? firstView;
+    private LeaderDiagnosis? leaderDiagnosis;
     private bool isReadyForRelease;
     private bool hasSeenFirstLeader;
     private bool? canTransferLeadership;
@@ -69,9 +70,7 @@ internal sealed class OperationLoop(
             LossMessage =
                 $"The operation on '{rollout.Workload.Name}' lost its lock, "
                 + "because the API server did not respond, this computer slept, or another command took over.",
-            Advice =
-                "Fix the reported problem, then run the command again to continue. "
-                + HarmfulChange.GetRollbackAdvice(rollout.Workload, rollout.Operation),
+            Advice = HarmfulChange.GetTimeoutAdvice(rollout.View),
         };
 
     /// <param name="leaseToken">Ends with the Lease, which the caller holds, or with Ctrl-C.</param>
@@ -90,9 +89,18 @@ internal sealed class OperationLoop(
                 .Watch(KubernetesResource.FromKind(workload.Kind), null, $"metadata.name={workload.Name}");
             await CreateStepRunner(cluster, rollout).RepeatAsync(TryRunNextStepAsync, timeout, events, leaseToken);
         }
-        catch (ConsulPetsException)
+        catch (ConsulPetsException exception)
         {
             await CancelAsync(leaseToken);
+
+            // Another run would wait just as long for a leader that cannot come.
+            bool isPlainTimeout = exception is { ErrorId: ErrorId.WaitTimedOut, HasCause: false };
+            if (isPlainTimeout && leaderDiagnosis is { Loss: not LeaderLoss.Election })
+            {
+                Advice advice = leaderDiagnosis.ToRefusal(workload).Advice;
+                throw new ConsulPetsException(exception.ErrorId, exception.Message, advice, exception.Target);
+            }
+
             throw;
         }
         catch (OperationCanceledException) when (operation.InPlace && userToken.IsCancellationRequested)
@@ -146,6 +154,7 @@ internal sealed class OperationLoop(
         };
         OperationDecision decision = OperationPlanner.Decide(operation, observation);
         Decision = decision;
+        leaderDiagnosis = decision.Gate == OperationGate.KnownState ? LeaderDiagnosis.Diagnose(observation.Set) : null;
         borrowed.Record(observation);
         OnObserved?.Invoke(observation, decision);
         UpdateWarning(observation);

@@ -187,6 +187,9 @@ internal sealed record OperationState
     [JsonPropertyName("kept")]
     public IReadOnlyList<DataBaseline>? DataBaselines { get; init; }
 
+    /// <summary>When every server last showed that it has no data. Null if they never did.</summary>
+    public DateTimeOffset? EmptyAt { get; init; }
+
     /// <summary>The <see cref="DataComparison.EntriesIndex"/> before the operation.</summary>
     public long? EntriesIndex { get; init; }
 

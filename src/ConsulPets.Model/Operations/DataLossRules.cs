@@ -181,7 +181,7 @@ internal static class DataLossRules
         }
 
         var ephemeralData = PodBoundData.FromObservation(view.Set);
-        if (!ephemeralData.Pods.Contains(pod) || BootstrapRules.HasNothingToLose(view.Set))
+        if (!ephemeralData.Pods.Contains(pod) || view.IsEmptySet)
         {
             return null;
         }

@@ -36,6 +36,7 @@ internal static class InitialState
                 ?? view.Observation.DataComparison?.EntriesIndex,
             ExistingPods = TurnProgress.GetExistingPods(view),
             DataBaselines = WipedVolumeGate.GetBaseline(view),
+            EmptyAt = EmptySetRules.FindEmptyTime(view),
             Canary = FindPreviousCanary(view),
             MustServe = ServingBaseline.GetInitialServers(view),
             BlockedEndpoints = BlockedEndpoints.GetBaseline(view, view.Pods),

@@ -28,7 +28,7 @@ internal static class OperationContinuation
 
         (string, Suggestion)? alternative = state.Kind switch
         {
-            OperationKind.Update when state.Purpose != RunPurpose.Protection => (
+            OperationKind.Update when state is { Purpose: not RunPurpose.Protection, EmptyAt: null } => (
                 "roll back instead",
                 new Suggestion.Undo()
             ),

@@ -181,9 +181,14 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
     private string DescribeOrder(ObservedPod? stoppedPod)
     {
-        if (stoppedPod is not null && set.View.IsOnlyServer)
+        if (stoppedPod is not null && set.View is { IsOnlyServer: true, IsEmptySet: false })
         {
             return "the only server, so Consul is unavailable until it restarts";
+        }
+
+        if (stoppedPod is not null && set.View.IsEmptySet)
+        {
+            return EmptySetRules.Reason;
         }
 
         if (nextPrecondition is not null)
@@ -197,7 +202,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
     private string DescribeMethod(OperationStep step, ObservedPod? stoppedPod)
     {
-        if (stoppedPod is null || !operation.InPlace)
+        if (stoppedPod is null || !operation.InPlace || set.View.IsEmptySet)
         {
             return string.Empty;
         }

@@ -295,6 +295,12 @@ internal static class OperationStart
         string message = lacksImage
             ? $"'{setName}' is being updated to an image that no node can get."
             : $"'{setName}' is being updated.";
+        if (lacksImage && DataEvidence.HasNeverWorked(view.Set))
+        {
+            const string Advice = "Correct the image, and roll it out with Update-ConsulPetSet.";
+            return OperationDecision.Refuse(ErrorId.PetSetIsUpdating, message, Advice);
+        }
+
         (string, Suggestion) suggestion = lacksImage
             ? ("return to the previous revision", new Suggestion.Undo())
             : ("complete the update", new Suggestion.Update());
@@ -322,7 +328,9 @@ internal static class OperationStart
         HealthGates.CheckControllerIsCurrent(view)?.ToDecision(view);
 
     private static OperationDecision? CheckConsulIsKnown(OperationView view) =>
-        view.IsGateEnabled(OperationGate.KnownState) ? RefuseIfAny(ConsulPreconditions.Check(view.Set)) : null;
+        view.IsGateEnabled(OperationGate.KnownState) && !view.AwaitsFirstLeader
+            ? RefuseIfAny(ConsulPreconditions.Check(view.Set))
+            : null;
 
     private static OperationDecision? RefuseIfAny(PlanRefusal? refusal) =>
         refusal is null ? null : OperationDecision.Refuse(refusal);

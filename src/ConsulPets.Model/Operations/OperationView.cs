@@ -89,6 +89,23 @@ internal sealed class OperationView
         && Set is { ExpectedVotersWithNeighbors: 1, HasNonVoters: false }
         && Quorum is not { HealthyVoters: > 1 };
 
+    /// <summary>Whether a rollout needs no leader, because there is evidence that no server has data.</summary>
+    public bool IsEmptySet => CanPrecedeElection && DataEvidence.IsEmpty(Set, Observation.State?.EmptyAt);
+
+    /// <summary>
+    /// Whether the set is empty, or was empty during the operation and has shown no data since. A server cannot report
+    /// anything while it stops or starts.
+    /// </summary>
+    public bool AwaitsFirstLeader =>
+        IsEmptySet || (CanPrecedeElection && Observation.State?.EmptyAt is not null && !DataEvidence.ShowsData(Set));
+
+    private bool CanPrecedeElection =>
+        Operation
+            is {
+                Kind: OperationKind.Restart or OperationKind.Update or OperationKind.Undo,
+                Purpose: RunPurpose.Command
+            };
+
     /// <summary>Whether the operation replaces Pods itself, in any order, and does not use the partition.</summary>
     public bool DeletesPods =>
         !IsStatefulSet || State is { TemplateHash: null } or { WrittenShape.OnDelete: true, OnDeleteServer: null };
@@ -182,7 +199,11 @@ internal sealed class OperationView
         }
 
         bool isRequested = Operation.UnhealthyFirst || Operation.Kind == OperationKind.Undo;
-        return isRequested || Workload.Replicas == 1 || BootstrapRules.HasNothingToLose(Set);
+        bool hasNoVote =
+            AwaitsFirstLeader
+            || BootstrapRules.HasNothingToLose(Set)
+            || (!DataEvidence.ShowsData(Set) && DataEvidence.HasNeverBeenReady(Set, pod));
+        return isRequested || Workload.Replicas == 1 || hasNoVote;
     }
 
     /// <summary>
@@ -239,6 +260,11 @@ internal sealed class OperationView
         if (isShrinking || awaitsTemplate)
         {
             return false;
+        }
+
+        if (cause.Servers.Count == 0)
+        {
+            return IsEmptySet && !state.StopsNoServer && !Pods.Any(IsPending);
         }
 
         return Pods.Where(pod => cause.Servers.Contains(pod.Name) && !IsPending(pod))
@@ -309,10 +335,10 @@ internal sealed class OperationView
     public OperationDecision PlanPodDeletion(ObservedPod pod, string action)
     {
         // With one server, the budget of HashiCorp's Helm chart forbids every eviction. The user has confirmed
-        // the outage. Without ready Pods, a budget forbids them too, but a server that refuses its data serves
-        // nobody.
+        // the outage. Without ready Pods, a budget forbids them too, but a server that refuses its data, or
+        // that has none, serves nobody.
         bool isForced = Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Waivers.Limits: true };
-        bool ignoresBudget = IsOnlyServer || StoppedVolumes.IsRefusingOldData(pod) || isForced;
+        bool ignoresBudget = IsOnlyServer || IsEmptySet || StoppedVolumes.IsRefusingOldData(pod) || isForced;
         var step = new OperationStep(OperationStepKind.DeletePod, pod.Name, action)
         {
             Uid = pod.Uid,

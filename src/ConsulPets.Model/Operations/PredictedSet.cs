@@ -9,11 +9,15 @@ internal sealed class PredictedSet
     private readonly string updatedRevision;
     private readonly bool hasNeighbors;
 
+    // An empty set elects its first leader after the last server has the change.
+    private bool awaitsFirstLeader;
+
     public PredictedSet(OperationRequest operation, OperationObservation observation, string? updatedRevision)
     {
         this.operation = operation;
         this.updatedRevision = updatedRevision ?? "updated";
         hasNeighbors = observation.Set.NeighborServers > 0;
+        awaitsFirstLeader = new OperationView(operation, observation).AwaitsFirstLeader;
         bool areAllRunning = observation.Set.Pods.All(static pod => pod is { Running: true, Deleting: false });
         Current = observation with
         {
@@ -199,6 +203,12 @@ internal sealed class PredictedSet
                 },
             },
         };
+        if (awaitsFirstLeader && OperationContinuation.Continues(operation, Current) && !View.Pods.Any(View.IsPending))
+        {
+            awaitsFirstLeader = false;
+            Current = Current with { Set = Current.Set with { Servers = [] } };
+        }
+
         RemoveSurplusPods();
         foreach (ObservedPod pod in Current.Set.Pods)
         {
@@ -274,6 +284,11 @@ internal sealed class PredictedSet
 
     private void CreateMissingPods()
     {
+        if (awaitsFirstLeader)
+        {
+            return;
+        }
+
         ObservedWorkload workload = Current.Set.Workload;
         foreach (int ordinal in workload.DesiredOrdinals)
         {
@@ -387,6 +402,13 @@ internal sealed class PredictedSet
         {
             Set = Current.Set with { Pods = [.. Current.Set.Pods.Where(other => other.Name != pod.Name), runningPod] },
         };
+        if (awaitsFirstLeader)
+        {
+            var emptyServer = new ObservedServer { Pod = pod.Name, Peers = 0 };
+            Current = Current with { Set = Current.Set with { Servers = [.. Current.Set.Servers, emptyServer] } };
+            return;
+        }
+
         JoinCluster(pod, member, id);
     }
 

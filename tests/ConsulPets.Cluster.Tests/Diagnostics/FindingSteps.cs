@@ -24,7 +24,7 @@ internal sealed class FindingSteps(TestNamespace ns, Shell shell, ITestOutputHel
 
     public IReadOnlyList<PSObject> Run(string command) => shell.Ok($"{command} @kube -Namespace {ns.Name}").Output;
 
-    private IReadOnlyList<PSObject> WaitFor(string command, Func<IReadOnlyList<PSObject>, bool> condition)
+    public IReadOnlyList<PSObject> WaitFor(string command, Func<IReadOnlyList<PSObject>, bool> condition)
     {
         IReadOnlyList<PSObject> results = [];
         Wait.Until(

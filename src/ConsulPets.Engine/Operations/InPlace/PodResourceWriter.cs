@@ -101,7 +101,7 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
         return new ConsulPetsException(
             problem.Classify(room),
             $"The kubelet cannot resize Pod '{pod.Name}': {problem.Message}.",
-            "Check the Pod's node.",
+            Advice.Run("To see the Events of the Pod", $"kubectl describe pod {pod.Name}"),
             pod.Name
         );
 

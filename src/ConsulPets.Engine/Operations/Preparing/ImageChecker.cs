@@ -61,7 +61,14 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
 
         string[] currentImages = ListCurrentImages(workload, pods);
         ImageRules
-            .CheckImage(workload, currentImages, image, check, pods.Any(OperationView.IsStuck))
+            .CheckImage(
+                workload,
+                currentImages,
+                image,
+                check,
+                pods.Any(OperationView.IsStuck),
+                pods.Any(static pod => pod.Running)
+            )
             ?.Throw(workload.FullName);
         if (checks.FirstOrDefault(static result => result.Version is null) is { } skippedCheck)
         {

@@ -64,6 +64,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutContext sub
             IfServersChange(() => DataGate.GetFinding(view, plansSnapshot)),
             CheckResumeImageAsync,
             IfServersChange(() => DataLossRules.GetFinding(view)),
+            IfServersChange(() => EmptySetRules.GetFinding(view)),
             IfServersChange(() => WipedVolumeGate.GetFinding(view)),
             CheckDependentSetsAsync,
             CheckCatchUpRisksAsync,

@@ -20,6 +20,12 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutContext su
         CancellationToken cancellationToken
     )
     {
+        // The rules protect data.
+        if (subject.View.IsEmptySet)
+        {
+            return (null, RolloutFinding.None);
+        }
+
         string image = subject.Template?.Image ?? workload.Image;
         IReadOnlyList<ObservedPod> pods = set?.Pods
             ?? await cluster.Observer.ReadPodsAsync(workload, cancellationToken);

@@ -33,7 +33,14 @@ internal static class CauseErrors
         IEnumerable<string> parameters
     )
     {
-        if (set.Cause is not { } cause || error.Message.Contains(cause.Detail, StringComparison.Ordinal))
+        if (set.Cause is not { } cause)
+        {
+            return error;
+        }
+
+        // A refusal that names the cause has the advice for it, but a timeout only repeats what it has waited for.
+        bool namesCause = error.Message.Contains(cause.Detail, StringComparison.Ordinal);
+        if (namesCause && error.ErrorId != ErrorId.WaitTimedOut)
         {
             return error;
         }
@@ -62,7 +69,7 @@ internal static class CauseErrors
                 : RemoveSchedulerMessage(error.Message, set, cause);
         return new ConsulPetsException(
             error.ErrorId,
-            $"{symptom} {cause.Explanation}",
+            namesCause ? error.Message : $"{symptom} {cause.Explanation}",
             advice,
             error.Target,
             error.InnerException

@@ -3,9 +3,10 @@ using ConsulPets.Operations;
 namespace ConsulPets.Diagnostics;
 
 /// <summary>
-/// Says what changed last before the trouble, and who did it. The remedy addresses the owner of that change.
+/// Says what changed last before the trouble, and who did it. The remedy addresses the owner of that change. A change
+/// is blamed only if the set worked before it.
 /// </summary>
-internal sealed class LastChange(Clues clues, Cause cause)
+internal sealed partial class LastChange(Clues clues, Cause cause)
 {
     // One 'helm upgrade' or 'kubectl apply' writes several objects.
     private static readonly TimeSpan SameDeploymentWindow = TimeSpan.FromMinutes(1);
@@ -14,6 +15,9 @@ internal sealed class LastChange(Clues clues, Cause cause)
     private static readonly TimeSpan FileSyncDelay = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan SuspectWindow = TimeSpan.FromHours(1);
+
+    // The time of a Pod's status comes from its node, and the time of a change from the API server.
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
 
     private readonly ObservedPod[] healthyPods = clues.GetHealthyPods(cause);
     private readonly ObservedPod[] affectedPods = [.. clues.GetAffectedPods(cause).Except(clues.GetHealthyPods(cause))];
@@ -25,6 +29,13 @@ internal sealed class LastChange(Clues clues, Cause cause)
             is { MakesChanges: true }
                 and not (Suggestion.Reset or Suggestion.Undo or Suggestion.Update { Image: not null });
 
+    // The user must decide about a canary.
+    private bool CanRollOut =>
+        clues.Workload.Operation is null or { Kind: OperationKind.Update or OperationKind.Undo, PausedAfter: null };
+
+    // If one of them fails, their template must not spread.
+    private IEnumerable<ObservedPod> UpdatedPods => clues.Set.Pods.Except(outdatedPods);
+
     public Cause Apply()
     {
         // A stage of Protect-ConsulPetSet cannot be undone alone.
@@ -33,22 +44,34 @@ internal sealed class LastChange(Clues clues, Cause cause)
             return cause;
         }
 
+        bool hasNeverWorked = DataEvidence.HasNeverWorked(clues.Set);
+        if (hasNeverWorked && LacksFirstWorkingTemplate())
+        {
+            return SuggestTemplate([.. outdatedPods]);
+        }
+
         ObservedChange[] changes = [.. clues.Evidence.Changes.Where(CanExplain)];
         ObservedChange? correction = changes.Where(IsCorrection).MaxBy(static change => change.Time);
         if (correction is not null && !HasBetterFixThanRollback)
         {
-            return SuggestRestart($"After the trouble began, {Describe([correction])}.");
+            return SuggestRestart($"After the trouble began, {Describe([correction])}.", affectedPods);
+        }
+
+        if (hasNeverWorked)
+        {
+            return WithoutRollback();
         }
 
         ObservedChange[] suspects = [.. changes.Where(IsSuspect).OrderByDescending(static change => change.Time)];
         suspects = [.. suspects.Where(change => suspects[0].Time - change.Time < SameDeploymentWindow)];
         if (!suspects.Any(static change => change.IsFile) && WaitsForTemplate())
         {
-            string verb = affectedPods.Length == 1 ? "has" : "have";
-            return SuggestRestart(
-                "The Pod template has changed in the meantime, "
-                    + $"but {Clues.FormatNames(affectedPods)} still {verb} an older revision."
-            );
+            return SuggestTemplate(affectedPods);
+        }
+
+        if (suspects.Length == 0 && changes.Any(change => change.Kind is null && WasDownBefore(change)))
+        {
+            return WithoutRollback();
         }
 
         Cause explainedCause =
@@ -131,10 +154,16 @@ internal sealed class LastChange(Clues clues, Cause cause)
     // A change that has reached the affected servers, and with which no server is known to work.
     private bool IsSuspect(ObservedChange change)
     {
+        if (WasDownBefore(change) || HasHadLeaderWith(change))
+        {
+            return false;
+        }
+
         if (change.Kind is null)
         {
             return !affectedPods.Any(outdatedPods.Contains)
                 && healthyPods.All(outdatedPods.Contains)
+                && !WasRolledOutLongBefore(change)
                 && !affectedPods.Any(pod => HasWorked(pod, change));
         }
 
@@ -151,6 +180,30 @@ internal sealed class LastChange(Clues clues, Cause cause)
         GetProblemStartTime(pod) - change.Time > SuspectWindow
         && pod.RunningSince is { } startTime
         && GetProblemStartTime(pod) - startTime > SuspectWindow;
+
+    // Too many servers for a quorum have been down since before the change.
+    private bool WasDownBefore(ObservedChange change)
+    {
+        int downCount = clues.Set.Pods.Count(pod =>
+            !pod.Ready
+            && (pod.Node is null ? pod.Created : pod.ReadyChanged) is { } time
+            && change.Time - time > ClockTolerance
+        );
+        return !clues.HasLeader && clues.Workload.Replicas - downCount < RaftQuorum.Majority(clues.Workload.Replicas);
+    }
+
+    // Each server has started after the change, and has been ready before it lost the leader.
+    private bool HasHadLeaderWith(ObservedChange change) =>
+        cause.Check == "Leader"
+        && affectedPods.All(pod =>
+            pod is { Ready: false, RunningSince: { } startTime, ReadyChanged: { } unreadySince }
+            && change.Time < startTime
+            && unreadySince - startTime > ClockTolerance
+        );
+
+    // Kubernetes completes a rollout when all Pods are ready with it.
+    private bool WasRolledOutLongBefore(ObservedChange change) =>
+        clues.Workload.IsRolledOut && affectedPods.Min(GetProblemStartTime) - change.Time > SuspectWindow;
 
     private bool IsNewTemplate(ObservedChange change) =>
         change.Kind is null && affectedPods.All(pod => GetProblemStartTime(pod) < change.Time);
@@ -171,151 +224,13 @@ internal sealed class LastChange(Clues clues, Cause cause)
             return false;
         }
 
-        // The user must decide about a canary, and a newer template that fails too must not spread.
-        bool canRollOut =
-            clues.Workload.Operation is null or { Kind: OperationKind.Update or OperationKind.Undo, PausedAfter: null };
-        IEnumerable<ObservedPod> updatedPods = clues.Set.Pods.Except(outdatedPods);
-        return canRollOut && !updatedPods.Any(IsFailing);
+        return CanRollOut && !UpdatedPods.Any(IsFailing);
     }
+
+    // An updated Pod that has no node says nothing about the template while outdated Pods occupy the nodes.
+    private bool LacksFirstWorkingTemplate() =>
+        outdatedPods.Count > 0 && CanRollOut && !UpdatedPods.Any(pod => pod.Node is not null && IsFailing(pod));
 
     private bool IsFailing(ObservedPod pod) =>
         OperationView.IsStuck(pod) || pod.Containers.Any(container => pod.IsFailing(container, clues.Now));
-
-    private Cause SuggestRestart(string fact) =>
-        cause with
-        {
-            Facts = [.. cause.Facts, fact],
-            Remedy =
-                $"If that change corrects the problem, {Clues.FormatNames(affectedPods)} must "
-                + "restart to get the change.",
-            Fix = Remedies.SuggestNewPods(clues, affectedPods),
-            Occurrence = null,
-        };
-
-    private Cause SuggestRevert(Cause explainedCause, ObservedChange[] suspects)
-    {
-        // A server that works without the change shows that it is to blame. Otherwise, the time must show it.
-        bool isCloseInTime =
-            suspects.Length > 0 && affectedPods.Min(GetProblemStartTime) - suspects[0].Time < SuspectWindow;
-        bool isInFiles =
-            suspects.Any(static change => change.IsFile)
-            && (isCloseInTime || healthyPods.Length > 0)
-            && affectedPods.Any(pod => GetLastStartTime(pod) >= suspects[0].Time);
-        ObservedChange? templateChange = suspects.FirstOrDefault(static change => change.Kind is null);
-        Suggestion? rollback = PodChecks.SuggestRollback(clues.Set, affectedPods[0]);
-        if (
-            rollback is null
-            && isCloseInTime
-            && templateChange?.PreviousRevision is { } previousRevision
-            && affectedPods.All(OperationView.IsStuck)
-        )
-        {
-            rollback = new Suggestion.Undo(previousRevision);
-        }
-
-        if (cause.MissingFile is not null)
-        {
-            return AddRevertAsAlternative(explainedCause, templateChange, rollback);
-        }
-
-        if (rollback is null && !isInFiles)
-        {
-            return explainedCause;
-        }
-
-        if (rollback is Suggestion.Update)
-        {
-            return explainedCause with
-            {
-                Remedy = "The older version of Consul cannot read the data. Return to the newer version.",
-                Fix = rollback,
-            };
-        }
-
-        // Without a suspect, no fact has named the change.
-        string? reason = suspects.Length == 0 ? "The problem began with the rollout. " : null;
-        if (FindRemedyAtSource(suspects, isInFiles) is not (string remedy, var step))
-        {
-            string? autoscalerNote =
-                cause.Kind == CauseKind.Unschedulable ? ", unless an autoscaler is adding a node" : null;
-            return explainedCause with
-            {
-                Remedy = $"{reason}Return to the previous revision{autoscalerNote}.",
-                Fix = rollback,
-            };
-        }
-
-        // On a busy node, Autopilot calls a server that works unhealthy for a moment.
-        ObservedPod[] otherRunningPods = [.. clues.Set.Pods.Where(static pod => pod.Running).Except(affectedPods)];
-        string? restartWarning =
-            isInFiles && otherRunningPods.Length > 0
-                ? $" Until then, do not restart {Clues.FormatNames(otherRunningPods)}."
-                : null;
-        return explainedCause with
-        {
-            Remedy = reason + remedy + restartWarning,
-            Fix = step ?? cause.Fix as Suggestion.Show,
-            NeedsRevertAtSource = true,
-        };
-    }
-
-    private bool IsFromGit(params ObservedChange[] changes) =>
-        clues.Workload is { GitOpsController: not null, IsOnDelete: true }
-        || changes.Any(static change => DescribeAuthor(change) is "Argo CD" or "Flux");
-
-    // The cause keeps its own remedy. No command is suggested, because the previous revision can need the missing
-    // object too.
-    private Cause AddRevertAsAlternative(Cause explainedCause, ObservedChange? templateChange, Suggestion? rollback)
-    {
-        string? revertAdvice = templateChange switch
-        {
-            null => null,
-            _ when IsFromGit(templateChange) => "revert the commit",
-            { IsByHelm: true } => "see docs/runbooks/helm.md",
-            _ => rollback is Suggestion.Undo ? $"run {rollback.ToCommandText(clues.Workload)}" : null,
-        };
-        return revertAdvice is null
-            ? explainedCause
-            : explainedCause with
-            {
-                Remedy = $"{cause.Remedy} If the change was a mistake, {revertAdvice}.",
-                NeedsRevertAtSource = true,
-            };
-    }
-
-    // Returns what a person must do at the source of a change, and the command for the first step. Null if a rollback
-    // is enough.
-    private (string Remedy, Suggestion? Step)? FindRemedyAtSource(ObservedChange[] suspects, bool isInFiles)
-    {
-        string updateCommand = new Suggestion.Update(UnhealthyFirst: true).ToCommandText(clues.Workload);
-        if (IsFromGit(suspects))
-        {
-            return ($"Revert the commit, and roll out the result with {updateCommand}.", null);
-        }
-
-        if (suspects.Any(static change => change.IsByHelm))
-        {
-            string? partitionAdvice = clues.Workload.IsFromChart ? " and server.updatePartition=99" : null;
-            int? previousRevision = (int?)
-                suspects.Where(static change => change.IsByHelm).Min(static change => change.PreviousRevision);
-            string firstStep = previousRevision is null
-                ? "Upgrade with the previous values from Helm's history"
-                : "Upgrade with the previous values";
-            Suggestion? step = null;
-            if (clues.Workload.Release is { } release)
-            {
-                step = previousRevision is null
-                    ? new Suggestion.Show($"helm history {release}")
-                    : new Suggestion.Show($"helm get values {release}{previousRevision:--revision} --output yaml");
-            }
-            return ($"{firstStep}{partitionAdvice}. Then run {updateCommand}.", step);
-        }
-
-        string changedObjects = string.Join(" and ", suspects.Take(3).Select(DescribeObject));
-        string remedy =
-            cause.IsVague || cause.Remedy.Length == 0
-                ? $"Correct or revert the change of {changedObjects}."
-                : cause.Remedy;
-        return isInFiles ? ($"{remedy} Check again.", null) : null;
-    }
 }

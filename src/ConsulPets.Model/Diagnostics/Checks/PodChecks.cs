@@ -170,7 +170,7 @@ internal static class PodChecks
     public static Suggestion? SuggestRollback(PetSetObservation set, ObservedPod pod)
     {
         IReadOnlyList<ObservedPod> outdatedPods = UpdateChecks.FindOutdatedPods(set);
-        if (outdatedPods.Contains(pod))
+        if (outdatedPods.Contains(pod) || DataEvidence.HasNeverWorked(set))
         {
             return null;
         }

@@ -77,11 +77,12 @@ internal static class ConsulPreconditions
             quorum is not null
                 ? $"{step} would lose quorum: {quorum.Summary}"
                 : $"{step} could lose quorum: the Raft configuration cannot be read.",
-            Advice.Run(
-                "Wait until all servers are healthy voters, then retry. "
-                    + "If all servers are already healthy voters, add a server first. To check the servers",
-                $"Get-ConsulPet"
-            )
+            quorum is not null && quorum.HealthyVoters == quorum.Voters
+                ? Advice.Run(
+                    "All voters are healthy, so the set needs another voter first. To check the servers",
+                    $"Get-ConsulPet"
+                )
+                : Advice.Run("Retry when all servers are healthy voters. To check the servers", $"Get-ConsulPet")
         );
 
     public static PlanRefusal RefuseUnknownServer(string name, PetSetObservation observation)

@@ -62,6 +62,20 @@ internal static class HarmfulChange
         return blocker with { Rollback = rollback };
     }
 
+    /// <summary>Returns the advice for a timeout. A cause that the diagnosis finds replaces its commands.</summary>
+    /// <param name="view">The set before the run.</param>
+    public static Advice GetTimeoutAdvice(OperationView view)
+    {
+        Advice advice = "If you run the command again, it continues. ";
+        bool hasWorked = view.Consul is { HasLeader: true } || view.Observation.State is { MustServe.Count: > 0 };
+        if (hasWorked && view.Operation is { Kind: OperationKind.Update, Purpose: not RunPurpose.Protection })
+        {
+            advice += GetRollbackAdvice(view.Workload, view.Operation) + ". ";
+        }
+
+        return advice + Advice.Run("If the cause is not known", $"Get-ConsulDiagnostic {view.Workload.Name}");
+    }
+
     /// <summary>
     /// Returns how a user gets the previous state back: with a rollback, or in the tool that has made the change.
     /// </summary>
@@ -69,7 +83,7 @@ internal static class HarmfulChange
     {
         if (operation.Kind != OperationKind.Update || operation.Purpose == RunPurpose.Protection)
         {
-            return Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}");
+            return Advice.Run("To find the cause", $"Get-ConsulDiagnostic {workload.Name}");
         }
 
         ShellCommand update = new Suggestion.Update(UnhealthyFirst: true).ToCommand(workload.Name);

@@ -57,6 +57,9 @@ internal static class HealthGates
         return null;
     }
 
+    public static Blocker? CheckAllServersAreEmpty(OperationView view) =>
+        view.IsEmptySet ? null : Blocker.Wait(OperationGate.Data, "not every server has shown that it has no data");
+
     public static Blocker? CheckNoOtherPodStops(PlannedServerChange change)
     {
         IEnumerable<ObservedPod> otherPods = change.View.Set.Pods.Where(pod => pod.Name != change.ExcludedServer);

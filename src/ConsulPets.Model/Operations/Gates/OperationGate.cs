@@ -60,7 +60,7 @@ public enum OperationGate
     /// <summary>The server is not the leader, or it is the last one.</summary>
     Leader,
 
-    /// <summary>The servers hold the same data. (DataGate)</summary>
+    /// <summary>The servers hold the same data (DataGate), or none (HealthGates).</summary>
     Data,
 
     /// <summary>No server has rejected the change. (FailedSteps)</summary>
@@ -127,4 +127,7 @@ internal enum ServerChange
 
     /// <summary>Make a server leave the cluster and restart, because its data differs.</summary>
     Rejoin = 1024,
+
+    /// <summary>Replace a server before the first election, which can depend on the change.</summary>
+    ReplaceEmpty = 2048,
 }

@@ -59,6 +59,9 @@ internal static class OperationGates
             AnyRestart | ServerChange.Remove | ServerChange.Rejoin,
             QuorumGates.CheckServerIsNotLeader
         ),
+        (OperationGate.Data, ServerChange.ReplaceEmpty, static change =>
+            HealthGates.CheckAllServersAreEmpty(change.View)
+        ),
         (OperationGate.Leader, ServerChange.Replace, static change =>
             Leadership.CheckOlderVersionLeads(change.View, change.Server)
         ),

@@ -9,6 +9,7 @@ internal sealed class PlannedServerChange
         ServerChange.Replace
         | ServerChange.ReplaceUnhealthy
         | ServerChange.ReplaceStuck
+        | ServerChange.ReplaceEmpty
         | ServerChange.RestartNamed
         | ServerChange.RestartNamedStuck;
 

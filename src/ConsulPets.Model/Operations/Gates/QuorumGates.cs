@@ -35,6 +35,11 @@ internal static class QuorumGates
     /// <summary>Returns whether the decision to stop a server still holds for a later observation.</summary>
     public static bool StillAllowsStop(OperationView decided, OperationView current, string server)
     {
+        if (decided.IsEmptySet)
+        {
+            return current.IsEmptySet;
+        }
+
         bool hasBecomeLeader = IsLeader(current) && !IsLeader(decided);
         bool hasLostPod = GetOtherVoters(decided).Except(GetOtherVoters(current)).Any();
         return !hasBecomeLeader && !hasLostPod && !GetOtherPeers(decided).Except(GetOtherPeers(current)).Any();

@@ -43,6 +43,11 @@ internal static class TurnGates
     {
         if (!view.State.StopsNoServer)
         {
+            if (EmptySetRules.LacksFirstToken(view))
+            {
+                return EmptySetRules.CheckServersHaveLeader(view);
+            }
+
             return OperationGates.Check(view, ServerChange.Continue);
         }
 
@@ -86,6 +91,11 @@ internal static class TurnGates
         if (view.CanReplaceStuckPod(pod))
         {
             return ServerChange.ReplaceStuck;
+        }
+
+        if (view.AwaitsFirstLeader)
+        {
+            return ServerChange.ReplaceEmpty;
         }
 
         return ShouldGoFirst(view, pod) ? ServerChange.ReplaceUnhealthy : ServerChange.Replace;

@@ -65,11 +65,11 @@ internal static class CanaryPlanner
 
     private static OperationDecision PauseAfter(OperationView view, string canary, ObservedPod? pod)
     {
-        // Servers that are stuck on the previous template do not recover before the rollout continues.
+        // Servers that are stuck on the previous template do not recover before the rollout continues, and the first
+        // election can need the change on all servers.
+        bool hasStuckServers = view.Pods.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
         bool skipsVerification =
-            view.Operation.Canary
-            && pod is { Running: true }
-            && view.Pods.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
+            pod is { Running: true } && (view.IsEmptySet || (view.Operation.Canary && hasStuckServers));
         if (!skipsVerification && TurnPlanner.VerifyLast(view) is { } verification)
         {
             return verification;

@@ -38,7 +38,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         bool areAllStuck = set.Pods.Count > 0 && set.Pods.All(OperationView.IsStuck);
         bool isIncomplete = !workload.IsRolledOut && (waitsForPod || hasOutdatedPod || areAllStuck);
         List<string> names = [.. workload.IncompleteRevisions.Except([currentRevision])];
-        if (isIncomplete)
+        if (isIncomplete || DataEvidence.HasNeverWorked(set))
         {
             names.Add(currentRevision);
         }

@@ -77,7 +77,7 @@ internal static class RolloutPlanner
         ObservedPod[] pendingPods = [.. view.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting)];
         if (pendingPods.Length == 0)
         {
-            return TurnPlanner.VerifyLast(view) ?? Finish(view);
+            return EmptySetRules.StartRemainingPods(view) ?? TurnPlanner.VerifyLast(view) ?? Finish(view);
         }
 
         return ServingBaseline.Record(view, pendingPods) ?? ServerOrder.Decide(view, pendingPods);
@@ -142,7 +142,8 @@ internal static class RolloutPlanner
     private static OperationDecision? RemoveReplacedServers(OperationView view)
     {
         bool hasLeader = view.Consul?.Leader is not null;
-        if (!hasLeader && view.Pods.Any(pod => view.IsPending(pod) && view.CanReplaceStuckPod(pod)))
+        bool hasStuckPod = view.Pods.Any(pod => view.IsPending(pod) && view.CanReplaceStuckPod(pod));
+        if (view.AwaitsFirstLeader || (!hasLeader && hasStuckPod))
         {
             return null;
         }

@@ -82,7 +82,7 @@ internal static class ServerRestart
             }
 
             return PodReplacement.CancelIfUnsafe(view, nextPod.Name)
-                ?? OperationGates.Check(view, ServerChange.RestartNamedStuck, nextPod)?.ToDecision(view)
+                ?? OperationGates.Check(view, ClassifyWithoutQuorum(view, nextPod), nextPod)?.ToDecision(view)
                 ?? view.PlanPodDeletion(nextPod, RestartUnhealthyAction);
         }
 
@@ -149,10 +149,7 @@ internal static class ServerRestart
                 .OrderBy(pod => GetRank(view, pod))
                 .ThenBy(pod => servers.ToList().IndexOf(pod.Name))
                 .First();
-            ServerChange change = NeedsQuorumCheck(view, nextPod)
-                ? ServerChange.RestartNamed
-                : ServerChange.RestartNamedStuck;
-            return OperationGates.Check(view, change, nextPod)?.ToDecision(view)
+            return OperationGates.Check(view, ClassifyRestart(view, nextPod), nextPod)?.ToDecision(view)
                 ?? DeleteClaim(view, nextPod)
                 ?? view.PlanPodDeletion(nextPod, "restart");
         }
@@ -203,6 +200,11 @@ internal static class ServerRestart
 
     private static Blocker? VerifyServers(OperationView view, IReadOnlyList<string> servers, ObservedPod[] previousPods)
     {
+        if (EmptySetRules.LacksFirstToken(view))
+        {
+            return EmptySetRules.CheckServersHaveLeader(view);
+        }
+
         if (view.ReplacesServers && DeadServerGate.Check(view) is { } deadServer)
         {
             return deadServer;
@@ -343,8 +345,16 @@ internal static class ServerRestart
         }
 
         bool isRunning = pod.Running && !StoppedVolumes.IsRefusingOldData(pod);
-        return !view.IsOnlyServer && (isRunning || view.IsHealthyVoter(pod));
+        return !view.IsOnlyServer && !view.AwaitsFirstLeader && (isRunning || view.IsHealthyVoter(pod));
     }
+
+    private static ServerChange ClassifyRestart(OperationView view, ObservedPod pod) =>
+        NeedsQuorumCheck(view, pod) ? ServerChange.RestartNamed : ClassifyWithoutQuorum(view, pod);
+
+    private static ServerChange ClassifyWithoutQuorum(OperationView view, ObservedPod pod) =>
+        pod.Running && view.AwaitsFirstLeader && !view.IsOnlyServer
+            ? ServerChange.ReplaceEmpty
+            : ServerChange.RestartNamedStuck;
 
     private static bool HasNotJoined(OperationView view, ObservedPod pod) =>
         view.Operation.Kind == OperationKind.Reset

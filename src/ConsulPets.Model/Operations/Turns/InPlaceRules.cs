@@ -20,6 +20,11 @@ internal static class InPlaceRules
             return "the rollout started with -ReplacePods";
         }
 
+        if (view.AwaitsFirstLeader)
+        {
+            return "the set has no leader yet";
+        }
+
         if (FindServerObstacle(view, pod) is { } obstacle)
         {
             return obstacle;

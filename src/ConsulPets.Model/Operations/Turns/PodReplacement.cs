@@ -95,6 +95,7 @@ internal static class PodReplacement
         // previous Pod, whose vote the gates have seen already.
         bool isControllerWaiting =
             OperationView.IsStuck(pod)
+            || view.IsEmptySet
             || pod.HangsInShutdown(view.Set.ObservedAt)
             || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true };
         return isControllerWaiting

@@ -77,6 +77,8 @@ internal static class ServerOrder
         pod switch
         {
             _ when view.IsGateEnabled(OperationGate.Leader) && view.IsLeader(pod) && ShouldLeaderGoLast(view, pod) => 4,
+            // The outdated Pods can be what keeps a Pod from its node.
+            { Node: null } when view.IsEmptySet => 4,
             _ when view.CanReplaceStuckPod(pod) => 0,
             _ when TurnGates.ShouldGoFirst(view, pod) => 1,
             _ when MustFinishFirst(view, pod) => 2,

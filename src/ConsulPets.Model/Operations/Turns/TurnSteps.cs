@@ -34,7 +34,12 @@ internal static class TurnSteps
 
         // A server of a DaemonSet can have joined since the start.
         string[] serverIds = [.. state.InitialServers.Append(view.FindNodeId(pod)).OfType<string>().Distinct()];
-        OperationState nextState = state with { Turns = [.. otherTurns, turn], InitialServers = serverIds };
+        OperationState nextState = state with
+        {
+            Turns = [.. otherTurns, turn],
+            InitialServers = serverIds,
+            EmptyAt = EmptySetRules.FindEmptyTime(view) ?? state.EmptyAt,
+        };
         return OperationDecision.Execute(step with { State = nextState });
     }
 

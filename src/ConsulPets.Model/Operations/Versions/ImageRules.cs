@@ -33,12 +33,14 @@ internal static class ImageRules
     /// <param name="hasStuckServer">
     /// Whether a server cannot start, so that it needs the new image before the others.
     /// </param>
+    /// <param name="hasRunningServer">Whether a server runs, which shows that its image is usable.</param>
     public static PlanRefusal? CheckImage(
         ObservedWorkload workload,
         IReadOnlyList<string> currentImages,
         string image,
         ImageCheck check,
-        bool hasStuckServer = false
+        bool hasStuckServer = false,
+        bool hasRunningServer = true
     )
     {
         if (check.ValidationError is { } configError)
@@ -73,7 +75,7 @@ internal static class ImageRules
         string message =
             $"'{workload.FullName}' cannot use the image '{image}': {check.Problem.TrimEnd('.')}.{currentImageNote} "
             + "Nothing was changed.";
-        if (image == workload.Image && currentImages.Any(currentImage => currentImage != image))
+        if (hasRunningServer && image == workload.Image && currentImages.Any(currentImage => currentImage != image))
         {
             // Another tool has changed the template.
             return PlanRefusal.Suggest(

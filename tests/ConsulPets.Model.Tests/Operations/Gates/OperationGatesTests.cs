@@ -13,7 +13,7 @@ public sealed class OperationGatesTests
     [Fact]
     public void Unknown_state_of_Consul_blocks_each_change_that_can_cost_a_vote() =>
         Assert.Equal(
-            AllChanges.Except([.. StuckPods, ServerChange.SetResources]),
+            AllChanges.Except([.. StuckPods, ServerChange.SetResources, ServerChange.ReplaceEmpty]),
             FindBlocked(Given.Healthy().NoConsul(), static blocker =>
                 blocker is Blocker.Waiting { Gate: OperationGate.KnownState }
             )

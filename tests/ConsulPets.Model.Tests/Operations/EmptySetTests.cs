@@ -1,0 +1,322 @@
+using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
+using static ConsulPets.Model.Tests.Observing.GivenNewSet;
+
+namespace ConsulPets.Model.Tests.Operations;
+
+public sealed class EmptySetTests : PlannerTest
+{
+    private static readonly DateTimeOffset Later = Installed.AddMinutes(10);
+    private static readonly PetSetObservation OnTwoNodes = Unelected().Pending("consul-1", Installed);
+
+    // The first two servers have new Pods, so they do not show what has happened since the installation.
+    private static readonly PetSetObservation Restarted = OnTwoNodes
+        .RunsEmpty("consul-0", Later)
+        .RunsEmpty("consul-2", Later);
+
+    private static readonly Dictionary<string, PetSetObservation> EmptySets = new()
+    {
+        ["all servers run"] = Unelected(),
+        ["the first Pod of a new volume has no node"] = Restarted,
+        ["a later Pod has no volume"] = Restarted
+            .Pending("consul-1", Later)
+            .ClaimOf("consul-1", static claim => claim with { Phase = "Pending", Volume = null }),
+        ["the majority has run since the installation"] = OnTwoNodes.Pending("consul-1", Later),
+        ["Kubernetes rejects the Pod of a new volume"] = Unelected().WithoutPod("consul-1").Silent("consul-1"),
+        ["the servers have only the list of voters"] = Unelected()
+            .Reports(GivenServers.Survivor("consul-0", index: 1, term: 1, "consul-0", "consul-1", "consul-2")),
+        ["ACLs hide all but the number of peers"] = Unelected()
+            .Reports(new ObservedServer { Pod = "consul-0", Peers = 0 })
+            .Consul(static consul => consul with { Members = [], Peers = null, FilteredByAcls = true }),
+        ["the data is not on claims"] = Restarted.Workload(static workload =>
+            workload with
+            {
+                ClaimTemplates = [],
+            }
+        ) with
+        {
+            Pods =
+            [
+                .. Restarted.Pods.Select(static pod =>
+                    pod with
+                    {
+                        KeepsData = false,
+                        DataClaim = null,
+                        Created = Later,
+                    }
+                ),
+            ],
+            Claims = [],
+        },
+    };
+
+    private static readonly Dictionary<string, PetSetObservation> SetsInDoubt = new()
+    {
+        ["a server has data"] = Unelected().Reports(GivenServers.Survivor("consul-1", voters: ["consul-1", "a", "b"])),
+        ["ACLs hide the log of a server with peers"] = Unelected()
+            .Reports(new ObservedServer { Pod = "consul-1", Peers = 3 }),
+        ["a server runs and does not respond"] = Unelected().Silent("consul-1"),
+        ["a server has crashed"] = Restarted.NeverStarts("consul-1"),
+        ["the majority was wiped"] = Restarted.Pending("consul-1", Later),
+        ["the majority has new claims"] = Restarted
+            .Pending("consul-1", Later)
+            .ClaimOf("consul-0", static claim => claim with { Created = Later })
+            .ClaimOf("consul-2", static claim => claim with { Created = Later }),
+        ["a claim has outlived an earlier set"] = OnTwoNodes.ClaimOf("consul-1", static claim =>
+            claim with
+            {
+                Created = Installed.AddDays(-1),
+            }
+        ),
+        ["a new claim has an existing volume"] = OnTwoNodes.ClaimOf("consul-1", static claim =>
+            claim with
+            {
+                Volume = "retained",
+            }
+        ),
+        ["a new claim is a copy"] = OnTwoNodes.ClaimOf("consul-1", static claim => claim with { HasSource = true }),
+        ["a claim has no Pod"] = Restarted.WithoutPod("consul-1"),
+        ["a claim is beyond the size"] = Unelected().Plus(Given.Claim("data-consul-3", 3) with { Volume = "old" }),
+        ["the claims cannot be read"] = OnTwoNodes with
+        {
+            Claims = [],
+            ClaimsRefusal = new(ErrorId.KubernetesForbidden, "forbidden", "ask"),
+        },
+        ["the data is on the node"] = OnTwoNodes
+            .Pod("consul-1", static pod => pod with { DataClaim = null })
+            .Workload(static workload => workload with { ClaimTemplates = [] }) with
+        {
+            Claims = [],
+        },
+    };
+
+    public static TheoryData<string> Empty => [.. EmptySets.Keys];
+
+    public static TheoryData<string> InDoubt => [.. SetsInDoubt.Keys];
+
+    [Theory]
+    [MemberData(nameof(Empty))]
+    public void Each_Pod_of_a_set_without_data_gets_the_update(string situation)
+    {
+        OperationObservation result = Run(Update, EmptySets[situation]).Last;
+
+        Assert.All(result.Set.Pods, static pod => Assert.Equal("newer", pod.Revision));
+    }
+
+    [Theory]
+    [MemberData(nameof(InDoubt))]
+    public void No_running_server_stops_while_a_server_can_have_data(string situation)
+    {
+        PetSetObservation set = SetsInDoubt[situation];
+
+        foreach (
+            OperationRequest request in (OperationRequest[])[Update, Update with { UnhealthyFirst = true }, Restart]
+        )
+        {
+            List<OperationStep> steps = Run(request, set).Steps;
+
+            Assert.DoesNotContain(steps, static step => step.Target is "consul-0" or "consul-2");
+        }
+    }
+
+    [Fact]
+    public void Pod_without_a_node_goes_last_and_no_budget_or_volume_is_involved()
+    {
+        List<OperationStep> steps = Run(Update, OnTwoNodes).Steps;
+
+        Assert.Equal(["consul-2", "consul-0", "consul-1"], GetDeletedPods(steps));
+        Assert.All(steps.Where(IsDeletion), static step => Assert.True(step.IgnoresDisruptionBudget));
+        Assert.DoesNotContain(steps, static step => step.Kind == OperationStepKind.DeleteClaim);
+    }
+
+    [Fact]
+    public void Updated_Pod_that_the_old_Pods_kept_from_its_node_is_replaced_once_more()
+    {
+        PetSetObservation set = OnTwoNodes
+            .Pending("consul-1", Later)
+            .Pod("consul-1", static pod => pod with { Revision = "newer" });
+
+        Assert.Equal(["consul-2", "consul-0", "consul-1"], GetDeletedPods(Run(Update, set).Steps));
+    }
+
+    [Fact]
+    public void Election_during_the_rollout_brings_the_usual_gates_back()
+    {
+        List<OperationStep> steps = Run(Update, Unelected(), static set =>
+            set.Reports(GivenServers.Survivor("consul-0", voters: ["consul-0", "consul-1", "consul-2"]))
+        ).Steps;
+
+        Assert.Equal(["consul-2"], GetDeletedPods(steps));
+    }
+
+    [Fact]
+    public void Election_after_the_decision_prevents_the_stop()
+    {
+        var decided = new OperationView(Update, Observe(Unelected()));
+        var current = new OperationView(Update, Observe(Given.Healthy()));
+
+        Assert.False(QuorumGates.StillAllowsStop(decided, current, "consul-2"));
+    }
+
+    [Fact]
+    public void Earlier_evidence_does_not_cover_a_Pod_that_was_created_much_later()
+    {
+        List<OperationStep> steps = Run(Update, Restarted, static set =>
+            set.Pending("consul-2", Given.Now.AddDays(1)) with
+            {
+                ObservedAt = Given.Now.AddDays(1),
+            }
+        ).Steps;
+
+        Assert.DoesNotContain("consul-0", GetDeletedPods(steps));
+    }
+
+    [Fact]
+    public void Pods_that_have_crashed_since_the_installation_get_the_update()
+    {
+        PetSetObservation set = Unelected().NeverStarts("consul-0").NeverStarts("consul-1").NeverStarts("consul-2");
+
+        Assert.Equal(3, GetDeletedPods(Run(Update, set.NoConsul()).Steps).Length);
+    }
+
+    [Fact]
+    public void Pods_that_Kubernetes_has_not_created_get_the_new_template()
+    {
+        PetSetObservation set = Unelected() with { Pods = [], Claims = [], Servers = [], Consul = null };
+
+        Assert.Equal(0, Run(Update, set).Last.Shape.Partition);
+    }
+
+    [Fact]
+    public void Restart_and_rollback_replace_each_Pod_too()
+    {
+        OperationRequest[] requests =
+        [
+            Restart,
+            Restart with
+            {
+                NamedServers = ["consul-0", "consul-1", "consul-2"],
+            },
+            Update with
+            {
+                Kind = OperationKind.Undo,
+            },
+        ];
+
+        Assert.All(requests, static request =>
+            Assert.Equal(3, GetDeletedPods(Run(request, Unelected()).Steps).Distinct().Count())
+        );
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Without_a_token_the_update_ends_when_all_Pods_are_ready(bool areReady, bool waits)
+    {
+        OperationObservation replaced = Run(Update, Unelected()).Last;
+        PetSetObservation elected = replaced.Set with
+        {
+            Pods =
+            [
+                .. replaced.Set.Pods.Select(pod => pod with { Running = true, Ready = areReady, PhaseDetail = null }),
+            ],
+            Consul = Given.Healthy().Denied().Consul,
+            Servers = [],
+        };
+
+        OperationDecision decision = OperationPlanner.Decide(Update, replaced with { Set = elected });
+
+        Assert.Equal(waits ? OperationDecisionKind.Wait : OperationDecisionKind.Step, decision.Kind);
+    }
+
+    [Fact]
+    public void Plan_names_each_Pod_and_the_reason()
+    {
+        ConsulPetPlan plan = OperationPreview.CreatePlan(Update, Observe(OnTwoNodes));
+
+        Assert.Null(plan.Refusal);
+        Assert.Equal(["consul-2", "consul-0", "consul-1"], plan.NewPods);
+        Assert.All(plan.Steps.Where(static step => step.Server is not null), static step =>
+            Assert.Contains("no server has data", $"{step}", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public void Template_that_never_had_a_leader_is_no_target_for_a_rollback()
+    {
+        PetSetObservation set = Unelected().Workload(static workload => workload with { IsRolledOut = true });
+
+        Assert.Equal(["new"], RevisionHistory.GetIncompleteAfterChange(set));
+    }
+
+    [Fact]
+    public void Last_copy_is_not_deleted_with_its_Pod_because_the_other_servers_are_empty()
+    {
+        PetSetObservation set = Restarted
+            .NeverStarts("consul-1")
+            .ClaimOf("consul-1", static claim => claim with { Deleting = true });
+
+        Assert.Empty(GetDeletedPods(Run(Update, set).Steps));
+    }
+
+    [Fact]
+    public void Timeout_suggests_a_rollback_only_if_the_set_worked_before()
+    {
+        string ForSet(PetSetObservation set) =>
+            $"{HarmfulChange.GetTimeoutAdvice(new OperationView(Update, Observe(set)))}";
+
+        Assert.Matches("Undo-ConsulPetSet consul.*Get-ConsulDiagnostic consul$", ForSet(Given.Healthy()));
+        Assert.DoesNotContain("Undo", ForSet(OnTwoNodes), StringComparison.Ordinal);
+        Assert.DoesNotContain("Undo", ForSet(Given.Healthy().NoLeader()), StringComparison.Ordinal);
+    }
+
+    private static bool IsDeletion(OperationStep step) => step.Kind == OperationStepKind.DeletePod;
+
+    private static string[] GetDeletedPods(List<OperationStep> steps) =>
+        [.. steps.Where(IsDeletion).Select(static step => step.Target)];
+
+    // Follows the planner until it writes no step. A new Pod has not started yet, and no server is elected.
+    private static (List<OperationStep> Steps, OperationObservation Last) Run(
+        OperationRequest request,
+        PetSetObservation set,
+        Func<PetSetObservation, PetSetObservation>? afterDeletion = null
+    )
+    {
+        List<OperationStep> steps = [];
+        OperationObservation observation = Observe(set) with { Autopilot = null };
+        while (OperationPlanner.Decide(request, observation).Step is { } step)
+        {
+            steps.Add(step);
+            Assert.True(steps.Count < 40, string.Join('\n', steps));
+            if (step.State is { } state)
+            {
+                observation = After(observation, state);
+            }
+
+            if (IsDeletion(step))
+            {
+                observation = Change(observation, current => ReplacePod(current, step.Target));
+                observation = Change(observation, afterDeletion ?? (static current => current));
+            }
+        }
+
+        return (steps, observation);
+    }
+
+    private static PetSetObservation ReplacePod(PetSetObservation set, string name)
+    {
+        PetSetObservation later = set with { ObservedAt = set.ObservedAt.AddSeconds(10) };
+        return later
+            .Pending(name, later.ObservedAt)
+            .Pod(name, pod =>
+                pod with
+                {
+                    Uid = $"new {pod.Uid}",
+                    Node = "worker-1",
+                    PhaseDetail = null,
+                    Restarts = 0,
+                    Revision = set.Workload.UpdateRevision,
+                }
+            );
+    }
+}
