@@ -373,7 +373,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         throw new ConsulPetsException(
             ErrorId.ConsulRequestFailed,
             FormattableString.Invariant($"Consul on '{Name}' returned status {response.Status}: {excerpt}."),
-            response.Status == 400
+            response.Status is 400 or 405 or 413 or 415
                 ? "Consul rejects the request itself, so a retry does not help."
                 : Advice.UnknownCause,
             Name

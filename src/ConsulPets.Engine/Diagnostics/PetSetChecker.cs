@@ -9,6 +9,11 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
     // A server that has had no leader since its start holds a request for this long, and each is asked in turn.
     private static readonly TimeSpan TimePerServer = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan DiagnosisLifetime = TimeSpan.FromSeconds(30);
+
+    /// <summary>The diagnoses for the earlier errors of a command, by the UID of their set.</summary>
+    public Dictionary<string, (PetSetObservation? Set, long Timestamp)> Diagnoses { get; init; } = [];
+
     /// <summary>Whether to add the check 'ColdStart'.</summary>
     public bool ColdStart { get; init; }
 
@@ -110,6 +115,27 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             return error;
         }
 
+        // A pipeline can have the same error for each of its items.
+        bool isKnown =
+            Diagnoses.TryGetValue(workload.Uid, out var diagnosis)
+            && cluster.Clock.GetElapsedTime(diagnosis.Timestamp) < DiagnosisLifetime;
+        if (!isKnown)
+        {
+            diagnosis = (await DiagnoseAgainAsync(workload, cancellationToken), cluster.Clock.GetTimestamp());
+            Diagnoses[workload.Uid] = diagnosis;
+        }
+
+        PetSetObservation? set = diagnosis.Set;
+        if (lacksAdvice)
+        {
+            return ErrorAdvice.Complete(error, workload, set, command, parameters);
+        }
+
+        return set is null ? error : CauseErrors.Explain(error, set, command, parameters);
+    }
+
+    private async Task<PetSetObservation?> DiagnoseAgainAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
         ReadAhead.DiscardPrefetchedResponses();
         Reading<PetSetObservation> reading = await cluster.ReadEvidenceAsync<PetSetObservation>(
             async timeoutToken =>
@@ -117,16 +143,8 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             cancellationToken,
             TimePerServer * (workload.Replicas + 2)
         );
-        if (reading.TryGet(out PetSetObservation? set, out _))
-        {
-            set = set with { Cause = await FindCauseAsync(set, cancellationToken) };
-        }
-
-        if (lacksAdvice)
-        {
-            return ErrorAdvice.Complete(error, workload, set, command, parameters);
-        }
-
-        return set is null ? error : CauseErrors.Explain(error, set, command, parameters);
+        return reading.TryGet(out PetSetObservation? set, out _)
+            ? set with { Cause = await FindCauseAsync(set, cancellationToken) }
+            : null;
     }
 }

@@ -91,11 +91,11 @@ internal sealed class MissingSetExplainer(ClusterConnection cluster, string name
         // HashiCorp's chart names its claim template after the namespace.
         string[] templates = [PetSetVolumes.DataVolume, $"{PetSetVolumes.DataVolume}-{namespaceName}"];
         string?[] descriptions = await Task.WhenAll(
-            DescribeAsync(KubernetesResource.Claims, IsClaimOfSet, cancellationToken),
+            DescribeAsync(KubernetesResource.Claims, claim => IsClaimOfSet(claim.Name()), cancellationToken),
             DescribeAsync(KubernetesResource.Secrets, IsSecretOfSet, cancellationToken)
         );
         string leftovers = string.Join(", and ", descriptions.OfType<string>());
-        if (leftovers.Length == 0)
+        if (leftovers.Length == 0 || await AreClaimsInUseAsync())
         {
             return null;
         }
@@ -111,8 +111,19 @@ internal sealed class MissingSetExplainer(ClusterConnection cluster, string name
             notFound.Target
         );
 
-        bool IsClaimOfSet(JsonElement claim) =>
-            templates.Any(template => PodNaming.ParseClaimOrdinal(claim.Name(), template, name) is not null);
+        bool IsClaimOfSet(string claim) =>
+            templates.Any(template => PodNaming.ParseClaimOrdinal(claim, template, name) is not null);
+
+        // Servers can run without their StatefulSet, and the claims of another set can have such a name.
+        async Task<bool> AreClaimsInUseAsync()
+        {
+            IReadOnlyList<JsonElement>? pods = await cluster.TryAsync("cannot read the Pods", () =>
+                cluster.Api.ListAsync(KubernetesResource.Pods, namespaceName, null, null, cancellationToken)
+            );
+            return (pods ?? [])
+                .SelectMany(static pod => pod.Items("spec", "volumes"))
+                .Any(volume => IsClaimOfSet(volume.Text("persistentVolumeClaim", "claimName")));
+        }
 
         bool IsSecretOfSet(JsonElement secret) =>
             SecretNames.GetFromChartJobs(name).Contains(secret.Name())

@@ -162,7 +162,8 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
             throw ConsulPreconditions.Check(observation)!.ToException(workload.Name);
         }
 
-        hasServerWithLoadedData = states.Any(static state => state.Index != 0);
+        // Without agent:read, no index is known.
+        hasServerWithLoadedData = states.Any(static state => state.Index > 0) || states.All(static state => state.Index < 0);
         var newestFirst = states.OrderByDescending(static state => state.Index).ToList();
         var leaders = newestFirst.Where(static state => state.IsLeader);
         var followers = newestFirst.Where(static state => !state.IsLeader);

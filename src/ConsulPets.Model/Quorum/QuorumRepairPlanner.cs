@@ -116,9 +116,18 @@ internal static class QuorumRepairPlanner
             "To find the reason",
             Suggestion.ShowFacts(set.Workload.Name).ToCommand(set.Workload)
         );
+        IEnumerable<string> copies = set.Servers.Select(static other =>
+            other switch
+            {
+                { HasData: false } => $" {other.Pod} is empty.",
+                { Log: { } log } => FormattableString.Invariant($" {other.Pod} has data up to index {log.Index}."),
+                _ => $" {other.Pod} has data.",
+            }
+        );
         return new PlanRefusal(
             ErrorId.ServersCanReturn,
-            $"A repair cannot start {server}, because the reason for its crash is not a damaged peers.json.",
+            $"A repair cannot start {server}, because the reason for its crash is not a damaged peers.json."
+                + string.Concat(copies),
             set.Servers.Any(static other => other.HasData) ? advice + $". {LostDataAdvice}" : advice
         );
     }

@@ -182,9 +182,18 @@ internal sealed class ServiceView
             return verdict with { Detail = $"{verdict.Detail} {ComponentFaults.SuggestMoreMemory(kill)}" };
         }
 
-        return readings.Logs.Explanation is { } explanation && explanation.Pod == pod
-            ? explanation.AddTo(verdict).SuggestFactsIfUnexplained(Set.Workload, $"{pod.Namespace}/{pod.Name}")
-            : verdict;
+        if (readings.Logs.Explanation is not { } explanation || explanation.Pod != pod)
+        {
+            return verdict;
+        }
+
+        // The page of facts has no log of an application, so the command for that log stays.
+        CheckVerdict explained = explanation.AddTo(verdict);
+        bool quotesApplication =
+            explained.Logs.Count > 0 && !pod.Container.StartsWith("consul", StringComparison.Ordinal);
+        return quotesApplication
+            ? explained with { LacksCause = false }
+            : explained.SuggestFactsIfUnexplained(Set.Workload, $"{pod.Namespace}/{pod.Name}");
     }
 
     /// <summary>Returns the errors in the log of a Pod that does not work. They only explain a fault.</summary>

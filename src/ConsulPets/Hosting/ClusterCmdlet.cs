@@ -20,6 +20,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private static readonly ConcurrentDictionary<(Uri Server, string Namespace), bool> DiscoveredNamespaces = new();
 
     private readonly HashSet<string> checkedColumns = [];
+    private readonly Dictionary<string, (PetSetObservation? Set, long Timestamp)> diagnoses = [];
     private readonly ConcurrentQueue<string> remarks = [];
     private ClusterObject? locationSource;
     private CommandScope? scope;
@@ -199,7 +200,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 IsUntrustedNamespace = name => IsDiscoveredNamespace(connection, name),
             },
         };
-        var checker = new PetSetChecker(cluster);
+        var checker = new PetSetChecker(cluster) { Diagnoses = diagnoses };
         return cluster with
         {
             FindCause = checker.FindCauseAsync,

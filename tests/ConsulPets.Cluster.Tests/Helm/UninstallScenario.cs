@@ -43,6 +43,10 @@ public sealed class UninstallScenario(ITestOutputHelper output)
         Run(ns, DeleteResources, Uninstall);
 
         Assert.Equal(["story"], Install(ns, chart));
+        var kubectl = new Kubectl(ns);
+        kubectl.Run("delete servicedefaults db");
+        kubectl.Run($"apply -f {ns.Folder}/consul-resources.yaml");
+        kubectl.Run("wait servicedefaults db --for=condition=Synced --timeout=90s");
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
@@ -84,6 +88,6 @@ public sealed class UninstallScenario(ITestOutputHelper output)
             $"$env:KUBECONFIG = '{ns.Cluster.AdminKubeConfig}'; Set-Alias helm (Get-Command '{Helm.Programs[0]}').Source";
         string script = string.Join('\n', blocks)
             .Replace("--namespace consul", $"--namespace {ns.Name}", StringComparison.Ordinal);
-        output.WriteLine(UserScript.Run(ns, $"{prologue}\n{script}"));
+        output.WriteLine(UserScript.Run(ns, $"{prologue}\nSet-Location '{ns.Folder}'\n{script}"));
     }
 }

@@ -22,6 +22,7 @@ public sealed class DamagedDataTests
     [InlineData(LogGap)]
     [InlineData("panic: runtime error: index out of range [3] with length 0" + Trace + OpensRaft)]
     [InlineData(RaftError + "failed to get last log at index 57: msgpack decode error\"")]
+    [InlineData(Error + "failed to decode command: error=\"i/o timeout\"\n" + LogGap)]
     [InlineData(Error + "CRC checksum failed\n" + SnapshotError)]
     public void Server_that_dies_while_it_opens_Raft_is_reset_from_the_others(string log)
     {
@@ -55,6 +56,7 @@ public sealed class DamagedDataTests
     [InlineData(RaftError + "recovery failed: refused to recover cluster with no initial state\"")]
     [InlineData(Error + "failed to open snapshot: error=\"open state.bin: permission denied\"\n" + SnapshotError)]
     [InlineData(Error + "failed to restore snapshot: error=\"Unrecognized msg type 41\"\n" + SnapshotError)]
+    [InlineData(Error + "failed to restore snapshot: error=\"invalid config entry kind: x\"\n" + SnapshotError)]
     [InlineData("fatal error: runtime: out of memory" + Trace + OpensRaft)]
     public void Obstacle_in_that_phase_is_no_damage_and_deletes_no_data(string log)
     {
@@ -79,6 +81,24 @@ public sealed class DamagedDataTests
         PetSetObservation set = Crashed.Pod("consul-1", static pod => pod with { Image = "hashicorp/consul:1.6.0" });
 
         Assert.NotEqual(CauseKind.DataDamaged, set.CauseOf(Log("consul-1", LogGap))!.Kind);
+    }
+
+    [Fact]
+    public void Only_server_is_not_the_only_copy_while_other_claims_exist()
+    {
+        PetSetObservation set = Given.Healthy(1).Crashing("consul-0").NoConsul() with { Claims = Given.Healthy().Claims };
+
+        Assert.Matches("data-consul-1.* can have", set.CauseOf(Log("consul-0", LogGap))!.Remedy);
+    }
+
+    [Fact]
+    public void Volume_that_is_only_unavailable_does_not_lead_to_the_steps_for_damage()
+    {
+        PetSetObservation set = Given.Healthy(1).NoConsul();
+
+        (string remedy, _) = Remedies.SuggestEmptyVolume(new(set, new()), [set.Pods[0]], "Its zone is down.");
+
+        Assert.DoesNotContain("Damaged data", remedy, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -443,5 +443,6 @@ public class QuorumRepairPlannerTests
             (isMoved, !isMoved),
             (decision.Step == QuorumRepairStep.MovePeersFile, decision.Refusal is not null)
         );
+        Assert.Matches(isMoved ? "^$" : "consul-0 has data", decision.Refusal?.Message ?? string.Empty);
     }
 }

@@ -44,12 +44,13 @@ public class ServiceLoginCheckTests
     }
 
     [Theory]
-    [InlineData("An ACL token must be provided to call this endpoint", "^Failed: .*no auth method")]
-    [InlineData("open /data: permission denied", "^Skipped: .*the servers' logs")]
-    public void Pod_without_an_auth_method_fails_only_if_Consul_has_asked_it_for_a_token(string error, string result)
+    [InlineData("An ACL token must be provided to call this endpoint", "^Failed: .*no auth method", "consul-dataplane", "^Get-ConsulDiagnostic consul -Pod shop/web-1$")]
+    [InlineData("open /data: permission denied", "^Skipped: .*the servers' logs", "web", "^kubectl logs web-1")]
+    public void Pod_without_an_auth_method_fails_only_if_Consul_has_asked_it_for_a_token(string error, string result, string container, string fix)
     {
         var sidecar = new MeshPod(new("shop", "web-1", "uid"), new("shop", "Pod", "web-1"), MeshRole.Sidecar, "consul");
         var pod = new ServicePod(sidecar.Id, "web", null) { Mesh = sidecar, IsInjected = true };
+        pod = pod with { State = pod.State with { Container = container } };
         var catalog = new ServiceCatalog("web", [], IsComplete: true, Read<CatalogInstance>(), Read<string>());
         var routing = new ServiceRouting(Read<ServiceRoute>(), new(new ServiceDefaults()));
         var readings = new ServiceReadings(
@@ -69,7 +70,7 @@ public class ServiceLoginCheckTests
         );
 
         Assert.Matches(result, $"{verdict.Result}: {verdict.Detail}");
-        Assert.Equal("Get-ConsulDiagnostic consul -Pod shop/web-1", $"{podVerdict.Fix!.ToCommand("consul")}");
+        Assert.Matches(fix, $"{podVerdict.Fix!.ToCommand("consul")}");
     }
 
     private static Reading<T[]> Read<T>(params T[] items) => new(items);

@@ -54,6 +54,7 @@ public sealed class RemovalLeftoverTests() : FakeShellTest("consul-server")
         Set.Cluster.Remove("default", "persistentvolumeclaims", "data-consul-server-1");
         Set.Cluster.Remove("default", "persistentvolumeclaims", "data-consul-server-2");
         Set.Cluster.Remove("default", "statefulsets", "consul-server");
+        Set.Cluster.Remove("default", "pods", "consul-server-0");
 
         ShellResult result = Shell.Run($"{command} @kube");
 
@@ -64,6 +65,16 @@ public sealed class RemovalLeftoverTests() : FakeShellTest("consul-server")
         );
         Assert.DoesNotMatch("data-other", $"{result.Errors[0]}");
         Assert.Matches("uninstall.md.*kubectl get", result.Errors[0].ErrorDetails.RecommendedAction);
+    }
+
+    [Fact]
+    public void Volumes_that_Pods_use_are_no_leftovers()
+    {
+        Set.Cluster.Remove("default", "statefulsets", "consul-server");
+
+        ShellResult result = Shell.Run("Get-ConsulPetSet consul-server @kube");
+
+        Assert.DoesNotMatch("uninstall.md", result.Errors[0].ErrorDetails.RecommendedAction);
     }
 
     private void InstallRelease()

@@ -31,6 +31,32 @@ public sealed class ErrorAdviceTests : FolderTest
     }
 
     [Fact]
+    public void Server_that_does_not_respond_is_no_reason_for_a_stale_snapshot()
+    {
+        DisconnectServers(appliedIndex: 0);
+        Server.On("GET", ".*:consul-2:.*/v1/agent/self", 500, "hangs");
+        Server.On("GET", ".*/v1/snapshot", 500, "No cluster leader");
+        Assert.DoesNotMatch("-Stale", ReadError(Save, "NoConsulLeader"));
+    }
+
+    [Fact]
+    public void Errors_of_one_command_share_a_diagnosis()
+    {
+        int observations = 0;
+        Server.On("GET", ".*/v1/kv/.*", 500, "something new");
+        Server.On("GET", ".*/v1/status/peers", call =>
+        {
+            Interlocked.Increment(ref observations);
+            return call.AnswerAsync(200, "[]");
+        });
+
+        ShellResult result = Shell.Run("1..20 | ForEach-Object { \"kv/$_\" } | Invoke-ConsulApi -PetSet consul @kube");
+
+        Assert.Equal(20, result.Errors.Count);
+        Assert.InRange(observations, 0, 19);
+    }
+
+    [Fact]
     public void Change_without_a_leader_suggests_no_wait_that_cannot_end()
     {
         DisconnectServers(appliedIndex: 0);

@@ -97,6 +97,30 @@ public sealed class UnmanagedWorkloadTests : FakeShellTest
     }
 
     [Fact]
+    public void Rollout_is_not_completed_while_the_old_Pod_has_the_only_copy()
+    {
+        Add("Deployment", "", Ready);
+        JsonObject oldPod = Set.Cluster.Find("default", "pods", "mesh-a-b")!;
+        oldPod["metadata"]!["name"] = "mesh-a-old";
+        Add("Deployment", "", NoImage, image: "consul:1.17");
+        Set.Cluster.Put("pods", oldPod);
+
+        string error = ReadError();
+
+        Assert.Matches("cannot get the image.*each restart loses all data.*Move its data", error);
+        Assert.DoesNotMatch("set image", error);
+    }
+
+    [Fact]
+    public void Log_of_a_workload_without_servers_is_not_quoted()
+    {
+        Add("Deployment", "agent -retry-join=x", Crashed);
+        Server.On("GET", ".*/log", 200, "2020-01-01T00:00:00Z ==> sesame\n");
+
+        Assert.DoesNotMatch("sesame", ReadError());
+    }
+
+    [Fact]
     public void Only_Deployment_of_a_namespace_is_diagnosed_without_its_name()
     {
         Add("Deployment", "", NoImage);
@@ -123,10 +147,10 @@ public sealed class UnmanagedWorkloadTests : FakeShellTest
         return $"{result.Errors[0]} {result.Errors[0].ErrorDetails.RecommendedAction}";
     }
 
-    private void Add(string kind, string arguments, string state)
+    private void Add(string kind, string arguments, string state, string image = "consul:latest")
     {
         string spec = $$"""
-            {"nodeName":"worker-1","containers":[{"name":"main","image":"consul:latest","args":["{{arguments}}"]}]}
+            {"nodeName":"worker-1","containers":[{"name":"main","image":"{{image}}","args":["{{arguments}}"]}]}
             """;
         string workload = $$"""
             { "metadata": { "name": "mesh", "namespace": "default", "uid": "m" },

@@ -44,7 +44,7 @@ public sealed partial class TestConsulServiceTests
     [Theory]
     [InlineData("web", "10.9.0.2", true, "overwrite each other")]
     [InlineData("web", "10.9.0.2", false, @"no instance for shop/web-1\. (?!Pods that|Check that)")]
-    [InlineData("web", "192.0.2.1", true, @"no instance for shop/web-1[^.]*\. Check that")]
+    [InlineData("web", "192.0.2.1", true, @"no instance for shop/web-1[^.]*\. The cause is not known")]
     [InlineData("consul", "192.0.2.1", true, "Only the servers of 'consul' register")]
     public void Shared_ID_is_blamed_only_if_two_running_Pods_can_have_used_it(
         string service,

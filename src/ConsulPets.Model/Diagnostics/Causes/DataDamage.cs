@@ -8,25 +8,27 @@ namespace ConsulPets.Diagnostics;
 /// </summary>
 internal static partial class DataDamage
 {
-    // Consul logs an error for each of its snapshots, and then the one with which it ends.
-    private const int DecidingErrors = 5;
-
     /// <summary>Returns whether something else than its files can keep a server from opening them.</summary>
     public static bool HasOtherExplanation(Clues clues, ObservedPod pod)
     {
         bool wasKilled = pod.Containers.Any(container =>
             container.Name == pod.Container && container is { Running: false, End.Reason: "OOMKilled" }
         );
-        IEnumerable<LogLine> lastErrors = clues
-            .GetLog(pod)
-            .Lines.Where(static line => line.Level == ConsulLogLevel.Error)
-            .TakeLast(DecidingErrors);
+        LogLine[] errors = [.. clues.GetLog(pod).Lines.Where(static line => line.Level == ConsulLogLevel.Error)];
+
+        // Consul logs why it cannot read a snapshot or an entry, and then the error with which it ends.
+        IEnumerable<LogLine> lastErrors = errors
+            .Where(static line => ReadErrorPattern().IsMatch(line.Text))
+            .Concat(errors.TakeLast(1));
         bool namesObstacle = lastErrors.Any(static line => ObstaclePattern().IsMatch(LogLine.RemoveStack(line.Text)));
         return wasKilled || namesObstacle || PodChecks.FindNewerImage(clues.Set, pod) is not null;
     }
 
+    [GeneratedRegex("snapshot|failed to get log", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex ReadErrorPattern();
+
     // In this order: the errors of the operating system, a lock, a setting of Raft, a peers.json, and the data of
-    // another version or edition.
+    // another version or edition. Raft restores a snapshot only after it has verified the checksum.
     [GeneratedRegex(
         "no space left|quota exceeded|permission denied|not permitted|read-only file system|input/output error|"
             + "too many open files|out of memory|cannot allocate|invalid argument|no such device|not supported|"
@@ -34,7 +36,7 @@ internal static partial class DataDamage
             + "timeout|temporarily unavailable|no locks|resource busy|"
             + "protocol ?version|too low|must be|"
             + "recovery failed|"
-            + "msg type|enterprise",
+            + "msg type|enterprise|failed to restore snapshot",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
     private static partial Regex ObstaclePattern();

@@ -100,7 +100,7 @@ internal static class KnownLines
                 + "fatal error: fault .*bolt|panic: [^/]*(freelist|page)[^/]* goroutine .*bolt",
             "1.8.7, 1.22, 2.1",
             "cannot start, because files on the volume are damaged",
-            static (clues, pods) => Remedies.SuggestEmptyVolume(clues, pods, "The server needs an empty volume.")
+            Remedies.SuggestReplacingData
         )
         {
             IsRuledOut = DataDamage.HasOtherExplanation,
@@ -150,7 +150,7 @@ internal static class KnownLines
             "cannot reach the address in 'retry_join'",
             static (clues, _) =>
                 Remedies.SuggestReconnect(clues) is { } repair
-                    ? (Remedies.ReconnectNote, repair)
+                    ? ("Repair-ConsulQuorum tries their present addresses, which needs the gossip port.", repair)
                     : (string.Empty, Suggestion.ShowFacts(clues.Workload.Name))
         )
         {

@@ -8,6 +8,8 @@ internal static class Remedies
     public const string ReconnectNote =
         "Repair-ConsulQuorum connects the servers now, but each new Pod has the same problem.";
 
+    private const string Runbook = "docs/runbooks/no-leader.md in the module folder";
+
     // Twice a small limit can still be too little to read the data at the start.
     private const long MinMemoryLimit = 512 << 20;
 
@@ -31,26 +33,38 @@ internal static class Remedies
             );
         }
 
-        const string Runbook = "docs/runbooks/no-leader.md in the module folder";
+        return (
+            $"{reason} Reset-ConsulPet needs a quorum of the other servers. If they have no quorum, see {Runbook}.",
+            null
+        );
+    }
+
+    /// <summary>Returns what to do with damaged data, which depends on the other copies.</summary>
+    public static (string Remedy, Suggestion? Fix) SuggestReplacingData(Clues clues, ObservedPod[] pods)
+    {
+        const string Reason = "The server needs an empty volume.";
         int otherServers = clues.Workload.Replicas - pods.Length;
         if (clues.HasLeader || otherServers >= RaftQuorum.Majority(clues.Workload.Replicas))
         {
-            return (
-                $"{reason} Reset-ConsulPet needs a quorum of the other servers. If they have no quorum, see {Runbook}.",
-                null
-            );
+            return SuggestEmptyVolume(clues, pods, Reason);
         }
 
         if (otherServers > 0)
         {
-            return (
-                $"{reason} Too few other servers remain. Follow 'Recover from a lost majority' in {Runbook}.",
-                null
-            );
+            return ($"{Reason} Too few other servers remain. Follow 'Recover from a lost majority' in {Runbook}.", null);
+        }
+
+        string[] otherClaims =
+        [
+            .. clues.Set.Claims.Select(static claim => claim.Name).Except(pods.SelectMany(static pod => pod.Claims)),
+        ];
+        if (otherClaims.Length > 0)
+        {
+            return ($"Delete nothing, because {Phrases.List(otherClaims)} can have a copy. See {Runbook}.", null);
         }
 
         return (
-            $"{reason} No other server has the data. Keep a copy of the volume if you can, and restore a backup, "
+            $"{Reason} No other server of this set has the data. Keep a copy of the volume, and restore a backup, "
                 + $"as in 'Damaged data' in {Runbook}.",
             null
         );

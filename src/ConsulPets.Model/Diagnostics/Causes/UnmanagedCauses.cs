@@ -34,9 +34,12 @@ internal static class UnmanagedCauses
     /// <summary>Returns a cause whose command is one of kubectl. Null if no rule applies.</summary>
     public static Cause? Find(UnmanagedWorkload workload, Evidence evidence)
     {
-        // Another container can be an application, whose log is not quoted.
+        // Errors reach reports, which quote only the logs of Consul servers.
         PetSetObservation set = workload.Set;
-        LogTail[] consulLogs = [.. evidence.Logs.Where(log => set.Pods.Any(pod => pod.Container == log.Container))];
+        LogTail[] consulLogs =
+        [
+            .. evidence.Logs.Where(log => workload.RunsServers && set.Pods.Any(pod => pod.Container == log.Container)),
+        ];
         var clues = new Clues(set, evidence with { Logs = consulLogs });
         Cause? cause = Rules.Select(rule => rule(clues)).FirstOrDefault(static cause => cause is not null);
         if (cause is null || clues.GetAffectedPods(cause) is not [var pod, ..])
@@ -73,8 +76,8 @@ internal static class UnmanagedCauses
         const string Remedy =
             "Docker Hub's image 'consul' ends at 1.15, and has no tag 'latest'. Use 'hashicorp/consul:<version>'.";
 
-        // The version of the data on a volume is not known.
-        if (image.Version is null && (pod.KeepsData || workload.HasReadyPod))
+        // A ready Pod can have the only copy of the data, and the version of the data on a volume is not known.
+        if (workload.HasReadyPod || (image.Version is null && pod.KeepsData))
         {
             return (Remedy, null);
         }

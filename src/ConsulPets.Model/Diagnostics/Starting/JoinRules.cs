@@ -92,7 +92,7 @@ internal sealed class JoinRules(
         {
             return new StartProblem(
                 $"{detail}.",
-                "The Pods cannot resolve the name of their own Service, so another name does not help."
+                $"The name of their Service, '{host}', does not resolve in the Pods either."
             );
         }
 

@@ -41,6 +41,20 @@ internal sealed record UnmanagedWorkload(string Kind, PetSetObservation Set)
             return ("It is scaled to 0.", Advice.Run("To list all pet sets", $"Get-ConsulPetSet -AllNamespaces"));
         }
 
+        // The next rollout can end the only copy of the data. The Service of the Deployment usually has its name.
+        if (HasReadyPod && RunsServers)
+        {
+            string? risk = IsDevelopment ? "It runs Consul with -dev, so each restart loses all data." : null;
+            return (
+                $"{cause?.Detail} {risk}".Trim(),
+                Advice.Run(
+                    "Move its data into a pet set, as in 'Servers in a Deployment' in docs/runbooks/replace-set.md "
+                        + "in the module folder. To start",
+                    $"New-ConsulPetSet {name}-pets"
+                )
+            );
+        }
+
         if (cause is not null)
         {
             return (cause.Detail, cause.CreateAdvice(Set.Workload));
@@ -60,22 +74,6 @@ internal sealed record UnmanagedWorkload(string Kind, PetSetObservation Set)
             return (Phrases.EndWithPeriod(state), Advice.CollectFacts(name));
         }
 
-        if (!RunsServers)
-        {
-            return (
-                "Nothing shows that it runs Consul servers.",
-                Advice.Run("To see its state", $"Get-ConsulDiagnostic {name}")
-            );
-        }
-
-        // The Service of the Deployment usually has its name.
-        return (
-            IsDevelopment ? "It runs Consul with -dev, so each restart loses all data." : string.Empty,
-            Advice.Run(
-                "Move its data into a pet set, as in 'Servers in a Deployment' in docs/runbooks/replace-set.md "
-                    + "in the module folder. To start",
-                $"New-ConsulPetSet {name}-pets"
-            )
-        );
+        return ("Nothing shows that it runs Consul servers.", Advice.Run("To see its state", $"Get-ConsulDiagnostic {name}"));
     }
 }
