@@ -134,7 +134,10 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         return set is null ? error : CauseErrors.Explain(error, set, command, parameters);
     }
 
-    private async Task<PetSetObservation?> DiagnoseAgainAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    private async Task<PetSetObservation?> DiagnoseAgainAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         ReadAhead.DiscardPrefetchedResponses();
         Reading<PetSetObservation> reading = await cluster.ReadEvidenceAsync<PetSetObservation>(
@@ -144,7 +147,10 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             TimePerServer * (workload.Replicas + 2)
         );
         return reading.TryGet(out PetSetObservation? set, out _)
-            ? set with { Cause = await FindCauseAsync(set, cancellationToken) }
+            ? set with
+            {
+                Cause = await FindCauseAsync(set, cancellationToken),
+            }
             : null;
     }
 }

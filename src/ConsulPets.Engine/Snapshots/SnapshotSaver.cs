@@ -163,7 +163,8 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         }
 
         // Without agent:read, no index is known.
-        hasServerWithLoadedData = states.Any(static state => state.Index > 0) || states.All(static state => state.Index < 0);
+        hasServerWithLoadedData =
+            states.Any(static state => state.Index > 0) || states.All(static state => state.Index < 0);
         var newestFirst = states.OrderByDescending(static state => state.Index).ToList();
         var leaders = newestFirst.Where(static state => state.IsLeader);
         var followers = newestFirst.Where(static state => !state.IsLeader);

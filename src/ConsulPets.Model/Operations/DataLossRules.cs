@@ -181,7 +181,9 @@ internal static class DataLossRules
         }
 
         var ephemeralData = PodBoundData.FromObservation(view.Set);
-        if (!ephemeralData.Pods.Contains(pod) || view.IsEmptySet)
+        bool hasNotRun = view.AwaitsFirstLeader && pod is { Running: false, Restarts: 0 };
+        bool isEmpty = view.IsEmptySet || hasNotRun || DataEvidence.HasNoData(view.Set, pod);
+        if (!ephemeralData.Pods.Contains(pod) || isEmpty)
         {
             return null;
         }

@@ -192,7 +192,10 @@ internal sealed class ServiceView
         bool quotesApplication =
             explained.Logs.Count > 0 && !pod.Container.StartsWith("consul", StringComparison.Ordinal);
         return quotesApplication
-            ? explained with { LacksCause = false }
+            ? explained with
+            {
+                LacksCause = false,
+            }
             : explained.SuggestFactsIfUnexplained(Set.Workload, $"{pod.Namespace}/{pod.Name}");
     }
 

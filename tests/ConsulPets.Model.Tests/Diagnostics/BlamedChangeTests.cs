@@ -130,6 +130,37 @@ public sealed class BlamedChangeTests
     }
 
     [Fact]
+    public void One_empty_server_does_not_show_that_the_crashing_ones_never_worked()
+    {
+        PetSetObservation set = Leaderless
+            .RunsEmpty("consul-2", Ago(300))
+            .NeverStarts("consul-0")
+            .NeverStarts("consul-1");
+
+        Assert.False(DataEvidence.HasNeverWorked(set.Consul(static consul => consul with { Peers = [] })));
+    }
+
+    [Fact]
+    public void Replaced_Pods_without_volumes_do_not_show_that_the_set_never_worked()
+    {
+        PetSetObservation set = All.Aggregate(Unelected(), static (changed, name) =>
+            changed.RunsEmpty(name, Ago(60)).Pod(name, static pod => pod with { KeepsData = false, Claims = [] })
+        );
+
+        Assert.False(DataEvidence.HasNeverWorked(set with { Claims = [] }));
+    }
+
+    [Fact]
+    public void Template_is_named_although_the_servers_had_a_leader_with_it_for_minutes()
+    {
+        PetSetObservation set = All.Aggregate(Leaderless, static (changed, name) =>
+            changed.Pod(name, static pod => pod with { Containers = [new("consul", false, Ago(420), 0, null, null)] })
+        );
+
+        Assert.Contains("Helm", set.CauseOf(Changed(null, 450))!.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Timeout_that_already_names_the_cause_gets_its_command()
     {
         ObservedServer survivor = GivenServers.Survivor("consul-0", voters: All);

@@ -86,7 +86,10 @@ public sealed class DamagedDataTests
     [Fact]
     public void Only_server_is_not_the_only_copy_while_other_claims_exist()
     {
-        PetSetObservation set = Given.Healthy(1).Crashing("consul-0").NoConsul() with { Claims = Given.Healthy().Claims };
+        PetSetObservation set = Given.Healthy(1).Crashing("consul-0").NoConsul() with
+        {
+            Claims = Given.Healthy().Claims,
+        };
 
         Assert.Matches("data-consul-1.* can have", set.CauseOf(Log("consul-0", LogGap))!.Remedy);
     }

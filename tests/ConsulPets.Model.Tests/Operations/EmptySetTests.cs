@@ -270,6 +270,21 @@ public sealed class EmptySetTests : PlannerTest
         Assert.DoesNotContain("Undo", ForSet(Given.Healthy().NoLeader()), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("consul-0", false)]
+    [InlineData("consul-1", true)]
+    public void Server_that_crashes_can_have_data_although_another_one_is_empty(string server, bool canHaveData)
+    {
+        PetSetObservation set = Unelected().NeverStarts("consul-1");
+        set = set with
+        {
+            Pods = [.. set.Pods.Select(static pod => pod with { KeepsData = false, DataClaim = null, Claims = [] })],
+            Claims = [],
+        };
+
+        Assert.Equal(canHaveData, !DataEvidence.HasNoData(set, set.Pods.Single(pod => pod.Name == server)));
+    }
+
     private static bool IsDeletion(OperationStep step) => step.Kind == OperationStepKind.DeletePod;
 
     private static string[] GetDeletedPods(List<OperationStep> steps) =>

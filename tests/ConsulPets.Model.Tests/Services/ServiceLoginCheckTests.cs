@@ -44,9 +44,19 @@ public class ServiceLoginCheckTests
     }
 
     [Theory]
-    [InlineData("An ACL token must be provided to call this endpoint", "^Failed: .*no auth method", "consul-dataplane", "^Get-ConsulDiagnostic consul -Pod shop/web-1$")]
+    [InlineData(
+        "An ACL token must be provided to call this endpoint",
+        "^Failed: .*no auth method",
+        "consul-dataplane",
+        "^Get-ConsulDiagnostic consul -Pod shop/web-1$"
+    )]
     [InlineData("open /data: permission denied", "^Skipped: .*the servers' logs", "web", "^kubectl logs web-1")]
-    public void Pod_without_an_auth_method_fails_only_if_Consul_has_asked_it_for_a_token(string error, string result, string container, string fix)
+    public void Pod_without_an_auth_method_fails_only_if_Consul_has_asked_it_for_a_token(
+        string error,
+        string result,
+        string container,
+        string fix
+    )
     {
         var sidecar = new MeshPod(new("shop", "web-1", "uid"), new("shop", "Pod", "web-1"), MeshRole.Sidecar, "consul");
         var pod = new ServicePod(sidecar.Id, "web", null) { Mesh = sidecar, IsInjected = true };

@@ -54,7 +54,7 @@ public sealed class RemovalLeftoverTests() : FakeShellTest("consul-server")
         Set.Cluster.Remove("default", "persistentvolumeclaims", "data-consul-server-1");
         Set.Cluster.Remove("default", "persistentvolumeclaims", "data-consul-server-2");
         Set.Cluster.Remove("default", "statefulsets", "consul-server");
-        Set.Cluster.Remove("default", "pods", "consul-server-0");
+        Array.ForEach(["0", "1", "2"], ordinal => Set.Cluster.Remove("default", "pods", $"consul-server-{ordinal}"));
 
         ShellResult result = Shell.Run($"{command} @kube");
 

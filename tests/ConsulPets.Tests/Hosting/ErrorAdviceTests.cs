@@ -42,18 +42,16 @@ public sealed class ErrorAdviceTests : FolderTest
     [Fact]
     public void Errors_of_one_command_share_a_diagnosis()
     {
-        int observations = 0;
-        Server.On("GET", ".*/v1/kv/.*", 500, "something new");
-        Server.On("GET", ".*/v1/status/peers", call =>
-        {
-            Interlocked.Increment(ref observations);
-            return call.AnswerAsync(200, "[]");
-        });
+        Server.On("GET", ".*/v1/(kv/.*|txn)", 500, "something new");
 
-        ShellResult result = Shell.Run("1..20 | ForEach-Object { \"kv/$_\" } | Invoke-ConsulApi -PetSet consul @kube");
+        ShellResult result = Shell.Run("Get-ConsulKey (1..20) -PetSet consul @kube");
 
         Assert.Equal(20, result.Errors.Count);
-        Assert.InRange(observations, 0, 19);
+        Assert.InRange(
+            Server.Requests.Count(static request => request.Path.EndsWith("/pods", StringComparison.Ordinal)),
+            2,
+            9
+        );
     }
 
     [Fact]

@@ -20,12 +20,6 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutContext su
         CancellationToken cancellationToken
     )
     {
-        // The rules protect data.
-        if (subject.View.IsEmptySet)
-        {
-            return (null, RolloutFinding.None);
-        }
-
         string image = subject.Template?.Image ?? workload.Image;
         IReadOnlyList<ObservedPod> pods = set?.Pods
             ?? await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
@@ -52,7 +46,13 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutContext su
             );
         }
 
+        // The other rules protect data, and the servers can have elected a leader since the plan.
         set ??= await ObserveAgainAsync(cancellationToken);
+        if (subject.View.IsEmptySet && !DataEvidence.ShowsData(set))
+        {
+            return (null, RolloutFinding.None);
+        }
+
         if (subject.Template is not { } template || VersionChange.Find(set, image, reportedVersion) is not { } change)
         {
             return (null, RolloutFinding.None);

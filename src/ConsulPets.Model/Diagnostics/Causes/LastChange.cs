@@ -16,6 +16,8 @@ internal sealed partial class LastChange(Clues clues, Cause cause)
 
     private static readonly TimeSpan SuspectWindow = TimeSpan.FromHours(1);
 
+    private static readonly TimeSpan MinProvenTime = TimeSpan.FromMinutes(30);
+
     // The time of a Pod's status comes from its node, and the time of a change from the API server.
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
 
@@ -192,13 +194,15 @@ internal sealed partial class LastChange(Clues clues, Cause cause)
         return !clues.HasLeader && clues.Workload.Replicas - downCount < RaftQuorum.Majority(clues.Workload.Replicas);
     }
 
-    // Each server has started after the change, and has been ready before it lost the leader.
+    // Each server has started after the change, and has been ready before it lost the leader. A change of the network
+    // acts at once, but one of the template or a file can need load to do harm.
     private bool HasHadLeaderWith(ObservedChange change) =>
         cause.Check == "Leader"
         && affectedPods.All(pod =>
             pod is { Ready: false, RunningSince: { } startTime, ReadyChanged: { } unreadySince }
             && change.Time < startTime
             && unreadySince - startTime > ClockTolerance
+            && (change is { Kind: not null, IsFile: false } || unreadySince - change.Time > MinProvenTime)
         );
 
     // Kubernetes completes a rollout when all Pods are ready with it.

@@ -51,7 +51,10 @@ internal static class Remedies
 
         if (otherServers > 0)
         {
-            return ($"{Reason} Too few other servers remain. Follow 'Recover from a lost majority' in {Runbook}.", null);
+            return (
+                $"{Reason} Too few other servers remain. Follow 'Recover from a lost majority' in {Runbook}.",
+                null
+            );
         }
 
         string[] otherClaims =

@@ -62,11 +62,23 @@ internal static class DataEvidence
         }
 
         int podsThatNeverWorked = set.Pods.Count(pod => HasNeverBeenReady(set, pod));
-        return set.Servers.Count > 0
-            || set.Workload.Operation?.EmptyAt is not null
+        if (
+            set.Workload.Operation?.EmptyAt is not null
             || podsThatNeverWorked >= RaftQuorum.Majority(set.Workload.Replicas)
-            || IsEmpty(set, emptyAt: null);
+        )
+        {
+            return true;
+        }
+
+        // A new Pod without a volume is empty, whatever its predecessor had.
+        bool hasKeptAllData = set.Pods.All(pod => pod.KeepsData || IsFirstPod(set, pod));
+        bool areAllEmpty =
+            set.Servers.Count > 0 && set.Pods.All(pod => Responds(set, pod) || HasNeverBeenReady(set, pod));
+        return hasKeptAllData && (areAllEmpty || IsEmpty(set, emptyAt: null));
     }
+
+    /// <summary>Returns whether one server reports that it is empty, whatever those have that do not respond.</summary>
+    public static bool HasNoData(PetSetObservation set, ObservedPod pod) => !ShowsData(set) && Responds(set, pod);
 
     /// <summary>Returns whether a server shows that the set has worked, or an operation has recorded that.</summary>
     public static bool HasWorked(PetSetObservation set)

@@ -74,6 +74,9 @@ internal sealed record UnmanagedWorkload(string Kind, PetSetObservation Set)
             return (Phrases.EndWithPeriod(state), Advice.CollectFacts(name));
         }
 
-        return ("Nothing shows that it runs Consul servers.", Advice.Run("To see its state", $"Get-ConsulDiagnostic {name}"));
+        return (
+            "Nothing shows that it runs Consul servers.",
+            Advice.Run("To see its state", $"Get-ConsulDiagnostic {name}")
+        );
     }
 }
