@@ -75,7 +75,7 @@ internal static class ServiceLoginCheck
             return CheckVerdict.Failed(
                 $"Consul asks the Pod {pod} for a token, but the injector has given it no auth method to log in with. "
                     + "Create one with a binding rule, and name it in 'connectInject.overrideAuthMethodName'. "
-                    + "Or let the chart create it with 'global.acls.manageSystemACLs'. Then replace the Pod.",
+                    + "Then replace the Pod.",
                 view.SuggestFacts(pod),
                 $"{pod}"
             );

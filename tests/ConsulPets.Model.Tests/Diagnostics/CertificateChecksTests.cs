@@ -6,6 +6,17 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 public class CertificateChecksTests
 {
     [Fact]
+    public void Servers_that_do_not_respond_are_not_said_to_lack_TLS()
+    {
+        PetSetObservation set = Given.Healthy().NoConsul();
+        set = set with { Pods = [.. set.Pods.Select(static pod => pod with { TlsPort = null })] };
+
+        ConsulPetSetCheck check = CheckInput.Of(set).Run().Single(static check => check.Name == "Certificates");
+
+        Assert.Equal("The Pods declare no port for HTTPS.", check.Detail);
+    }
+
+    [Fact]
     public void Certificate_that_expires_soon_is_not_called_expired()
     {
         CheckVerdict verdict = CertificateChecks.CheckServerCertificates(

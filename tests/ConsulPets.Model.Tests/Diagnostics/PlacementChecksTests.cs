@@ -60,14 +60,14 @@ public class PlacementChecksTests
                     .Nodes(static n => n.Name == "worker-3" ? null : n),
             "Nodes",
             CheckResult.Warning,
-            "Some servers share a node",
+            "Some servers must share a node",
             "kubectl get nodes --show-labels"
         ),
         ["too few nodes without a rule"] = (
             static a => a.WithSpreading().Nodes(static n => n.Name == "worker-3" ? null : n),
             "Nodes",
             CheckResult.Warning,
-            "2 nodes for 3 servers. Some servers share a node.",
+            "2 nodes for 3 servers. Some servers must share a node, or stay Pending.",
             "kubectl get nodes --show-labels"
         ),
         ["unreadable nodes and an unscheduled Pod"] = (

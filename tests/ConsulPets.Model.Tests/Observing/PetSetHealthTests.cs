@@ -12,6 +12,7 @@ public class PetSetHealthTests
             { "nothing runs yet", PetSetStatus.Bootstrapping, "0 of 3 Pods are ready." },
             { "a missing image", PetSetStatus.Bootstrapping, "consul-1: ImagePullBackOff: no such image." },
             { "servers that join", PetSetStatus.Bootstrapping, "2 of 3 servers have joined." },
+            { "hidden members", PetSetStatus.Bootstrapping, "ACLs hide how many servers have joined." },
             { "an election", PetSetStatus.NoLeader, "The servers have not elected a leader." },
             {
                 "quorum lost",
@@ -70,6 +71,10 @@ public class PetSetHealthTests
                 .Consul(static consul => consul with { Peers = [] })
                 .Is("consul-2", ConsulMemberStatus.Failed)
                 .Plus(Given.Member("web-1") with { Tags = new Dictionary<string, string> { ["role"] = "node" } }),
+            "hidden members" => Given
+                .Healthy()
+                .NoLeader()
+                .Consul(static consul => consul with { Peers = [], Members = [] }),
             "an election" => Given.Healthy().NoLeader(),
             "quorum lost" => Given
                 .Healthy()

@@ -117,11 +117,8 @@ internal static class UnknownCause
             return $"The elections have failed {UnknownSuffix}{voterNote}";
         }
 
-        int joinedCount = clues.Set.Consul!.Members.Count(static member =>
-            member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-        );
-        return $"The first election has not taken place {UnknownSuffix} {joinedCount} of {clues.Workload.Replicas} "
-            + "servers have joined.";
+        string progress = BootstrapRules.DescribeJoinedServers(clues.Set.Consul!, clues.Workload);
+        return $"The first election has not taken place {UnknownSuffix} {progress}.";
     }
 
     // Gossip needs some seconds to notice that a server is gone, and Kubernetes replaces a Pod sooner.

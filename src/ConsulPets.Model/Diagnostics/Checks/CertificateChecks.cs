@@ -136,7 +136,12 @@ internal static class CertificateChecks
     {
         if (subject.Observation.Pods.All(static pod => pod.TlsPort is null))
         {
-            return CheckVerdict.Skipped("The servers do not use TLS.");
+            // A server that does not respond on its HTTP port can have turned that port off for another one.
+            return CheckVerdict.Skipped(
+                subject.Observation.Consul is null
+                    ? "The Pods declare no port for HTTPS."
+                    : "The servers do not use TLS."
+            );
         }
 
         if (!reading.TryGet(out IReadOnlyList<ObservedCertificate>? certificates, out ObservedFailure? failure))

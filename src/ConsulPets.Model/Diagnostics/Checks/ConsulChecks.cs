@@ -133,14 +133,8 @@ internal static class ConsulChecks
 
         if (BootstrapRules.HasNothingToLose(observation))
         {
-            int aliveCount = consul.Members.Count(static member =>
-                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-            );
-            return CheckVerdict.Failed(
-                "The first election has not taken place. "
-                    + $"{aliveCount} of {observation.Workload.Replicas} servers have joined.",
-                subject.SuggestWait()
-            );
+            string progress = BootstrapRules.DescribeJoinedServers(consul, observation.Workload);
+            return CheckVerdict.Failed($"The first election has not taken place. {progress}.", subject.SuggestWait());
         }
 
         string reason = consul.Quorum is { HasQuorum: false } quorum

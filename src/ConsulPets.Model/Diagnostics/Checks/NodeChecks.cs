@@ -237,7 +237,7 @@ internal static class NodeChecks
         string effect =
             rule.GetMaxPods(domainCount) < subject.Workload.Replicas
                 ? "The topology spread can keep a new Pod Pending."
-                : $"Some servers share a {unit}.";
+                : $"Some servers must share a {unit}, or stay Pending.";
         return CheckVerdict.Warning($"{detail} {effect}{unavailableNote}", fix, names);
     }
 

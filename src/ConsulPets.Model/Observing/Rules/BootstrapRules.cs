@@ -36,6 +36,17 @@ internal static class BootstrapRules
         return observation.Pods.Count > 0 || isWorkloadNew || HasOnlyNewClaims(observation);
     }
 
+    /// <summary>Returns how many servers the responding one knows. Each agent is a member of its own pool.</summary>
+    public static string DescribeJoinedServers(ObservedConsul consul, ObservedWorkload workload)
+    {
+        int count = consul.Members.Count(static member =>
+            member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+        );
+        return consul.Members.Count == 0
+            ? "ACLs hide how many servers have joined"
+            : $"{count} of {workload.Replicas} servers have joined";
+    }
+
     /// <summary>Returns whether no claim has ever had a volume, so that deleting the claims loses nothing.</summary>
     public static bool HasNoVolume(PetSetObservation set) =>
         HasOnlyNewClaims(set)

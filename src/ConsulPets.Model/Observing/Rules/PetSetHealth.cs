@@ -86,10 +86,7 @@ internal static class PetSetHealth
 
         if (isNewSet)
         {
-            int aliveServers = consul.Members.Count(static member =>
-                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-            );
-            string progress = $"{aliveServers} of {observation.Workload.Replicas} servers have joined";
+            string progress = BootstrapRules.DescribeJoinedServers(consul, observation.Workload);
             return (PetSetStatus.Bootstrapping, JoinSentences(progress, podProblem));
         }
 
