@@ -45,7 +45,7 @@ public sealed class BrokenSetScenario
 
         PSObject finding = set.WaitForCause("DataDamaged", "raft-log-gap");
 
-        Assert.Matches("log not found.*No other server has the data", finding.Text("Detail"));
+        Assert.Matches("log not found.*No other server of this set has the data", finding.Text("Detail"));
         string[] commands =
         [
             "Reset-ConsulPet consul-0",
