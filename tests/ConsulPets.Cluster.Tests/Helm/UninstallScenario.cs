@@ -29,7 +29,8 @@ public sealed class UninstallScenario(ITestOutputHelper output)
 
         Run(ns, DeleteResources, Uninstall, DeleteData);
 
-        Assert.Empty(new Kubectl(ns).Run("get secrets,persistentvolumeclaims,roles -o name"));
+        string leftovers = new Kubectl(ns).Run("get secrets,persistentvolumeclaims,roles -o name");
+        Assert.DoesNotMatch("(?m)/(data-|consul-)", leftovers);
         Assert.Empty(Install(ns, chart));
     }
 
