@@ -7,7 +7,7 @@ Needs a built module. The commands alternate in one PowerShell, and each time is
 param(
     [Parameter(Mandatory)] [string] $Namespace,
     [string] $Name = 'consul-server',
-    [int] $Runs = 7,
+    [int] $Runs = 5,
     [ValidateNotNullOrEmpty()] [string] $KubeConfig = ($env:CONSULPETS_TEST_KUBECONFIG ?? $(throw 'Specify -KubeConfig.'))
 )
 
