@@ -22,7 +22,7 @@ public sealed class GetConsulDiagnosticTests : FakeShellTest
     }
 
     [Fact]
-    public void Application_with_hints_at_Consul_is_not_described_as_Consul()
+    public void Workload_with_only_hints_at_Consul_is_described_without_its_log()
     {
         AddPod(
             "shop",
@@ -32,7 +32,10 @@ public sealed class GetConsulDiagnosticTests : FakeShellTest
             """
         );
 
-        Assert.Equal("PetSetNotFound", Shell.Run("Get-ConsulDiagnostic shop @kube").ErrorId);
+        string page = ReadPage("shop");
+
+        Assert.Contains("main ports: 8300", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("sesame", page, StringComparison.Ordinal);
     }
 
     [Fact]

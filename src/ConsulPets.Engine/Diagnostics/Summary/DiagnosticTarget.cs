@@ -8,6 +8,12 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <param name="Workload">Unless it is a pet set, only its name, its labels, and its selector have a meaning.</param>
 internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, ObservedWorkload Workload, bool IsPetSet)
 {
+    /// <param name="pod">A Pod of the servers, or their template.</param>
+    public InstalledPod ReadServer(JsonElement pod, DateTimeOffset now) =>
+        IsPetSet || NamesConsul(pod)
+            ? InstalledPod.FromServer(pod, now)
+            : InstalledPod.FromOther(pod, new ComponentDetector(Workload), now);
+
     public static async Task<DiagnosticTarget> FromPetSetAsync(PageReads reads, ObservedWorkload set)
     {
         JsonElement json = default;
@@ -36,7 +42,9 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
         var matches = deployments
             .UnionBy(owners, static workload => workload.Id)
             .Where(workload => name is null ? RunsServers(workload.Json) : workload.Id.Name == name)
-            .Where(static workload => RunsConsul(workload.Json))
+            .Where(static workload =>
+                ConsulRoles.Detect(workload.Json, PetSetKind.StatefulSet, []) >= ConsulRole.Client
+            )
             .ToArray();
         if (matches is not [var (id, json)])
         {
@@ -47,15 +55,13 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
         return new DiagnosticTarget(id, json, workload, IsPetSet: false);
     }
 
-    // Ports and paths are only hints, and the log of this container will be read.
-    private static bool RunsConsul(JsonElement workload)
+    // Labels, ports, and paths are only hints, which an application can have too.
+    private static bool NamesConsul(JsonElement pod)
     {
-        JsonElement container = ConsulContainer.Find(workload.PodSpec());
-        bool namesProgram =
-            ConsulDetector.IsNamedConsul(container)
+        JsonElement container = ConsulContainer.Find(pod.GetProperty("spec"));
+        return ConsulDetector.IsNamedConsul(container)
             || ConsulDetector.IsServer(container)
-            || ComponentDetector.FindAgents(workload.Template()).Any();
-        return namesProgram && ConsulRoles.Detect(workload, PetSetKind.StatefulSet, []) >= ConsulRole.Client;
+            || ComponentDetector.FindAgents(pod).Any();
     }
 
     private static bool RunsServers(JsonElement workload) =>

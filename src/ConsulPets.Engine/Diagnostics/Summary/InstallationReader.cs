@@ -100,10 +100,7 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             namespaceName,
             target.Workload.Selector
         );
-        InstalledPod[] servers =
-        [
-            .. selectedPods.Select(pod => InstalledPod.FromServer(pod, reads.Now)).Where(IsServer),
-        ];
+        InstalledPod[] servers = [.. selectedPods.Select(pod => target.ReadServer(pod, reads.Now)).Where(IsServer)];
         Dictionary<WorkloadId, JsonElement> objects = (await objectsRead)
             .SelectMany(static kind => kind)
             .ToDictionary(

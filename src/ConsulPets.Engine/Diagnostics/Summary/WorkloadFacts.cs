@@ -63,10 +63,10 @@ internal sealed class WorkloadFacts(DiagnosticTarget target, DateTimeOffset now)
         JsonElement json = workload.Json.Template();
         InstalledPod pod =
             workload.Id == target.Servers
-                ? InstalledPod.FromServer(json, now)
+                ? target.ReadServer(json, now)
                 : InstalledPod.FromOther(json, new ComponentDetector(target.Workload), now);
         return new PodFacts(
-            "no Pod, and this template",
+            "no Pod was found, and this is the template",
             [.. pod.Facts.Values.Where(static value => value.Name != "state")]
         )
         {
