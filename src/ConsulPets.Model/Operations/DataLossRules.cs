@@ -182,7 +182,10 @@ internal static class DataLossRules
 
         var ephemeralData = PodBoundData.FromObservation(view.Set);
         bool hasNotRun = view.AwaitsFirstLeader && pod is { Running: false, Restarts: 0 };
-        bool isEmpty = view.IsEmptySet || hasNotRun || DataEvidence.HasNoData(view.Set, pod);
+        bool isNewSet =
+            BootstrapRules.HasNothingToLose(view.Set)
+            && view.Pods.All(other => DataEvidence.HasNeverBeenReady(view.Set, other));
+        bool isEmpty = view.IsEmptySet || isNewSet || hasNotRun || DataEvidence.HasNoData(view.Set, pod);
         if (!ephemeralData.Pods.Contains(pod) || isEmpty)
         {
             return null;

@@ -260,6 +260,16 @@ public sealed class EmptySetTests : PlannerTest
     }
 
     [Fact]
+    public void Crashing_Pod_is_replaced_with_its_volume_if_no_Pod_of_the_set_was_ever_ready()
+    {
+        PetSetObservation set = Unelected()
+            .NeverStarts("consul-1")
+            .ClaimOf("consul-1", static claim => claim with { Deleting = true });
+
+        Assert.Contains("consul-1", GetDeletedPods(Run(Update, set).Steps));
+    }
+
+    [Fact]
     public void Timeout_suggests_a_rollback_only_if_the_set_worked_before()
     {
         string ForSet(PetSetObservation set) =>
