@@ -82,7 +82,7 @@ internal static class ServicePodCheck
         }
 
         string standbys = Phrases.List([.. overduePods.Select(static pod => $"{pod}")]);
-        string note = $"These run but fail their readiness probe, which is only right for a standby: {standbys}.";
+        string note = $"These Pods fail only their readiness probe, which is normal only for a standby: {standbys}.";
         return CheckVerdict.Passed($"{detail} {note}") with { IsNotable = true };
     }
 

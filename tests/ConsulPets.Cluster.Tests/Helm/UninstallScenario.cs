@@ -86,7 +86,8 @@ public sealed class UninstallScenario(ITestOutputHelper output)
     private void Run(TestNamespace ns, params string[] blocks)
     {
         string prologue =
-            $"$env:KUBECONFIG = '{ns.Cluster.AdminKubeConfig}'; Set-Alias helm (Get-Command '{Helm.Programs[0]}').Source";
+            $"$env:KUBECONFIG = '{ns.Cluster.AdminKubeConfig}'; "
+            + $"Set-Alias helm (Get-Command '{Helm.Programs[0]}').Source";
         string script = string.Join('\n', blocks)
             .Replace("--namespace consul", $"--namespace {ns.Name}", StringComparison.Ordinal);
         output.WriteLine(UserScript.Run(ns, $"{prologue}\nSet-Location '{ns.Folder}'\n{script}"));

@@ -90,7 +90,10 @@ public sealed class RemovalLeftoverTests() : FakeShellTest("consul-server")
         Set.PutSecret(TokenSecret, "token", "8f3a4c5e-0000-4000-8000-000000000001");
         Put(
             "services",
-            $$"""{"name":"injector","namespace":"default","labels":{ {{ReleaseLabels}}, "component":"connect-injector"} }"""
+            $$"""
+            { "name": "injector", "namespace": "default",
+              "labels": { {{ReleaseLabels}}, "component": "connect-injector" } }
+            """
         );
         Put(
             "servicedefaults",

@@ -315,7 +315,7 @@ internal sealed class InPlaceWriter(
             throw new ConsulPetsException(
                 ErrorId.PodCommandFailed,
                 $"A command in Pod '{pod.Name}' did not end.",
-                Advice.Run("The cause is not known. To collect the facts", $"Get-ConsulDiagnostic {workload.Name}"),
+                Advice.CollectFacts(workload.Name),
                 pod.Name
             );
         }

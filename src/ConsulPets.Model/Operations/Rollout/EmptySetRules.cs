@@ -12,8 +12,8 @@ internal static class EmptySetRules
     public static RolloutFinding GetFinding(OperationView view)
     {
         const string Note =
-            "No server has data, and there is no leader. So the command replaces the Pods without waiting for a "
-            + "healthy set, and keeps their volumes. If the servers elect a leader meanwhile, the usual checks apply "
+            "Because no server has data and there is no leader, the command replaces the Pods without waiting for a "
+            + "healthy set. It keeps their volumes. If the servers elect a leader meanwhile, the usual checks apply "
             + "to the remaining servers.";
         bool replacesPods = view.IsEmptySet && !UpdateWithoutRestart.CanUpdateAllServers(view);
         return replacesPods ? new RolloutFinding { Notes = [Note] } : RolloutFinding.None;
