@@ -64,6 +64,17 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
     }
 
     [Fact]
+    public void Budget_does_not_call_a_drain_safe_without_a_leader()
+    {
+        AddPatchOfHelm("http://127.0.0.1:8500");
+        Set.Consul.Leader = null;
+
+        string detail = Shell.Ok(Budget)[0].Detail;
+
+        Assert.EndsWith("Before a drain, make sure that Consul has a leader.", detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Patch_that_asks_a_closed_port_is_replaced_with_one_for_both_protocols()
     {
         AddPatchOfHelm("https://127.0.0.1:8501");

@@ -156,6 +156,7 @@ internal static class BudgetChecks
             ProbeAccess.Unknown =>
                 "Whether a drain can lose quorum is unknown, because this account cannot check that the "
                     + "readiness probe has the token it needs.",
+            _ when !subject.HasLeader => "Before a drain, make sure that Consul has a leader.",
             _ => "A drain is safe: a Pod is ready only when its server votes.",
         };
     }
