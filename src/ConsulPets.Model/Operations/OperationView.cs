@@ -95,11 +95,14 @@ internal sealed class OperationView
     public bool IsEmptySet => CanPrecedeElection && DataEvidence.IsEmpty(Set, Observation.State?.EmptyAt);
 
     /// <summary>
-    /// Whether the set is empty, or was empty during the operation and has shown no data since. A server cannot report
+    /// Whether the set is empty, or was empty a short time ago and has shown no data since. A server cannot report
     /// anything while it stops or starts.
     /// </summary>
     public bool AwaitsFirstLeader =>
-        IsEmptySet || (CanPrecedeElection && Observation.State?.EmptyAt is not null && !DataEvidence.ShowsData(Set));
+        IsEmptySet
+        || (
+            CanPrecedeElection && DataEvidence.WasRecentlyEmpty(Set, Observation.State) && !DataEvidence.ShowsData(Set)
+        );
 
     private bool CanPrecedeElection =>
         Operation
@@ -201,9 +204,12 @@ internal sealed class OperationView
         }
 
         bool isRequested = Operation.UnhealthyFirst || Operation.Kind == OperationKind.Undo;
+
+        // The other servers can be empty because they have lost their Pods. Then this Pod has the last copy.
+        bool canHaveLastCopy = !pod.KeepsData && !DataEvidence.IsUnreadySinceCreation(pod);
         bool hasNoVote =
             AwaitsFirstLeader
-            || BootstrapRules.HasNothingToLose(Set)
+            || (BootstrapRules.HasNothingToLose(Set) && !canHaveLastCopy)
             || (!DataEvidence.ShowsData(Set) && DataEvidence.HasNeverBeenReady(Set, pod));
         return isRequested || Workload.Replicas == 1 || hasNoVote;
     }

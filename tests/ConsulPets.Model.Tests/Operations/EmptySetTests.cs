@@ -310,6 +310,42 @@ public sealed class EmptySetTests : PlannerTest
         Assert.Contains("consul-1", GetDeletedPods(steps));
     }
 
+    [Fact]
+    public void Evidence_of_an_abandoned_operation_does_not_cover_a_crash_on_a_later_day()
+    {
+        List<OperationStep> steps = Run(Update, Unelected(), static set =>
+            set.NeverStarts("consul-0")
+                .NeverStarts("consul-1")
+                .Pod("consul-0", static pod => pod with { ReadyChanged = Given.Now.AddDays(1) })
+                .Pod("consul-1", static pod => pod with { ReadyChanged = Given.Now.AddDays(1) })
+                .NoConsul() with
+            {
+                ObservedAt = Given.Now.AddDays(1),
+            }
+        ).Steps;
+
+        Assert.Equal(["consul-2"], GetDeletedPods(steps));
+    }
+
+    [Theory]
+    [InlineData(0, false, true)]
+    [InlineData(5, false, false)]
+    [InlineData(5, true, true)]
+    public void Crashing_Pod_without_a_volume_is_replaced_only_on_request_if_it_was_ready(
+        int readyUntilMinute,
+        bool unhealthyFirst,
+        bool isReplaced
+    )
+    {
+        PetSetObservation set = EmptySets["the data is not on claims"]
+            .NeverStarts("consul-1")
+            .Pod("consul-1", pod => pod with { Claims = [], ReadyChanged = Later.AddMinutes(readyUntilMinute) });
+
+        List<OperationStep> steps = Run(Update with { UnhealthyFirst = unhealthyFirst }, set).Steps;
+
+        Assert.Equal(isReplaced, GetDeletedPods(steps).Contains("consul-1"));
+    }
+
     [Theory]
     [InlineData("no volume", "an update can", "Update-ConsulPetSet consul")]
     [InlineData("volume", "previous template.*Rolling out a change yourself", "kubectl describe")]

@@ -15,6 +15,9 @@ internal static class DataEvidence
     // A Pod that an operation deletes has its successor within this time, which includes the grace period.
     private static readonly TimeSpan ReplacementTime = TimeSpan.FromMinutes(2);
 
+    // The state of an abandoned operation stays in the cluster, while the set can elect a leader and collect data.
+    private static readonly TimeSpan EvidenceLifetime = TimeSpan.FromHours(1);
+
     /// <summary>Returns whether there is a leader, or a server reports data that only a leader can write.</summary>
     public static bool ShowsData(PetSetObservation set)
     {
@@ -50,6 +53,10 @@ internal static class DataEvidence
             && set.Pods.All(pod => Responds(set, pod) || IsUnused(set, pod, emptyAt));
     }
 
+    /// <summary>Returns whether an operation has seen the set empty a short time ago.</summary>
+    public static bool WasRecentlyEmpty(PetSetObservation set, OperationState? state) =>
+        state?.EmptyAt is { } emptyAt && set.ObservedAt - emptyAt < EvidenceLifetime;
+
     /// <summary>
     /// Returns whether the evidence says that a set has never had a leader. That is enough not to blame a change, but
     /// only <see cref="IsEmpty"/> is enough to stop a server.
@@ -63,7 +70,7 @@ internal static class DataEvidence
 
         int podsThatNeverWorked = set.Pods.Count(pod => HasNeverBeenReady(set, pod));
         if (
-            set.Workload.Operation?.EmptyAt is not null
+            WasRecentlyEmpty(set, set.Workload.Operation)
             || podsThatNeverWorked >= RaftQuorum.Majority(set.Workload.Replicas)
         )
         {
