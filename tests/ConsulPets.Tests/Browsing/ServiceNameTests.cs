@@ -103,18 +103,24 @@ public sealed class ServiceNameTests : FakeShellTest
         Assert.Equal(requestCount, Server.Requests.Count);
     }
 
-    [Fact]
+    [Theory]
     [Trait(Tier.Trait, Tier.CI)]
-    public async Task Piped_name_goes_to_the_address_in_the_environment_without_a_kubeconfig()
+    [InlineData("web", "web")]
+    [InlineData("consul", "KubeConfigNotFound,ConsulPets.Commands.GetConsulServiceCommand")]
+    public async Task Piped_name_other_than_consul_goes_to_the_address_in_the_environment_without_a_kubeconfig(
+        string name,
+        string expected
+    )
     {
         await using FakeApiServer agent = await StartAgentAsync();
+        string command = $"('{name}' | Get-ConsulService -ErrorAction Stop).Name";
         string[] lines = FreshProcess.Run(
-            $"Import-Module '{Repository.Manifest}'; ('consul', 'web' | Get-ConsulService).Name -join ' '",
+            $"Import-Module '{Repository.Manifest}'; try {{ {command} }} catch {{ $_.FullyQualifiedErrorId }}",
             null,
             ("KUBECONFIG", "/none/such"),
             ("CONSUL_HTTP_ADDR", $"{agent.Address}")
         );
-        Assert.Equal("consul web", lines[0]);
+        Assert.Equal(expected, lines[0]);
     }
 
     [Theory]

@@ -47,10 +47,13 @@ public sealed class GetConsulServiceCommand : DataCmdlet
             ConsulService service => ListAgainAsync(service, service.Name, service.PetSet, service.ConsulAddress),
             ConsulServiceInstance item => ListAgainAsync(item, item.Name, item.PetSet, item.ConsulAddress),
             string name when HasSpecifiedSource || !MyInvocation.ExpectingInput => ListAsync([name], PetSet),
-            string text when PetSet is not null => ListPetSetOrServiceAsync(text),
+            string text when PetSet is not null && !IsBuiltInService(text) => ListPetSetOrServiceAsync(text),
             _ => ListNamesAsync(),
         };
     }
+
+    // Each catalog has this service, which would hide that the pet set of that name is missing.
+    private static bool IsBuiltInService(string name) => name.Equals("consul", StringComparison.OrdinalIgnoreCase);
 
     private async Task ListNamesAsync()
     {
@@ -97,11 +100,8 @@ public sealed class GetConsulServiceCommand : DataCmdlet
         {
             await ListAsync([text], null);
         }
-        // Each catalog has the service 'consul', which would hide that the pet set of that name is missing.
         catch (ConsulPetsException missingSet)
-            when (missingSet.ErrorId is ErrorId.PetSetNotFound or ErrorId.KubernetesForbidden
-                && !text.Equals("consul", StringComparison.OrdinalIgnoreCase)
-            )
+            when (missingSet.ErrorId is ErrorId.PetSetNotFound or ErrorId.KubernetesForbidden)
         {
             string reason = "No service has this name either.";
             try
