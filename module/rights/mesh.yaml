@@ -1,6 +1,6 @@
 # The additional permissions to see the whole mesh of consul-k8s: for the check Mesh of -Deep, Test-ConsulService, Restore-ConsulSnapshot, and Update-ConsulCA.
 # Without them, these commands see only the Pods in the namespace of the servers, and say what they have not checked.
-# The role shows the specifications of all Pods and Deployments, with the values of their variables.
+# The role shows the specifications of all Pods and their workloads, with the values of their variables.
 #
 # The account also needs operator.yaml in the namespace of the servers. To add this role, run:
 #   kubectl apply -f mesh.yaml
@@ -14,7 +14,7 @@ rules:
     resources: [pods, services]
     verbs: [list]
   - apiGroups: [apps]
-    resources: [deployments]
+    resources: [daemonsets, deployments, statefulsets]
     verbs: [list]
   - apiGroups: [consul.hashicorp.com]
     resources: [exportedservices, ingressgateways, jwtproviders, meshes, proxydefaults, terminatinggateways]
