@@ -231,6 +231,53 @@ public sealed class EmptySetTests : PlannerTest
         Assert.Equal(waits ? OperationDecisionKind.Wait : OperationDecisionKind.Step, decision.Kind);
     }
 
+    [Theory]
+    [InlineData(3, true, "10.244.0.9:8300", false)]
+    [InlineData(2, true, "10.244.0.9:8300", true)]
+    [InlineData(3, false, "10.244.0.9:8300", true)]
+    [InlineData(3, true, null, true)]
+    public void Without_a_token_ready_Pods_are_enough_only_if_each_server_has_a_leader(
+        int pods,
+        bool isElected,
+        string? leaderOfServer,
+        bool waits
+    )
+    {
+        PetSetObservation set = isElected ? Given.Healthy() : Given.Healthy().NoLeader();
+        set = set with
+        {
+            Pods = [.. set.Pods.Take(pods)],
+            Servers =
+            [
+                new ObservedServer
+                {
+                    Pod = "consul-0",
+                    Peers = 3,
+                    Leader = leaderOfServer,
+                },
+            ],
+        };
+
+        Blocker? blocker = EmptySetRules.CheckServersHaveLeader(new OperationView(Update, Observe(set)));
+
+        Assert.Equal(waits, blocker is not null);
+    }
+
+    [Fact]
+    public void Prompt_says_that_no_leader_is_needed_only_for_an_empty_set()
+    {
+        Assert.Single(EmptySetRules.GetFinding(new OperationView(Restart, Observe(Unelected()))).Notes);
+        Assert.Empty(EmptySetRules.GetFinding(new OperationView(Restart, Observe(Given.Healthy()))).Notes);
+    }
+
+    [Fact]
+    public void Running_server_is_not_replaced_as_empty_while_another_server_does_not_respond()
+    {
+        var view = new OperationView(Update, Observe(Unelected().Silent("consul-1")));
+
+        Assert.NotNull(HealthPreconditions.CheckAllServersAreEmpty(view));
+    }
+
     [Fact]
     public void Plan_names_each_Pod_and_the_reason()
     {
@@ -259,6 +306,16 @@ public sealed class EmptySetTests : PlannerTest
             .ClaimOf("consul-1", static claim => claim with { Deleting = true });
 
         Assert.Empty(GetDeletedPods(Run(Update, set).Steps));
+    }
+
+    [Fact]
+    public void Last_copy_is_not_deleted_with_a_Pod_that_waits_to_start()
+    {
+        PetSetObservation set = Restarted
+            .Pending("consul-1", Later)
+            .ClaimOf("consul-1", static claim => claim with { Deleting = true });
+
+        Assert.Empty(GetDeletedPods(Run(Update with { UnhealthyFirst = true }, set).Steps));
     }
 
     [Fact]

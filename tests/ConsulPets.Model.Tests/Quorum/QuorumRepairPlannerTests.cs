@@ -445,4 +445,31 @@ public class QuorumRepairPlannerTests
         );
         Assert.Matches(isMoved ? "^$" : "consul-0 has data", decision.Refusal?.Message ?? string.Empty);
     }
+
+    [Fact]
+    public void Peers_file_of_one_server_is_moved_although_another_server_has_another_fault()
+    {
+        PetSetObservation set = Leaderless(3, Survivor("consul-0", voters: Five[..3]))
+            .Pod("consul-1", static pod => pod with { Running = false, Phase = "CrashLoopBackOff" })
+            .Pod("consul-2", static pod => pod with { Running = false, Phase = "CrashLoopBackOff" });
+
+        Decision<QuorumRepairStep> decision = QuorumRepairPlanner.Decide(
+            new() { Set = set, ServersWithOtherFault = ["consul-1"] }
+        );
+
+        Assert.Equal((QuorumRepairStep.MovePeersFile, "consul-2"), (decision.Step, decision.Target));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Giving_up_a_crashing_server_is_suggested_only_if_another_server_has_data(bool hasData)
+    {
+        ObservedServer other = hasData ? Survivor("consul-0", voters: Five[..3]) : Empty("consul-0");
+        PetSetObservation set = Leaderless(3, other, Empty("consul-2"));
+
+        PlanRefusal refusal = QuorumRepairPlanner.RefuseCrashingServer(set, "consul-1");
+
+        Assert.Equal(hasData, refusal.RecommendedAction.Contains("Continue without", StringComparison.Ordinal));
+    }
 }
