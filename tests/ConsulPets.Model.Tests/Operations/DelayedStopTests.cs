@@ -16,6 +16,35 @@ public sealed class DelayedStopTests
     public void Stop_is_canceled_before_Autopilot_notices_a_restart_of_another_voter() =>
         Assert.False(AllowsStop(Set.Pod("consul-1", static pod => pod with { ContainerId = "next" })));
 
+    [Theory]
+    [InlineData("consul-1", false)]
+    [InlineData("green-7", false)]
+    [InlineData("consul-2", true)]
+    public void Stop_is_canceled_if_only_gossip_misses_another_voter(string failed, bool continues)
+    {
+        PetSetObservation set = Set.PlusServer("green-7", isVoter: true);
+        PetSetObservation currentSet = set.Member(failed, static member =>
+            member with
+            {
+                Status = ConsulMemberStatus.Failed,
+            }
+        );
+
+        Assert.Equal(continues, QuorumPreconditions.StillAllowsStop(set.View(), currentSet.View(), "consul-2"));
+    }
+
+    [Fact]
+    public void Stop_is_canceled_if_only_the_readiness_probe_misses_another_voter() =>
+        Assert.False(AllowsStop(Set.Pod("consul-1", static pod => pod with { Ready = false })));
+
+    [Fact]
+    public void Stop_continues_if_another_voter_was_already_unready()
+    {
+        OperationView view = Set.Pod("consul-1", static pod => pod with { Ready = false }).View();
+
+        Assert.True(QuorumPreconditions.StillAllowsStop(view, view, "consul-2"));
+    }
+
     [Fact]
     public void Stop_is_canceled_if_the_health_is_unknown() => Assert.False(AllowsStop(Set.NoConsul()));
 

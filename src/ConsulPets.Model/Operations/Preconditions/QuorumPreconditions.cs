@@ -41,8 +41,14 @@ internal static class QuorumPreconditions
         }
 
         bool hasBecomeLeader = IsLeader(current) && !IsLeader(decided);
-        bool hasLostPod = GetOtherVoters(decided).Except(GetOtherVoters(current)).Any();
-        return !hasBecomeLeader && !hasLostPod && !GetOtherPeers(decided).Except(GetOtherPeers(current)).Any();
+        bool hasLostPod = HasLost(GetOtherVoters);
+        bool hasLostPeer = HasLost(GetOtherPeers);
+
+        // Autopilot keeps the last statistics of a server that hangs, so it can be the last to notice.
+        bool suspectsVoter = HasLost(GetReadyPods) || HasLost(GetAlivePeers);
+        return !hasBecomeLeader && !hasLostPod && !hasLostPeer && !suspectsVoter;
+
+        bool HasLost<T>(Func<OperationView, IEnumerable<T>> select) => select(decided).Except(select(current)).Any();
 
         bool IsLeader(OperationView view) => view.Pods.Any(pod => pod.Name == server && view.IsLeader(pod));
 
@@ -51,11 +57,22 @@ internal static class QuorumPreconditions
             where pod.Name != server && pod is { Running: true, Deleting: false } && view.IsHealthyVoter(pod)
             select (pod.Uid, pod.ContainerId);
 
+        IEnumerable<string> GetReadyPods(OperationView view) =>
+            from pod in view.Pods
+            where pod.Name != server && pod.Ready && view.IsHealthyVoter(pod)
+            select pod.Uid;
+
         // These include the servers of other sets.
         IEnumerable<string> GetOtherPeers(OperationView view) =>
             from peer in view.Consul?.Peers ?? []
             where peer.Name != server && peer.IsVoter && view.Consul!.IsHealthy(peer.Id)
             select peer.Id;
+
+        IEnumerable<string> GetAlivePeers(OperationView view) =>
+            GetOtherPeers(view)
+                .Where(id =>
+                    view.Consul!.Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive)
+                );
     }
 
     public static Blocker? CheckQuorumDuringRestart(PlannedServerChange change)
