@@ -1,6 +1,6 @@
 #Requires -Modules @{ ModuleName = 'Pester'; ModuleVersion = '5.5' }
 
-# Runs the installation commands of docs/installation.md, the README's quick start, a release, and the GitHub action.
+# Runs the installation commands of docs/installation.md, the tour, a release, and the GitHub action.
 # Each user has a temporary home, and all repositories are local folders.
 # The tests depend on their order, because they share one build.
 
@@ -61,18 +61,21 @@ BeforeAll {
         "$output" | Should -BeLike "*Service StatefulSet $TestDrive/$User/$modules/ConsulPets*"
     }
 
-    function Test-QuickStart([string] $User) {
+    function Test-Tour([string] $User) {
+        $blocks = [regex]::Matches((Get-Content "$root/docs/tour.md" -Raw), '(?s)```powershell\n(.+?)\n```')
+        $commands = $blocks.ForEach{ $_.Groups[1].Value -split '\n' }
         $output = Use-Sandbox {
             param($KubeConfig, $Image)
             Invoke-As $User @(
                 "`$env:KUBECONFIG = '$KubeConfig'"
                 ". '$root/src/ConsulPets.Sandbox/Demo/session.ps1' -Module ConsulPets -Image $Image"
                 '$ConfirmPreference = "None"'
-                Get-DocumentedCommand 'quick start'
-                '"$((Get-ConsulRaftPeer consul).Count) peers with $((Get-Module ConsulPets).ModuleBase)"'
+                $commands.ForEach{ "try { . { $_ } | Out-Default } catch { 'Error: ' + `$_ }" }
+                '"$((Get-ConsulKey app/color).Value) on $((Get-ConsulRaftPeer consul).Count) peers with $((Get-Module ConsulPets).ModuleBase)"'
             )
         }
-        "$output" | Should -BeLike "*3 peers with $TestDrive/$User/$modules/ConsulPets*"
+        $output -like 'Error: *' -join "`n" | Should -Match "^Error: .*unknown setting 'log_levle'.*$"
+        "$output" | Should -BeLike "*blue on 3 peers with $TestDrive/$User/$modules/ConsulPets*"
     }
 
     # The Git repository contains the working tree, so that the tests see changes that are not committed.
@@ -109,8 +112,8 @@ Describe 'Installation' {
         Test-Import author
     }
 
-    It 'runs the quick start with the module from Git' -Tag all {
-        Test-QuickStart author
+    It 'runs the tour with the module from Git' -Tag all {
+        Test-Tour author
     }
 
     It 'packages the help unchanged without a project address' {
@@ -144,8 +147,8 @@ Describe 'Installation' {
         Test-Import operator
     }
 
-    It 'runs the quick start with the package' -Tag all {
-        Test-QuickStart operator
+    It 'runs the tour with the package' -Tag all {
+        Test-Tour operator
     }
 
     It 'opens the online help of each command' {
