@@ -83,7 +83,7 @@ internal static class QuorumPreconditions
                 : "Restarting";
         if (FindQuorumLoss(change.View, change.Server!, action) is not { } refusal)
         {
-            return null;
+            return CheckNeededVotersAreAlive(change.View, change.Server!);
         }
 
         // If all servers are healthy, waiting does not help.
@@ -138,6 +138,28 @@ internal static class QuorumPreconditions
         }
 
         return Leadership.RequireSuccessor(view, leader);
+    }
+
+    // Autopilot reports a failure some seconds after gossip. Its next report decides whether the stop is refused.
+    private static Blocker? CheckNeededVotersAreAlive(OperationView view, ObservedPod server)
+    {
+        if (!view.IsPreconditionEnabled(OperationGate.Quorum) || IsKnownNonVoter(view, server))
+        {
+            return null;
+        }
+
+        string[] failedVoters =
+        [
+            .. from member in view.Consul?.Members ?? []
+            where member.Status == ConsulMemberStatus.Failed && member.NodeId != view.FindNodeId(server)
+            let peer = view.Matcher.FindPeer(member.NodeId)
+            where peer is { IsVoter: true } && peer.Name == member.Name && view.Consul!.IsHealthy(peer.Id)
+            select member.Name,
+        ];
+        bool needsFailedVoter = failedVoters.Length > 0 && failedVoters.Length > view.GetToleranceWithout(server);
+        return needsFailedVoter
+            ? Blocker.Wait(OperationGate.Quorum, $"{failedVoters[0]} is not alive in gossip")
+            : null;
     }
 
     // A server that Autopilot reports as unhealthy can still vote. Only one that is known not to be a voter cannot.
