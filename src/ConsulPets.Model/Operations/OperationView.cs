@@ -295,31 +295,34 @@ internal sealed class OperationView
         Quorum is null ? null : (Quorum with { HealthyVoters = CountHealthyVotersWithout(server) }).Tolerance;
 
     /// <summary>
-    /// Returns the number of healthy voters without a server and without Pods that are stopping, which gossip and
-    /// Autopilot notice only later. A running Pod without a known member can be any voter without a known Pod, so it
-    /// counts as one.
+    /// Returns the number of healthy voters without a server. A running Pod without a known member can be any voter
+    /// without a known Pod, so it counts as one.
     /// </summary>
     public int CountHealthyVotersWithout(ObservedPod server)
     {
+        ObservedPeer[] voters = GetHealthyVotersWithout(server);
+        bool isUnidentified = server.Running && FindNodeId(server) is null;
+        bool canBeVoter = isUnidentified && voters.Any(voter => !Set.Pods.Any(pod => FindNodeId(pod) == voter.Id));
+        return canBeVoter ? voters.Length - 1 : voters.Length;
+    }
+
+    /// <summary>
+    /// Returns the healthy voters without a server and without Pods that are stopping, which gossip and Autopilot
+    /// notice only later.
+    /// </summary>
+    public ObservedPeer[] GetHealthyVotersWithout(ObservedPod server)
+    {
         if (Consul is not { Peers: { } peers } consul)
         {
-            return 0;
+            return [];
         }
 
-        HashSet<string> healthyIds =
-        [
-            .. peers.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id)).Select(static peer => peer.Id),
-        ];
         IEnumerable<ObservedPod> stoppedPods = Set.Pods.Where(pod =>
             pod.Name == server.Name || pod.Deleting || !pod.Running
         );
         IEnumerable<ObservedPod> stoppedNeighbors = NeighborPods.Where(static pod => pod.Deleting || !pod.Running);
-        healthyIds.ExceptWith(stoppedPods.Select(FindNodeId).OfType<string>());
-        healthyIds.ExceptWith(stoppedNeighbors.Select(FindNeighborId).OfType<string>());
-
-        bool isUnidentified = server.Running && FindNodeId(server) is null;
-        bool canBeVoter = isUnidentified && healthyIds.Any(id => !Set.Pods.Any(pod => FindNodeId(pod) == id));
-        return canBeVoter ? healthyIds.Count - 1 : healthyIds.Count;
+        string?[] stoppedIds = [.. stoppedPods.Select(FindNodeId), .. stoppedNeighbors.Select(FindNeighborId)];
+        return [.. peers.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id) && !stoppedIds.Contains(peer.Id))];
     }
 
     /// <summary>Returns a step that writes the workload together with the operation's new state.</summary>

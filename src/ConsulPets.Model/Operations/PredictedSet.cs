@@ -245,17 +245,20 @@ internal sealed class PredictedSet
         [
             .. peers.Select(static peer => peer.Id).Where(id => consul.IsHealthy(id) || IsInAnotherSet(id, consul)),
         ];
+        IEnumerable<ObservedMember> members = consul.Members.Where(member =>
+            member.NodeId is null || healthyIds.Contains(member.NodeId)
+        );
         SetConsul(
             consul with
             {
-                Members =
-                [
-                    .. consul.Members.Where(member => member.NodeId is null || healthyIds.Contains(member.NodeId)),
-                ],
+                Members = [.. members.Select(Revive)],
                 Peers = [.. peers.Where(peer => healthyIds.Contains(peer.Id))],
                 Health = [.. healthyIds.Select(CreateStableHealth)],
             }
         );
+
+        ObservedMember Revive(ObservedMember member) =>
+            consul.IsLostInGossip(member.NodeId) ? member with { Status = ConsulMemberStatus.Alive } : member;
     }
 
     // The server belongs to another set in the same Consul cluster.

@@ -20,7 +20,7 @@ public sealed class DelayedStopTests
     [InlineData("consul-1", false)]
     [InlineData("green-7", false)]
     [InlineData("consul-2", true)]
-    public void Stop_is_canceled_if_only_gossip_misses_another_voter(string failed, bool continues)
+    public void Stop_is_canceled_if_only_gossip_reports_another_voter_as_failed(string failed, bool continues)
     {
         PetSetObservation set = Set.PlusServer("green-7", isVoter: true);
         PetSetObservation currentSet = set.Member(failed, static member =>
@@ -34,7 +34,7 @@ public sealed class DelayedStopTests
     }
 
     [Fact]
-    public void Stop_is_canceled_if_only_the_readiness_probe_misses_another_voter() =>
+    public void Stop_is_canceled_if_only_the_readiness_probe_of_another_voter_fails() =>
         Assert.False(AllowsStop(Set.Pod("consul-1", static pod => pod with { Ready = false })));
 
     [Fact]

@@ -148,17 +148,13 @@ internal static class QuorumPreconditions
             return null;
         }
 
-        string[] failedVoters =
+        ObservedPeer[] lostVoters =
         [
-            .. from member in view.Consul?.Members ?? []
-            where member.Status == ConsulMemberStatus.Failed && member.NodeId != view.FindNodeId(server)
-            let peer = view.Matcher.FindPeer(member.NodeId)
-            where peer is { IsVoter: true } && peer.Name == member.Name && view.Consul!.IsHealthy(peer.Id)
-            select member.Name,
+            .. view.GetHealthyVotersWithout(server).Where(voter => view.Consul!.IsLostInGossip(voter.Id)),
         ];
-        bool needsFailedVoter = failedVoters.Length > 0 && failedVoters.Length > view.GetToleranceWithout(server);
-        return needsFailedVoter
-            ? Blocker.Wait(OperationGate.Quorum, $"{failedVoters[0]} is not alive in gossip")
+        bool needsLostVoter = lostVoters.Length > 0 && lostVoters.Length > view.GetToleranceWithout(server);
+        return needsLostVoter
+            ? Blocker.Wait(OperationGate.Quorum, $"{lostVoters[0].Name} is not alive in gossip")
             : null;
     }
 

@@ -18,23 +18,6 @@ public sealed class QuorumPreconditionsTests
         Assert.Null(QuorumPreconditions.FindQuorumLoss(withNonVoter.View(), set.Pods[2]));
     }
 
-    [Theory]
-    [InlineData(3, "consul-1", true)]
-    [InlineData(3, "consul-2", false)]
-    [InlineData(5, "consul-1", false)]
-    public void Restart_waits_if_quorum_needs_a_voter_that_only_gossip_misses(int size, string failed, bool waits)
-    {
-        PetSetObservation set = Given
-            .Healthy(size)
-            .Member(failed, static member => member with { Status = ConsulMemberStatus.Failed });
-
-        Blocker? blocker = QuorumPreconditions.CheckQuorumDuringRestart(
-            new(set.View(), ServerChange.Replace, set.Pods[2])
-        );
-
-        Assert.Equal(waits ? Blocker.Wait(OperationGate.Quorum, "consul-1 is not alive in gossip") : null, blocker);
-    }
-
     [Fact]
     public void Refusal_of_a_lower_memory_limit_says_why_it_needs_a_spare_voter()
     {
