@@ -39,7 +39,7 @@ internal sealed class OperationObserver(
     /// <summary>The operation whose servers are compared. Null for no comparison.</summary>
     private OperationRequest? Operation { get; init; }
 
-    /// <summary>When the latest observation has read the servers, on <see cref="Deadline.Clock"/>.</summary>
+    /// <summary>When the latest observation began to read the servers, on <see cref="Deadline.Clock"/>.</summary>
     public long VotersReadAt { get; private set; }
 
     /// <summary>Null to send no ordinary reads, and to try no writes.</summary>
@@ -188,12 +188,12 @@ internal sealed class OperationObserver(
             );
         }
 
+        VotersReadAt = Deadline.Clock.GetTimestamp();
         PetSetObservation set = await ObserveSetAsync(
             currentWorkload,
             ChooseQuestions(currentWorkload),
             cancellationToken
         );
-        VotersReadAt = Deadline.Clock.GetTimestamp();
         set = await neighborFinder.AddNeighborsAsync(set, cancellationToken);
         recentObservations.Add(set);
         PetSetObservation? confirmingObservation = FindEarlierObservation(set, OperationView.ConfirmationInterval);

@@ -90,19 +90,22 @@ public class OperationObserverTests : FakeClusterTest
     }
 
     [Theory]
-    [InlineData(1, true)]
-    [InlineData(3, false)]
-    public async Task Voters_are_read_again_before_a_stop_if_the_rest_of_the_observation_was_slow(
+    [InlineData("POST", ".*/pods", 1, true)]
+    [InlineData("POST", ".*/pods", 3, false)]
+    [InlineData("GET", ".*/persistentvolumeclaims", 3, false)]
+    public async Task Voters_are_read_again_before_a_stop_if_a_part_of_the_observation_was_slow(
+        string method,
+        string path,
         int seconds,
         bool stops
     )
     {
         var time = TestClock.Frozen();
         DeadlineClock.Use(time);
-        Lab.Server.On("POST", ".*/pods", call =>
+        Lab.Server.On(method, path, call =>
         {
             time.Freeze(TimeSpan.FromSeconds(seconds), isAsleep: false);
-            return call.AnswerAsync("{}");
+            return call.AnswerAsync(200, """{"items":[]}""");
         });
         OperationRequest restart = GivenOperation.Request(OperationKind.Restart);
         var observer = new OperationObserver(Lab.Cluster, restart.Kind)
