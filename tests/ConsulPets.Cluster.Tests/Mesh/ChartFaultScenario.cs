@@ -98,22 +98,54 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
         using var chart = new ChartMesh(ns, output);
         var steps = new FindingSteps(ns, chart.Shell, output);
         chart.InstallRelease(NoTransparentProxy);
+
+        // The Pod waits for a ConfigMap, because it would start if it saw only the first of the two registrations.
         chart.StartApplications(
             """
             apiVersion: v1
             kind: Service
-            metadata: { name: web-headless }
-            spec: { clusterIP: None, selector: { app: web }, ports: [{ port: 8080 }] }
+            metadata: { name: shop }
+            spec: { selector: { app: shop }, ports: [{ port: 8080 }] }
+            ---
+            apiVersion: v1
+            kind: Service
+            metadata: { name: shop-headless }
+            spec: { clusterIP: None, selector: { app: shop }, ports: [{ port: 8080 }] }
+            ---
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata: { name: shop }
+            spec:
+              selector: { matchLabels: { app: shop } }
+              template:
+                metadata:
+                  labels: { app: shop }
+                  annotations: { consul.hashicorp.com/connect-inject: "true" }
+                spec:
+                  terminationGracePeriodSeconds: 5
+                  initContainers:
+                    - name: wait
+                      image: busybox:latest
+                      imagePullPolicy: IfNotPresent
+                      command: ["true"]
+                      envFrom: [{ configMapRef: { name: start } }]
+                  containers:
+                    - name: shop
+                      image: busybox:latest
+                      imagePullPolicy: IfNotPresent
+                      command: [httpd, -f, -p, "8080", -h, /tmp]
+                      ports: [{ containerPort: 8080 }]
             """
         );
+        Wait.Until(() => steps.Run("Get-ConsulService shop*").Count == 2, "the injector does not register both names");
+        chart.KubectlInApps("create configmap start");
 
-        steps.WaitForFirst("Test-ConsulService web", "^Pod: Failed: .*service-ignore=true.*then replace the Pod");
-        Wait.Until(() => steps.Run("Get-ConsulService web*").Count == 2, "the injector does not register both names");
-        chart.KubectlInApps("label service web-headless consul.hashicorp.com/service-ignore=true");
-        steps.WaitForFirst("Test-ConsulService web", "^Pod: Failed: .*web, web-headless.*Replace the Pod");
+        steps.WaitForFirst("Test-ConsulService shop", "^Pod: Failed: .*service-ignore=true.*then replace the Pod");
+        chart.KubectlInApps("label service shop-headless consul.hashicorp.com/service-ignore=true");
+        steps.WaitForFirst("Test-ConsulService shop", "^Pod: Failed: .*shop, shop-headless.*Replace the Pod");
 
-        chart.KubectlInApps("delete pod -l app=web");
-        steps.WaitForCure("Test-ConsulService web");
+        chart.KubectlInApps("delete pod -l app=shop");
+        steps.WaitForCure("Test-ConsulService shop");
     }
 
     // hashicorp/consul-api-gateway#532
