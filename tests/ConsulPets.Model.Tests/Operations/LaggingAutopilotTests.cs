@@ -38,6 +38,19 @@ public sealed class LaggingAutopilotTests : RestartTest
     }
 
     [Fact]
+    public void Voter_that_gossip_does_not_list_is_not_lost() =>
+        Assert.False(Given.Healthy().Consul!.IsLostInGossip("unlisted"));
+
+    [Fact]
+    public void Server_without_a_vote_can_restart()
+    {
+        PetSetObservation set = Lose(Given.Healthy(), "consul-1");
+        OperationView view = set.Peer("consul-2", static peer => peer with { IsVoter = false }).View();
+
+        Assert.Null(QuorumPreconditions.CheckQuorumDuringRestart(new(view, ServerChange.Replace, set.Pods[2])));
+    }
+
+    [Fact]
     public void Plan_lists_all_restarts_while_a_server_of_another_set_is_down()
     {
         PetSetObservation set = Lose(Given.Healthy().PlusServer("green-0", isHealthy: false), "green-0");
