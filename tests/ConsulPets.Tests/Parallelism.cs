@@ -1,4 +1,3 @@
-using ConsulPets.Fakes;
 using ConsulPets.Tests.Hazards;
 using Xunit.Abstractions;
 
@@ -7,10 +6,6 @@ using Xunit.Abstractions;
 [assembly: TestCollectionOrderer("ConsulPets.Tests.LongestFirst", "ConsulPets.Tests")]
 
 namespace ConsulPets.Tests;
-
-/// <summary>Every command reads the environment, so no other test runs beside those that change it.</summary>
-[CollectionDefinition(EnvironmentVariables.Collection, DisableParallelization = true)]
-public sealed class AloneInTheEnvironment;
 
 /// <summary>Starts the longest classes first, so that none runs alone at the end.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
