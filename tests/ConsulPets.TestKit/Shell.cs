@@ -137,11 +137,14 @@ public sealed partial class Shell : IDisposable
     public ShellResult Ok(string script, params (string Name, object? Value)[] variables)
     {
         ShellResult result = Run(script, variables);
-        Assert.True(
-            result.Errors.Count == 0,
-            $"{script}\n"
-                + $"{string.Join('\n', result.Errors.Select(static error => $"{error.FullyQualifiedErrorId}: {error}"))}"
-        );
+        if (result.Errors.Count > 0)
+        {
+            IEnumerable<string> errors = result.Errors.Select(static error =>
+                $"{error.FullyQualifiedErrorId}: {error}"
+            );
+            Assert.Fail($"{script}\n{string.Join('\n', errors)}\n{DescribeStuckSet(result)}");
+        }
+
         return result;
     }
 
@@ -189,6 +192,21 @@ public sealed partial class Shell : IDisposable
     }
 
     public void Dispose() => runspace.Dispose();
+
+    // The namespace of a test is deleted with its logs, so the failure must contain them.
+    private string DescribeStuckSet(ShellResult result)
+    {
+        if (result.ErrorId != "WaitTimedOut" || $"{result.Errors[0].TargetObject}".Split('/') is not [var ns, var set])
+        {
+            return string.Empty;
+        }
+
+        string arguments = $"{set} -Namespace {ns} @kube";
+        ShellResult facts = Run(
+            $"Get-ConsulDiagnostic {arguments}; Get-ConsulPetLog {arguments} -Tail 100 | Out-String -Width 300"
+        );
+        return string.Join('\n', facts.Output);
+    }
 
     private ShellResult Collect(PowerShell shell, bool catchesTerminatingError = true)
     {
