@@ -13,17 +13,17 @@ public sealed class ActivityScenario(ITestOutputHelper output)
     public void Blocked_UDP_and_slow_disks_are_found(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Get(cluster), "slow", parameters: string.Empty);
-        set.RunIptables("consul-2", "-A INPUT -p udp --dport 8301 -j DROP");
+        set.Ns.RunIptables("consul-2", "-A INPUT -p udp --dport 8301 -j DROP");
         output.WriteLine(
             $"{set.WaitForFirstCheck("Members", "UDP is blocked between consul-2 and the other members")}"
         );
-        set.RunIptables("consul-2", "-F INPUT");
+        set.Ns.RunIptables("consul-2", "-F INPUT");
 
         // Both programs end with the container at the latest.
         const string Delay =
             "timeout 400 strace -f -qq -o /dev/null -p $pid -e trace=fsync,fdatasync -e "
             + "inject=fsync,fdatasync:delay_enter=400000";
-        Array.ForEach(set.Servers, server => set.RunOnNode(server, $"{Delay} > /dev/null 2>&1 &"));
+        Array.ForEach(set.Servers, server => set.Ns.RunOnNode(server, $"{Delay} > /dev/null 2>&1 &"));
         const string Write =
             "timeout 400 curl -s -Z --parallel-max 4 -X PUT 'http://127.0.0.1:8500/v1/kv/shop/counter?flags=[1-9999]'";
         set.Ns.Api.Run("consul-0", "sh", "-c", $"{Write} > /dev/null 2>&1 &");
@@ -68,13 +68,13 @@ public sealed class ActivityScenario(ITestOutputHelper output)
             string leader = set.Shell.Leader();
             string other = set.Servers.First(server => server != leader);
             string? before = set.Ns.Api.Leader(other, Wait.Timeout);
-            set.RunIptables(leader, "-I INPUT ! -i lo -p tcp -m multiport --ports 8300 -j DROP");
-            set.RunIptables(leader, "-I OUTPUT ! -o lo -p tcp -m multiport --ports 8300 -j DROP");
+            set.Ns.RunIptables(leader, "-I INPUT ! -i lo -p tcp -m multiport --ports 8300 -j DROP");
+            set.Ns.RunIptables(leader, "-I OUTPUT ! -o lo -p tcp -m multiport --ports 8300 -j DROP");
             Wait.Until(
                 () => set.Ns.Api.Leader(other, Wait.Timeout) is [_, ..] now && now != before,
                 "the others elect no leader"
             );
-            set.RunIptables(leader, "-F");
+            set.Ns.RunIptables(leader, "-F");
             set.Shell.WaitUntilStable();
         }
     }
@@ -95,7 +95,7 @@ public sealed class ActivityScenario(ITestOutputHelper output)
         );
         Assert.Equal("'east' is ACTIVE.", west.Shell.WaitForCheck("Peerings", "Passed").Text("Detail"));
 
-        east.RunIptables("consul-0", "-A INPUT -p tcp --dport 8503 -j REJECT --reject-with tcp-reset");
+        east.Ns.RunIptables("consul-0", "-A INPUT -p tcp --dport 8503 -j REJECT --reject-with tcp-reset");
         output.WriteLine($"{west.WaitForFirstCheck("Peerings", "connection refused")}");
         output.WriteLine($"{east.WaitForFirstCheck("Peerings", "The peer opens the connection")}");
 

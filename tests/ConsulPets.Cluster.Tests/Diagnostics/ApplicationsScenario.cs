@@ -56,7 +56,7 @@ public sealed class ApplicationsScenario
             "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: { name: deny }\nspec: { podSelector: {} }"
         );
         new Kubectl(set.Ns).Run($"create --filename={policy}");
-        set.RunIptables("consul-0", "-I INPUT -p udp --dport 8600 -j DROP");
+        set.Ns.RunIptables("consul-0", "-I INPUT -p udp --dport 8600 -j DROP");
         set.AssertApplications("Unknown: A DNS query.*NetworkPolicy 'deny'");
     }
 }

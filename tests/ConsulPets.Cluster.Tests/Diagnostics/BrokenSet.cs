@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Management.Automation;
 using System.Text.Json;
 
@@ -193,23 +192,6 @@ internal sealed class BrokenSet : IDisposable
                 Ns.Api.GetConsul(server, "kv/of-?keys&stale").EnumerateArray().Select(static key => key.GetString())
             )
         );
-    }
-
-    /// <summary>
-    /// Runs iptables in the network of a Pod. The test cluster has no plugin that enforces NetworkPolicies.
-    /// </summary>
-    public void RunIptables(string pod, string arguments) => RunOnNode(pod, $"nsenter -t $pid -n iptables {arguments}");
-
-    /// <summary>Runs a script outside of the container. <c>$pid</c> is the Consul process of the Pod.</summary>
-    public void RunOnNode(string pod, string script)
-    {
-        string address = Ns.Api.Get("pods", pod).At("status.podIP").GetString()!;
-        using var process = Process.Start(
-            "bash",
-            ["-ec", $"pid=$(pgrep -n -f -- '[-]advertise={address} '); {script}"]
-        );
-        process.WaitForExit();
-        Assert.Equal(0, process.ExitCode);
     }
 
     /// <summary>Waits until the first result is from a check, and contains a text.</summary>

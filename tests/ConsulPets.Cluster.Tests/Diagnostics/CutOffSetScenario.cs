@@ -109,7 +109,7 @@ public sealed class BlockedPortScenario
     {
         const string Rule = "INPUT -p tcp --dport 8300 ! -i lo -j REJECT --reject-with tcp-reset";
         using var set = new BrokenSet(TestCluster.Get(cluster), "port");
-        Array.ForEach(set.Servers, server => set.RunIptables(server, $"-A {Rule}"));
+        Array.ForEach(set.Servers, server => set.Ns.RunIptables(server, $"-A {Rule}"));
 
         Wait.Until(() => set.Shell.Leader().Length == 0, "the leader stays");
         set.AssertFails("Wait-ConsulPetSet consul -TimeoutSeconds 3600", "WaitTimedOut", "port 8300");
@@ -117,7 +117,7 @@ public sealed class BlockedPortScenario
 
         set.AssertFails("Repair-ConsulQuorum consul", "NoConsulLeader", "port 8300");
         set.AssertFails("Restart-ConsulPetSet consul", "NoConsulLeader", "port 8300");
-        Array.ForEach(set.Servers, server => set.RunIptables(server, $"-D {Rule}"));
+        Array.ForEach(set.Servers, server => set.Ns.RunIptables(server, $"-D {Rule}"));
         set.AssertHealthy();
     }
 }

@@ -65,8 +65,8 @@ public sealed class SlowFollowerScenario
             "-ServerConfig @{ raft_trailing_logs = 20; raft_snapshot_threshold = 20; raft_snapshot_interval = '5s' }";
         using var set = new BrokenSet(TestCluster.Get(cluster), "behind", Settings);
         (string leader, string follower) = (set.Shell.Leader(), set.Shell.LastFollower());
-        set.RunIptables(follower, $"-A {Large} -m limit --limit 1/second --limit-burst 1 -j ACCEPT");
-        set.RunIptables(follower, $"-A {Large} -j DROP");
+        set.Ns.RunIptables(follower, $"-A {Large} -m limit --limit 1/second --limit-burst 1 -j ACCEPT");
+        set.Ns.RunIptables(follower, $"-A {Large} -j DROP");
         for (int write = 0; write < 400; write++)
         {
             set.Ns.Api.PutKey(leader, $"large/{write % 100}", new string((char)('a' + (write % 26)), 40_000));
@@ -78,7 +78,7 @@ public sealed class SlowFollowerScenario
             $@"^{follower} trails the leader by \d+ entries. The leader has deleted some",
             finding.Text("Detail")
         );
-        set.RunIptables(follower, "-F INPUT");
+        set.Ns.RunIptables(follower, "-F INPUT");
         set.RunSuggestedFixes();
     }
 }

@@ -6,6 +6,7 @@ global:
   imageK8S: ""
 server:
   replicas: 3
+  bootstrapExpect: null
   updatePartition: 0
   logLevel: info
   storage: 10Gi

@@ -14,7 +14,7 @@ data:
   server.json: |
     {
       "bind_addr": "0.0.0.0",
-      "bootstrap_expect": {{ .Values.server.replicas }},
+      "bootstrap_expect": {{ .Values.server.bootstrapExpect | default .Values.server.replicas }},
       "client_addr": "0.0.0.0",
       "connect": { "enabled": true },
       "datacenter": "dc1",
@@ -136,7 +136,7 @@ spec:
       annotations:
         "consul.hashicorp.com/connect-inject": "false"
         "consul.hashicorp.com/mesh-inject": "false"
-        "consul.hashicorp.com/config-checksum": "{{ print .Values.server.replicas .Values.server.logLevel | sha256sum }}"
+        "consul.hashicorp.com/config-checksum": "{{ print .Values.server.replicas .Values.server.logLevel (.Values.server.bootstrapExpect | default "") | sha256sum }}"
     spec:
 {{- if .Values.server.affinity }}
       affinity:
