@@ -374,8 +374,9 @@ internal static class QuorumRepairPlanner
         return new(step, newestSurvivor.Pod);
     }
 
-    // While the survivor restarts, the empty servers could bootstrap a cluster of their own. A server that has met the
-    // survivor in gossip does not (hashicorp/consul, agent/consul/server_serf.go, maybeBootstrap).
+    // While the survivor restarts, the empty servers could bootstrap a cluster of their own. A server does not if it
+    // has met the survivor in gossip, and the survivor has told it its peers (hashicorp/consul,
+    // agent/consul/server_serf.go, maybeBootstrap).
     private static Decision<QuorumRepairStep>? PreventSecondCluster(
         QuorumRepairObservation observation,
         Survivors survivors,

@@ -31,12 +31,14 @@ public sealed class RecoveryTokenScenario
         helm.Run($"{upgrade} --set server.extraVolumes[0].name=recovery,server.bootstrapExpect=99");
         kubectl.Run($"delete pod {string.Join(' ', EmptyServers)} --ignore-not-found");
         WaitForLog(kubectl, "conflicting expect value|attempting bootstrap", EmptyServers);
+        Assert.DoesNotContain(EmptyServers, server => HasLogged(kubectl, "attempting bootstrap", server));
         kubectl.Run($"delete pod {Survivor}");
         shell.WaitUntilRepairIsSuggested(HelmRelease.Set);
 
         shell.Ok($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}'");
         helm.Run($"{upgrade} --set server.updatePartition=99,server.bootstrapExpect=0");
         shell.Ok("Update-ConsulPetSet consul-server @kube");
+        helm.Run($"{upgrade} --set server.updatePartition=0");
 
         data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal(
@@ -45,14 +47,15 @@ public sealed class RecoveryTokenScenario
         );
     }
 
-    private static void WaitForLog(Kubectl kubectl, string pattern, params string[] servers)
-    {
-        Wait.Until(() => servers.Any(HasLogged), $"no log of {string.Join(", ", servers)} matches '{pattern}'");
+    private static void WaitForLog(Kubectl kubectl, string pattern, params string[] servers) =>
+        Wait.Until(
+            () => servers.Any(server => HasLogged(kubectl, pattern, server)),
+            $"no log of {string.Join(", ", servers)} matches '{pattern}'"
+        );
 
-        bool HasLogged(string server)
-        {
-            string phase = kubectl.Run($"get pod {server} --ignore-not-found --output jsonpath={{.status.phase}}");
-            return phase == "Running" && Regex.IsMatch(kubectl.Run($"logs {server} --container consul"), pattern);
-        }
+    private static bool HasLogged(Kubectl kubectl, string pattern, string server)
+    {
+        string phase = kubectl.Run($"get pod {server} --ignore-not-found --output jsonpath={{.status.phase}}");
+        return phase == "Running" && Regex.IsMatch(kubectl.Run($"logs {server} --container consul"), pattern);
     }
 }
