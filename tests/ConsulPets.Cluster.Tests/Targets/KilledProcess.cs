@@ -76,7 +76,7 @@ public static class KilledProcess
         {
             Assert.True(
                 process.ExitCode == 0 && !text.Contains("\nerror: ", StringComparison.Ordinal),
-                $"'{command}' ended with {process.ExitCode}:\n{text}"
+                $"'{command}' ended with {process.ExitCode}, after kills at [{string.Join(", ", skipped)}]:\n{text}"
             );
             return null;
         }
