@@ -7,16 +7,53 @@ namespace ConsulPets.Engine.Consul;
 /// <content>Requests to one server, which also work without a leader.</content>
 internal sealed partial class ConsulClient
 {
+    // Without a leader, anti-entropy holds a lock that v1/agent/self needs, for 7 to 21 s per attempt to sync
+    // (hashicorp/consul, agent/local/state.go, SyncChanges). Five reads of 5 s each outlast that.
+    public const int MaxReadsWithoutLeader = 5;
+
     /// <summary>Returns what the server reports about itself. Parts that the token cannot read are null.</summary>
     public async Task<ObservedServer> ReadServerAsync(CancellationToken cancellationToken)
     {
-        Task<string?> leaderTask = FindLeaderAddressAsync(cancellationToken);
-        Task<IReadOnlyList<string>> peersTask = ReadRaftAddressesAsync(cancellationToken);
-        Task<JsonElement?> selfTask = TryGetAsync("v1/agent/self", "agent:read", cancellationToken);
-        Task<JsonElement?> membersTask = TryGetAsync("v1/agent/members", "node:read", cancellationToken);
-        await Task.WhenAll(leaderTask, peersTask, selfTask, membersTask);
-        JsonElement agent = await selfTask ?? default;
-        ObservedMember[] gossipMembers = [.. ConsulJson.ParseMembers(await membersTask ?? default)];
+        for (int attempt = 1; ; attempt++)
+        {
+            Task<string?> leaderTask = FindLeaderAddressAsync(cancellationToken);
+            Task<IReadOnlyList<string>> peersTask = ReadRaftAddressesAsync(cancellationToken);
+            Task<JsonElement?> selfTask = TryGetAsync("v1/agent/self", "agent:read", cancellationToken);
+            Task<JsonElement?> membersTask = TryGetAsync("v1/agent/members", "node:read", cancellationToken);
+            try
+            {
+                await Task.WhenAll(leaderTask, peersTask, selfTask, membersTask);
+            }
+            catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodUnreachable)
+            {
+                bool reportsNoLeader = leaderTask is { IsCompletedSuccessfully: true, Result: null };
+                bool canBeSyncing = reportsNoLeader && membersTask.IsCompletedSuccessfully;
+                if (!canBeSyncing || attempt == MaxReadsWithoutLeader)
+                {
+                    throw;
+                }
+
+                ReadAhead.DiscardPrefetchedResponses();
+                continue;
+            }
+
+            return ParseServer(
+                await leaderTask,
+                await peersTask,
+                await selfTask ?? default,
+                await membersTask ?? default
+            );
+        }
+    }
+
+    private ObservedServer ParseServer(
+        string? leader,
+        IReadOnlyList<string> peers,
+        JsonElement agent,
+        JsonElement members
+    )
+    {
+        ObservedMember[] gossipMembers = [.. ConsulJson.ParseMembers(members)];
         string[] aliveNodeIds =
         [
             .. gossipMembers
@@ -28,8 +65,8 @@ internal sealed partial class ConsulClient
         return new ObservedServer
         {
             Pod = Name,
-            Leader = await leaderTask,
-            Peers = (await peersTask).Count,
+            Leader = leader,
+            Peers = peers.Count,
             Member = agent.Find("Member") is { } member ? ConsulJson.ParseMember(member) : null,
 
             // A server that has read a peers.json has no log until it is elected, but a snapshot of all its data.

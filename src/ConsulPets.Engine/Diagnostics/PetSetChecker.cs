@@ -144,7 +144,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             async timeoutToken =>
                 await cluster.Observer.ObserveAgainAsync(workload, new(ToleratesRefusal: true), timeoutToken),
             cancellationToken,
-            TimePerServer * (workload.Replicas + 2)
+            TimePerServer * (workload.Replicas + ConsulClient.MaxReadsWithoutLeader + 1)
         );
         return result.TryGet(out PetSetObservation? set, out _)
             ? set with

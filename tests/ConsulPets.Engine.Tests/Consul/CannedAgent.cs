@@ -7,13 +7,13 @@ internal sealed class CannedAgent : HttpMessageHandler
     private readonly string response;
     private readonly bool isFiltered;
 
-    public CannedAgent(int status, string response, bool isFiltered = false)
+    public CannedAgent(int status, string response, bool isFiltered = false, ConsulRoute? route = null)
     {
         this.status = status;
         this.response = response;
         this.isFiltered = isFiltered;
         var http = new HttpClient(this) { BaseAddress = new Uri("http://consul-0:8500/") };
-        Client = new ConsulClient(new AgentConnection("consul-0", null, _ => Task.FromResult(http), null));
+        Client = new ConsulClient(new AgentConnection("consul-0", route, _ => Task.FromResult(http), null));
     }
 
     public ConsulClient Client { get; }
@@ -23,6 +23,9 @@ internal sealed class CannedAgent : HttpMessageHandler
 
     /// <summary>Other status codes for some paths.</summary>
     public Dictionary<string, int> Statuses { get; } = [];
+
+    /// <summary>How many of the next requests for a path time out.</summary>
+    public Dictionary<string, int> Timeouts { get; } = [];
 
     /// <summary>The agent's clock.</summary>
     public DateTimeOffset? Date { get; init; }
@@ -41,6 +44,12 @@ internal sealed class CannedAgent : HttpMessageHandler
         Requests.Add($"{request.Method} {request.RequestUri!.PathAndQuery[1..]}");
         Body = request.Content is null ? null : await request.Content.ReadAsStringAsync(cancellationToken);
         string path = request.RequestUri.PathAndQuery[1..];
+        if (Timeouts.GetValueOrDefault(path) > 0)
+        {
+            Timeouts[path]--;
+            throw new TaskCanceledException();
+        }
+
         var message = new HttpResponseMessage((System.Net.HttpStatusCode)Statuses.GetValueOrDefault(path, status))
         {
             Content = new StringContent(Responses.GetValueOrDefault(path, response)),
