@@ -374,8 +374,8 @@ internal static class QuorumRepairPlanner
         return new(step, newestSurvivor.Pod);
     }
 
-    // While the survivor restarts, the empty servers could bootstrap a cluster of their own. A server does not if it
-    // has met the survivor in gossip, and the survivor has told it its peers (hashicorp/consul,
+    // While the survivor restarts, the empty servers could bootstrap a cluster of their own. An empty server stops
+    // trying to bootstrap once it has met the survivor in gossip and has received its list of peers (hashicorp/consul,
     // agent/consul/server_serf.go, maybeBootstrap).
     private static Decision<QuorumRepairStep>? PreventSecondCluster(
         QuorumRepairObservation observation,
