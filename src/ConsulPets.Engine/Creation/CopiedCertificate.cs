@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Security;
 
 namespace ConsulPets.Engine.Creation;
 

@@ -1,6 +1,6 @@
 using ConsulPets.Creation;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Security;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Creation;

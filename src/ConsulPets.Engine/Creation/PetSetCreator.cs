@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
+using ConsulPets.Engine.Security;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Manifests;
 

@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Mesh;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ConsulPets.Engine.Leftovers;
-using ConsulPets.Leftovers;
+using ConsulPets.Engine.Stale;
 using ConsulPets.Mesh;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Mesh;
 

@@ -1,9 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Agents;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Raft;
+using ConsulPets.Engine.Security;
+using ConsulPets.Engine.Stale;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Operations;
 

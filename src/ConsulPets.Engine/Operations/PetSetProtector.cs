@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Security;
 using ConsulPets.Manifests;
 using ConsulPets.Operations;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
-using ConsulPets.Keys;
+using ConsulPets.Engine.Security;
 using ConsulPets.Operations;
+using ConsulPets.Security;
 
 namespace ConsulPets.Engine.Operations;
 

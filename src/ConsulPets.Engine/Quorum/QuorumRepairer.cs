@@ -2,10 +2,10 @@ using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Agents;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Raft;
-using ConsulPets.Keys;
+using ConsulPets.Engine.Security;
 using ConsulPets.Quorum;
+using ConsulPets.Security;
 
 namespace ConsulPets.Engine.Quorum;
 

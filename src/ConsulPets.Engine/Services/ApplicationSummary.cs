@@ -1,8 +1,8 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Leftovers;
 using ConsulPets.Services;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Services;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using ConsulPets.Engine.Leftovers;
 using ConsulPets.Engine.Mesh;
-using ConsulPets.Leftovers;
+using ConsulPets.Engine.Stale;
 using ConsulPets.Mesh;
 using ConsulPets.Services;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Services;
 

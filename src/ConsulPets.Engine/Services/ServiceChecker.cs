@@ -1,9 +1,9 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
 using ConsulPets.Services;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Services;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ConsulPets.Engine.Leftovers;
-using ConsulPets.Leftovers;
+using ConsulPets.Engine.Stale;
 using ConsulPets.Services;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Services;
 

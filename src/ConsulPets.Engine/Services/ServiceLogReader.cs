@@ -1,7 +1,6 @@
 using System.Globalization;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Leftovers;
 using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using ConsulPets.Leftovers;
 using ConsulPets.Services;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Services;
 

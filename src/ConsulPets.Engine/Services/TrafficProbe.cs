@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Manifests;
-using ConsulPets.Leftovers;
 using ConsulPets.Services;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Services;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ConsulPets.Engine.Leftovers;
 using ConsulPets.Engine.Mesh;
-using ConsulPets.Leftovers;
+using ConsulPets.Engine.Stale;
 using ConsulPets.Mesh;
 using ConsulPets.Snapshots;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Engine.Snapshots;
 

@@ -1,4 +1,4 @@
-using ConsulPets.Leftovers;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Mesh;
 

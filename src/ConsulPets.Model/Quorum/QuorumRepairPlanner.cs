@@ -1,6 +1,6 @@
 using System.Globalization;
-using ConsulPets.Keys;
 using ConsulPets.Operations;
+using ConsulPets.Security;
 using static System.FormattableString;
 
 namespace ConsulPets.Quorum;

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using ConsulPets.Leftovers;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Services;
 

@@ -1,5 +1,4 @@
 using ConsulPets.Diagnostics;
-using ConsulPets.Leftovers;
 
 namespace ConsulPets.Services;
 

@@ -1,6 +1,6 @@
 using ConsulPets.Diagnostics;
-using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Services;
 

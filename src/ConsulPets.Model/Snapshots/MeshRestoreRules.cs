@@ -1,5 +1,5 @@
-using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Snapshots;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ConsulPets.Engine.Browsing;
+using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Services;
 using ConsulPets.Engine.Sessions;
 using ConsulPets.Snapshots;

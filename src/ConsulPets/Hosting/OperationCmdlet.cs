@@ -1,8 +1,8 @@
 using System.Management.Automation;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Reports;
+using ConsulPets.Engine.Security;
 using ConsulPets.Formatting;
 using ConsulPets.Manifests;
 using ConsulPets.Operations;

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Snapshots;
-using ConsulPets.Keys;
 using ConsulPets.Mesh;
+using ConsulPets.Security;
 using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Tests.Mesh;

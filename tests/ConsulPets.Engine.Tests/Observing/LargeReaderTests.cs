@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Engine.Leftovers;
+using ConsulPets.Engine.Stale;
 
 namespace ConsulPets.Engine.Tests.Observing;
 

@@ -1,4 +1,4 @@
-using ConsulPets.Engine.Raft;
+using ConsulPets.Engine.Stale;
 
 namespace ConsulPets.Engine.Tests.Raft;
 

@@ -1,6 +1,6 @@
 using ConsulPets.Diagnostics;
-using ConsulPets.Keys;
 using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Security;
 using static ConsulPets.Model.Tests.Diagnostics.GivenProblem;
 
 namespace ConsulPets.Model.Tests.Diagnostics;

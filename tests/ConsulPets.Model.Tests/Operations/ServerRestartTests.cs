@@ -1,6 +1,6 @@
-using ConsulPets.Keys;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
+using ConsulPets.Security;
 
 namespace ConsulPets.Model.Tests.Operations;
 

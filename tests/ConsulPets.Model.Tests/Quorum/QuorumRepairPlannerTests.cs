@@ -1,8 +1,8 @@
-using ConsulPets.Keys;
 using ConsulPets.Model.Tests.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
 using ConsulPets.Quorum;
+using ConsulPets.Security;
 using static ConsulPets.Model.Tests.Observing.GivenServers;
 
 namespace ConsulPets.Model.Tests.Quorum;

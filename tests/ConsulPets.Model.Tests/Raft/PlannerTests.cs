@@ -1,6 +1,6 @@
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
-using ConsulPets.Raft;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Model.Tests.Raft;
 

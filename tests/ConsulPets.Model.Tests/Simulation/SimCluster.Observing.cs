@@ -1,7 +1,7 @@
 using System.Globalization;
-using ConsulPets.Keys;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
+using ConsulPets.Security;
 
 namespace ConsulPets.Model.Tests.Simulation;
 

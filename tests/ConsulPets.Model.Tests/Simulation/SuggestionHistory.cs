@@ -2,7 +2,7 @@ using System.Globalization;
 using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
-using ConsulPets.Raft;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Model.Tests.Simulation;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ConsulPets.Model.Tests.Observing;
-using ConsulPets.Raft;
 using ConsulPets.Snapshots;
+using ConsulPets.Stale;
 using Xunit.Abstractions;
 
 namespace ConsulPets.Model.Tests.Simulation;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
-using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Security;
 
 namespace ConsulPets.Engine.Diagnostics;
 

@@ -2,11 +2,11 @@ using System.Text.Json;
 using ConsulPets.Backups;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Backups;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Keys;
+using ConsulPets.Engine.Security;
 using ConsulPets.Manifests;
+using ConsulPets.Security;
 
 namespace ConsulPets.Engine.Diagnostics;
 

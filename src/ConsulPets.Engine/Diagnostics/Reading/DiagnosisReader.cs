@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
-using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Security;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Diagnostics;

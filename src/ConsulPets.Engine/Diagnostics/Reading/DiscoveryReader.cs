@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
-using ConsulPets.Engine.Leftovers;
+using ConsulPets.Engine.Stale;
 
 namespace ConsulPets.Engine.Diagnostics;
 

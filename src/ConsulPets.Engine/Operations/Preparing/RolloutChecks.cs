@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Security;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;

@@ -1,4 +1,4 @@
-using ConsulPets.Keys;
+using ConsulPets.Security;
 
 namespace ConsulPets.Diagnostics;
 

@@ -1,5 +1,5 @@
-using ConsulPets.Leftovers;
 using ConsulPets.Operations;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Diagnostics;
 

@@ -1,6 +1,6 @@
 using ConsulPets.Backups;
-using ConsulPets.Keys;
 using ConsulPets.Manifests;
+using ConsulPets.Security;
 
 namespace ConsulPets.Diagnostics;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using ConsulPets.Keys;
 using ConsulPets.Raft;
+using ConsulPets.Security;
 
 namespace ConsulPets.Diagnostics;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ConsulPets.Keys;
+using ConsulPets.Security;
 using static System.FormattableString;
 
 namespace ConsulPets.Operations;

@@ -1,4 +1,4 @@
-using ConsulPets.Raft;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Operations;
 

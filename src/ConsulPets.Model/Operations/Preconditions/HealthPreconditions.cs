@@ -1,5 +1,4 @@
 using System.Globalization;
-using ConsulPets.Keys;
 using static System.FormattableString;
 
 namespace ConsulPets.Operations;

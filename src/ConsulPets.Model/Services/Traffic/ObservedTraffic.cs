@@ -1,5 +1,5 @@
 using System.Net;
-using ConsulPets.Leftovers;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Services;
 

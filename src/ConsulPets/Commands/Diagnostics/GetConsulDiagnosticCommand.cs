@@ -4,7 +4,7 @@ using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Services;
 using ConsulPets.Hosting;
-using ConsulPets.Leftovers;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Commands;
 

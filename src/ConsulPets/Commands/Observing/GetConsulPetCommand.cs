@@ -1,6 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
-using ConsulPets.Engine.Browsing;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;

@@ -1,6 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
-using ConsulPets.Engine.Raft;
+using ConsulPets.Engine.Stale;
 using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 

@@ -1,6 +1,6 @@
 using System.Management.Automation;
-using ConsulPets.Leftovers;
 using ConsulPets.Services;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Commands;
 

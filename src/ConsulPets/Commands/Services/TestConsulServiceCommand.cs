@@ -4,8 +4,8 @@ using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Services;
 using ConsulPets.Engine.Sessions;
 using ConsulPets.Hosting;
-using ConsulPets.Leftovers;
 using ConsulPets.Services;
+using ConsulPets.Stale;
 
 namespace ConsulPets.Commands;
 

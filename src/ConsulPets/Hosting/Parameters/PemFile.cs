@@ -1,4 +1,4 @@
-using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Security;
 
 namespace ConsulPets.Hosting;
 

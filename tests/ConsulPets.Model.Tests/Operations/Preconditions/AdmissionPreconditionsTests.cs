@@ -1,6 +1,6 @@
-using ConsulPets.Keys;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
+using ConsulPets.Security;
 using static ConsulPets.Model.Tests.Operations.GivenRollout;
 
 namespace ConsulPets.Model.Tests.Operations;

@@ -1,0 +1,166 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Engine.Keys;
+
+/// <summary>Reads live keys in batches from the leader, because a follower can lack the last write.</summary>
+internal sealed class KeyReader(DataSource source)
+{
+    /// <summary>Whether Consul has reported that ACLs hide keys.</summary>
+    public bool IsFiltered { get; private set; }
+
+    /// <summary>Returns one key. Null if it does not exist.</summary>
+    public async Task<KeyEntry?> FindAsync(string name, CancellationToken cancellationToken)
+    {
+        List<KeyEntry>? keys = KeyRange.ForKey(name) is { } range
+            ? await ReadRangeAsync(source.Agent, range, cancellationToken)
+            : null;
+        return keys is null ? await FindByTransactionAsync(name, cancellationToken) : keys.FirstOrDefault();
+    }
+
+    /// <summary>
+    /// Returns the keys that match a pattern with wildcards. The batches follow the order of the names, and each batch
+    /// is read only when the caller asks for it.
+    /// </summary>
+    public async IAsyncEnumerable<KeyBatch> ReadBatchesAsync(
+        KeyPattern pattern,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        KeyRange scope = KeyRange.Around(pattern.Prefix);
+        string[]? names = await ListNamesAsync(scope, string.Empty, cancellationToken);
+        if (names is null)
+        {
+            scope = KeyRange.Around(string.Empty);
+            names = await ListNamesAsync(scope, string.Empty, cancellationToken) ?? [];
+        }
+
+        long? maxValueBytes = await source.Agent.ReadMaxValueBytesAsync(cancellationToken);
+        var batches = new KeyBatches(names, maxValueBytes ?? KeyEntry.MaxTransactionBytes);
+        while (batches.ReadCount < names.Length)
+        {
+            await source.RequireFreeMemoryAsync(batches.EstimateSize(1), cancellationToken);
+            KeySelection selection = batches.SelectNext(source.FreeMemory, scope, pattern.Matches);
+            KeyBatch batch = await source.ReadAsync(
+                batches.EstimateSize(selection.KeyCount),
+                agent => ReadBatchAsync(agent, selection, pattern, cancellationToken),
+                cancellationToken
+            );
+
+            // A batch that was skipped says nothing about the size of the values.
+            long receivedBytes = selection.Ranges.Count == 0 ? ReadSize.BatchBytes : source.ReceivedBytes;
+            batches = batches.Advance(selection.KeyCount, receivedBytes);
+            yield return batch;
+        }
+    }
+
+    /// <summary>Returns a key whose name a URL cannot contain. Null if it does not exist.</summary>
+    /// <remarks>A transaction is a PUT, which needs more permissions in Kubernetes than a read.</remarks>
+    public async Task<KeyEntry?> FindByTransactionAsync(string name, CancellationToken cancellationToken)
+    {
+        string problem = $"Cannot read the key '{new KeyEntry(name, [])}', because a URL cannot contain its name.";
+        Dictionary<string, KeyEntry>? keys;
+        try
+        {
+            // Consul lists a byte that is not UTF-8 as U+FFFD.
+            keys = name.Contains('\uFFFD') ? null : await source.Agent.ReadKeysAsync([name], null, cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (!exception.EndsCommand)
+        {
+            string message = $"{problem} {exception.Message}";
+            throw new ConsulPetsException(exception.ErrorId, message, exception.Advice, name, exception);
+        }
+
+        return keys is not null
+            ? keys.GetValueOrDefault(name)
+            : throw new ConsulPetsException(
+                ErrorId.ConsulRequestFailed,
+                problem,
+                "Save a snapshot, and read the key with Get-ConsulSnapshotKey.",
+                name
+            );
+    }
+
+    /// <summary>Returns the keys and the folders that are directly in a folder.</summary>
+    public async Task<string[]> ListFolderAsync(string folder, CancellationToken cancellationToken) =>
+        await ListNamesAsync(KeyRange.Around(folder), "&separator=/", cancellationToken) ?? [];
+
+    // Null if Consul rejects the prefix.
+    private async Task<string[]?> ListNamesAsync(KeyRange scope, string options, CancellationToken cancellationToken)
+    {
+        var names = new List<string>();
+        DataList list = DataKinds.Keys(scope, null) with { Path = $"v1/kv/{scope.Path}?keys{options}" };
+        ListOutcome outcome = await source.ReadAsync(
+            list.EstimateBytes,
+            agent => StreamAsync(agent, list, name => names.Add(name.GetString()!), cancellationToken),
+            cancellationToken
+        );
+        return outcome.IsRejected ? null : [.. names.Order(StringComparer.Ordinal)];
+    }
+
+    private async Task<KeyBatch> ReadBatchAsync(
+        ConsulClient agent,
+        KeySelection selection,
+        KeyPattern pattern,
+        CancellationToken cancellationToken
+    )
+    {
+        var keys = new List<KeyEntry>();
+        var unreadNames = new List<string>(selection.Names);
+        foreach (KeyRange[] group in selection.Ranges.Chunk(LargeReader.ParallelRequests))
+        {
+            List<KeyEntry>?[] lists = await Task.WhenAll(
+                group.Select(range => ReadRangeAsync(agent, range, cancellationToken))
+            );
+            foreach ((KeyRange range, List<KeyEntry>? list) in group.Zip(lists))
+            {
+                if (list is not null)
+                {
+                    keys.AddRange(list.Where(key => pattern.Matches(key.Name)));
+                    unreadNames.RemoveAll(range.Contains);
+                }
+            }
+        }
+
+        return new KeyBatch(keys, unreadNames);
+    }
+
+    // Null if Consul rejects the name.
+    private async Task<List<KeyEntry>?> ReadRangeAsync(
+        ConsulClient agent,
+        KeyRange range,
+        CancellationToken cancellationToken
+    )
+    {
+        var keys = new List<KeyEntry>();
+        ListOutcome outcome = await StreamAsync(
+            agent,
+            DataKinds.Keys(range, null),
+            key => keys.Add(ConsulClient.ParseKey(key)),
+            cancellationToken
+        );
+        return outcome.IsRejected ? null : keys;
+    }
+
+    private async Task<ListOutcome> StreamAsync(
+        ConsulClient agent,
+        DataList list,
+        Action<JsonElement> onItem,
+        CancellationToken cancellationToken
+    )
+    {
+        ListOutcome outcome = await agent.StreamListAsync(list, !source.Consul.HasLeader, onItem, cancellationToken);
+        if (outcome.IsFiltered)
+        {
+            IsFiltered = true;
+        }
+
+        return outcome;
+    }
+}
+
+/// <summary>The matching keys of one read.</summary>
+/// <param name="Keys">The keys with their values, in no particular order.</param>
+/// <param name="UnreadNames">The other keys, which only <see cref="KeyReader.FindByTransactionAsync"/> reads.</param>
+internal sealed record KeyBatch(IReadOnlyList<KeyEntry> Keys, IReadOnlyList<string> UnreadNames);

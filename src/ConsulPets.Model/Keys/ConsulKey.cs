@@ -1,0 +1,25 @@
+namespace ConsulPets;
+
+/// <summary>A live key of a pet set, or of the Consul cluster at an address.</summary>
+public sealed class ConsulKey : ConsulKeyValue
+{
+    internal ConsulKey(KeyEntry entry, DataLocation location)
+        : base(entry, location.Address) => Location = location;
+
+    /// <summary>The name of the pet set. Null if the key was read with -Address.</summary>
+    public string? PetSet => Location.PetSet;
+
+    /// <inheritdoc cref="ClusterObject.Namespace"/>
+    public string? Namespace => Location.Namespace;
+
+    /// <inheritdoc cref="ClusterObject.Context"/>
+    public string? Context => Location.Context;
+
+    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
+    public string? KubeConfig => Location.KubeConfig;
+
+    internal DataLocation Location { get; }
+
+    /// <summary>Whether piped input has selected all keys of a set, although it could have meant one key.</summary>
+    internal bool IsFromAmbiguousInput { get; init; }
+}

@@ -1,0 +1,82 @@
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Keys;
+
+/// <summary>A key that Set-ConsulKey writes, or that Remove-ConsulKey deletes.</summary>
+/// <param name="Value">Null to delete the key.</param>
+/// <param name="Flags">Null to keep the flags that the key has.</param>
+internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags = null)
+{
+    /// <summary>Whether the name is from Consul. A person can type a leading slash that is not part of it.</summary>
+    public bool HasExactName { get; init; }
+
+    /// <summary>Where the key was read, and its index at that time. Null if it is not a live key.</summary>
+    public (DataLocation Location, long Index)? LastRead { get; init; }
+
+    /// <summary>Returns each key once.</summary>
+    /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
+    public static KeyEdit[] GetDistinct(IEnumerable<KeyEdit> edits)
+    {
+        var editsByName = new Dictionary<string, KeyEdit>();
+        foreach (KeyEdit edit in edits)
+        {
+            KeyEdit first = editsByName.GetValueOrDefault(edit.Name, edit);
+            if (first.Flags != edit.Flags || !first.Value.AsSpan().SequenceEqual(edit.Value))
+            {
+                throw new ConsulPetsException(
+                    ErrorId.InvalidArgument,
+                    $"The input has the key '{edit.ToEntry(null)}' twice, with different values or flags.",
+                    "Remove one of the two from the input.",
+                    edit.Name
+                );
+            }
+
+            editsByName[edit.Name] = first.LastRead is null ? edit : first;
+        }
+
+        return [.. editsByName.Values];
+    }
+
+    /// <summary>Returns the operation for a transaction, which fails if the key changes after this call.</summary>
+    public KeyEntry ToEntry(KeyEntry? currentKey) =>
+        new(Name, Value ?? []) { Flags = Flags ?? currentKey?.Flags ?? 0, Index = currentKey?.Index ?? 0 };
+
+    /// <summary>Returns New or Changed if the command can write or delete the key, and otherwise the reason.</summary>
+    /// <param name="isOwnSet">Whether the target is the set from which the key was read.</param>
+    public KeyState Compare(KeyEntry? currentKey, bool isOwnSet, bool force, long maxValueBytes)
+    {
+        KeyState state = KeyRestoreRules.Compare(ToEntry(currentKey), currentKey);
+        if (state == KeyState.Rejected)
+        {
+            return state;
+        }
+
+        if (Value is null && currentKey is null)
+        {
+            return KeyState.Missing;
+        }
+
+        // Even an equal value is a conflict, because two clients can have incremented the same counter.
+        if (isOwnSet && LastRead?.Index != currentKey?.Index)
+        {
+            return KeyState.Conflict;
+        }
+
+        if (Value is not null && state == KeyState.Same)
+        {
+            return state;
+        }
+
+        if (Value?.Length > maxValueBytes)
+        {
+            return KeyState.TooLarge;
+        }
+
+        if (state is KeyState.New or KeyState.Unsupported)
+        {
+            return state;
+        }
+
+        return currentKey!.IsLocked && !force ? KeyState.Locked : KeyState.Changed;
+    }
+}

@@ -1,0 +1,124 @@
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Keys;
+
+/// <summary>The state of each key of one target, as a plan and as a result. It never shows a value.</summary>
+/// <param name="target">The pet set or the address, as part of a sentence.</param>
+internal sealed class KeyEditReport(string target, bool deletes)
+{
+    private static readonly Dictionary<KeyState, (string Label, string Problem, string Action)> Refusals = new()
+    {
+        [KeyState.Missing] = (
+            "not found",
+            "it does not exist",
+            "Check the case. The command has no wildcards. To delete several keys, pipe them from Get-ConsulKey."
+        ),
+        [KeyState.Conflict] = (
+            "changed since it was read",
+            "it has changed since it was read",
+            "Read the key again with Get-ConsulKey, check its value, and retry."
+        ),
+        [KeyState.Locked] = (
+            "locked",
+            "a session holds it as a lock",
+            "Wait until the client releases its lock, or use -Force."
+        ),
+        [KeyState.TooLarge] = (
+            "too large",
+            "its value is larger than the servers allow",
+            "Store a smaller value, or raise the setting 'limits.kv_max_value_size' of the servers."
+        ),
+        [KeyState.Unsupported] = (
+            "too large for its name",
+            "a value of this size needs a URL, and a URL cannot contain this name",
+            "Write the value under another name."
+        ),
+        [KeyState.Rejected] = ("invalid name", "Consul rejects its name", "Specify another name."),
+    };
+
+    private readonly Dictionary<string, KeyState> states = [];
+
+    public bool HasPendingKeys => states.Values.Any(IsPending);
+
+    public KeyState this[string name]
+    {
+        get => states[name];
+        set => states[name] = value;
+    }
+
+    /// <summary>Returns whether the command still has to write or delete a key.</summary>
+    public static bool IsPending(KeyState state) => state is KeyState.New or KeyState.Changed;
+
+    /// <summary>Returns whether a key is as the user wants it.</summary>
+    public static bool IsDone(KeyState state) => state is KeyState.Restored or KeyState.Same;
+
+    /// <summary>Returns the names of the keys in some states, in the order of the input.</summary>
+    public IEnumerable<string> GetNames(Func<KeyState, bool> isSelected) =>
+        states.Where(key => isSelected(key.Value)).Select(static key => key.Key);
+
+    public string GetLabel(KeyState state) =>
+        state switch
+        {
+            KeyState.New => "new",
+            KeyState.Changed => deletes ? "delete" : "changed",
+            KeyState.Same => "equal",
+            KeyState.Restored => deletes ? "deleted" : "written",
+            KeyState.Unconfirmed => "unknown, because Consul did not respond",
+            _ => $"skipped, {Refusals[state].Label}",
+        };
+
+    public string DescribePlan() =>
+        $"{(deletes ? "Delete keys from" : "Write keys to")} {target}:{ListKeys(states, GetLabel)}";
+
+    /// <summary>Returns how many keys were written or deleted.</summary>
+    public string DescribeCount()
+    {
+        KeyTally tally = Count(states);
+        string count = tally.FormatCount(KeyState.Restored);
+        string result = deletes ? $"Deleted {count} from {target}." : $"Wrote {count} to {target}.";
+        return tally[KeyState.Same] == 0 ? result : $"{result} Already equal: {tally.FormatCount(KeyState.Same)}.";
+    }
+
+    /// <summary>Returns that number, and the names of the keys that are left after a failure.</summary>
+    public string DescribeResult()
+    {
+        Dictionary<string, KeyState> remainingKeys = states
+            .Where(static key => !IsDone(key.Value))
+            .ToDictionary(static key => key.Key, static key => IsPending(key.Value) ? KeyState.New : key.Value);
+        string pendingLabel = $"not {GetLabel(KeyState.Restored)}";
+        return DescribeCount() + ListKeys(remainingKeys, state => IsPending(state) ? pendingLabel : GetLabel(state));
+    }
+
+    /// <summary>Returns an error for each key that was skipped.</summary>
+    public IEnumerable<ConsulPetsException> CreateErrors() =>
+        from key in states
+        where Refusals.ContainsKey(key.Value)
+        let refusal = Refusals[key.Value]
+        select new ConsulPetsException(
+            key.Value == KeyState.Missing ? ErrorId.KeyNotFound : ErrorId.KeyNotChanged,
+            $"Cannot {(deletes ? "delete" : "write")} the key '{new KeyEntry(key.Key, [])}' of {target}, "
+                + $"because {refusal.Problem}.",
+            refusal.Action,
+            key.Key
+        );
+
+    private static string ListKeys(Dictionary<string, KeyState> keys, Func<KeyState, string> getLabel)
+    {
+        KeyTally tally = Count(keys);
+        return string.Concat(
+            from state in keys.Values.Distinct().Order()
+            select $"\n  {getLabel(state)} ({tally.FormatCount(state)}): {tally.FormatNames(state)}"
+        );
+    }
+
+    private static KeyTally Count(Dictionary<string, KeyState> keys)
+    {
+        var tally = new KeyTally();
+        foreach ((string name, KeyState state) in keys)
+        {
+            tally.Add(state, new KeyEntry(name, []));
+        }
+
+        return tally;
+    }
+}

@@ -1,0 +1,239 @@
+using System.Management.Automation;
+using System.Text.RegularExpressions;
+using ConsulPets.Completion;
+using ConsulPets.Engine.Keys;
+using ConsulPets.Hosting;
+using ConsulPets.Keys;
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Gets the live keys and values of a pet set, or of the Consul cluster at an address.</summary>
+[Cmdlet(VerbsCommon.Get, "ConsulKey")]
+[OutputType(typeof(ConsulKey))]
+public sealed partial class GetConsulKeyCommand : KeyCmdlet
+{
+    private readonly Dictionary<DataLocation, DataSource> sources = [];
+    private bool hasFoundPipedKey;
+
+    [Parameter(Position = 0)]
+    [Alias("Name")]
+    [ValidateNotNullOrEmpty]
+    [SupportsWildcards]
+    [ArgumentCompleter(typeof(KeyCompleter))]
+    [KeyNames]
+    public string[] Key { get; set; } = ["*"];
+
+    [Parameter(Position = 1, ValueFromPipeline = true)]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
+    public override PetSetReference? PetSet { get; set; }
+
+    [Parameter(ValueFromPipeline = true)]
+    public PSObject? InputObject { get; set; }
+
+    protected override async Task ProcessAsync()
+    {
+        // Released scripts pipe text to a script block, as in: 'shop' | Get-ConsulKey -PetSet { "$_/consul" }
+        bool isForScriptBlock =
+            HasScriptBlockArgument
+            && !WasSpecified(nameof(InputObject))
+            && InputObject?.BaseObject is not PSCustomObject and not ConsulKeyValue;
+        bool canNameKey = !WasSpecified(nameof(Key)) && !isForScriptBlock;
+        KeyInput? input = InputObject is not null && canNameKey ? new KeyInput(InputObject) : null;
+        bool hasPipedSet = PetSet is not null && SpecifiedPetSet is null;
+        bool canBeSet = hasPipedSet && Address is null && !hasFoundPipedKey;
+        if (canBeSet && input is { Text: { } text } && PetSetName().IsMatch(text))
+        {
+            await ReadSetOrKeyAsync(input);
+        }
+        else if (input is { Text: not null } || (input is { HasKey: true } && !hasPipedSet))
+        {
+            await ReadPipedKeyAsync(input);
+        }
+        else
+        {
+            Resolver.CheckInput(PetSet);
+            RequireLocationFromInput();
+            await ListAsync(await OpenForReadingAsync(PetSet, ReadOrder.PreferLeader));
+        }
+    }
+
+    // Otherwise, input that names nothing would select all keys, which the next command can delete.
+    private void RequireLocationFromInput()
+    {
+        string[] parameters = [nameof(PetSet), nameof(Namespace), nameof(Context), nameof(KubeConfig)];
+        bool usesInput = HasScriptBlockArgument || parameters.Any(name => IsBound(name) && !WasSpecified(name));
+        if (MyInvocation.ExpectingInput && !usesInput)
+        {
+            throw ErrorRecords.InvalidArgument(
+                "The object from the pipeline selects neither a key nor a pet set.",
+                "Pipe names, or rows with the column 'Key', and omit -Key.",
+                MyInvocation.MyCommand.Name
+            );
+        }
+    }
+
+    // Released scripts pipe the names of pet sets, and rely on the ID of the error for a missing one.
+    private async Task ReadSetOrKeyAsync(KeyInput input)
+    {
+        DataSource source;
+        try
+        {
+            source = await OpenForReadingAsync(PetSet, ReadOrder.PreferLeader);
+        }
+        catch (ConsulPetsException setError)
+            when (setError.ErrorId
+                    is ErrorId.PetSetNotFound
+                        or ErrorId.KubernetesForbidden
+                        or ErrorId.KubeConfigNotFound
+            )
+        {
+            try
+            {
+                await ReadPipedKeyAsync(input);
+                return;
+            }
+            catch (ConsulPetsException keyError) when (!setError.EndsCommand)
+            {
+                string message =
+                    $"'{input.Text}' is neither a key nor a pet set. {keyError.Message} {setError.Message}";
+                throw new ConsulPetsException(setError.ErrorId, message, keyError.Advice, setError.Target, setError);
+            }
+        }
+
+        await ListAsync(source);
+    }
+
+    // A name from the pipeline has no wildcards.
+    private async Task ReadPipedKeyAsync(KeyInput input)
+    {
+        (KeyEdit? key, DataLocation target) = await OnPipelineThreadAsync(() =>
+            (input.IsBlank ? null : input.ReadKey(SpecifiedLocation), GetTarget(input))
+        );
+        if (key is null)
+        {
+            return;
+        }
+
+        if (!sources.TryGetValue(target, out DataSource? source))
+        {
+            source = await OpenSourceAsync(target.Address, UseTarget(target), ReadOrder.PreferLeader);
+            await WarnIfOutdatedAsync(source);
+            sources[target] = source;
+        }
+
+        if (input.LiveOrigin is { } origin)
+        {
+            RequireOwnServers(origin, target, source);
+        }
+
+        string name = key.HasExactName ? key.Name : await TrimSlashAsync(source, key.Name);
+        KeyEntry entry = await new KeyReader(source).FindAsync(name, StopToken)
+            ?? throw CreateNotFoundError(new KeyPattern(KeyPattern.Escape(name)), source);
+        hasFoundPipedKey = true;
+        await WriteAsync(new ConsulKey(entry, source.Location));
+    }
+
+    private async Task ListAsync(DataSource source)
+    {
+        bool isAmbiguous =
+            !WasSpecified(nameof(Key))
+            && InputObject is not null
+            && new KeyInput(InputObject) is { Text: not null } or { HasKey: true };
+        var reader = new KeyReader(source);
+        List<KeyPattern> earlierPatterns = [];
+        List<ConsulPetsException> deferredErrors = [];
+        foreach (string text in Key)
+        {
+            // With an empty variable, "$prefix/*" must not select all keys.
+            bool lacksPrefix = text is ['/', '*' or '?', ..];
+            var pattern = new KeyPattern(lacksPrefix ? text : await TrimSlashAsync(source, text));
+            if (pattern.HasWildcard)
+            {
+                await foreach (KeyBatch batch in reader.ReadBatchesAsync(pattern, StopToken))
+                {
+                    await WriteNewKeysAsync(await CompleteBatchAsync(reader, batch, deferredErrors));
+                }
+            }
+            else
+            {
+                await ReportErrorsAsync(async () =>
+                {
+                    KeyEntry? key = await reader.FindAsync(pattern.Prefix, StopToken);
+                    await WriteNewKeysAsync([key ?? throw CreateNotFoundError(pattern, source)]);
+                });
+            }
+
+            earlierPatterns.Add(pattern);
+        }
+
+        foreach (ConsulPetsException error in deferredErrors)
+        {
+            await WriteErrorAsync(error);
+        }
+
+        // Consul denies the request for a single key instead of hiding the key.
+        if (earlierPatterns.Any(static pattern => pattern.HasWildcard))
+        {
+            if (await ListCaveats.FindHiddenAsync(source, "keys", reader.IsFiltered, StopToken) is { } warning)
+            {
+                await WarnAsync(warning);
+            }
+        }
+
+        Task WriteNewKeysAsync(IEnumerable<KeyEntry> keys) =>
+            WriteAllAsync(
+                from key in keys
+                where !earlierPatterns.Any(pattern => pattern.Matches(key.Name))
+                select new ConsulKey(key, source.Location) { IsFromAmbiguousInput = isAmbiguous }
+            );
+    }
+
+    // Returns all keys of a batch, sorted by name. The error for an unreadable key is deferred, so that the other keys
+    // arrive even with -ErrorAction Stop.
+    private async Task<IEnumerable<KeyEntry>> CompleteBatchAsync(
+        KeyReader reader,
+        KeyBatch batch,
+        List<ConsulPetsException> deferredErrors
+    )
+    {
+        List<KeyEntry> keys = [.. batch.Keys];
+        foreach (string name in batch.UnreadNames)
+        {
+            try
+            {
+                if (await reader.FindByTransactionAsync(name, StopToken) is { } key)
+                {
+                    keys.Add(key);
+                }
+            }
+            catch (ConsulPetsException exception) when (!exception.EndsCommand)
+            {
+                deferredErrors.Add(exception);
+            }
+        }
+
+        return keys.OrderBy(static key => key.Name, StringComparer.Ordinal);
+    }
+
+    private static ConsulPetsException CreateNotFoundError(KeyPattern pattern, DataSource source)
+    {
+        ShellCommand location = source.Set is { } set
+            ? ShellCommand.Create($"-PetSet {set.Workload.Name}")
+            : ShellCommand.Create($"-Address {source.Address}");
+        return new(
+            ErrorId.KeyNotFound,
+            $"{source.Name} has no key '{pattern.Prefix}'.",
+            Advice.Run(
+                "Check the case. To list the keys that start with this name",
+                $"Get-ConsulKey {pattern.Text + "*"} {location}"
+            ),
+            pattern.Prefix
+        );
+    }
+
+    // A name or namespace/name that Kubernetes allows.
+    [GeneratedRegex(@"\A([a-z0-9-]+/)?[a-z0-9][a-z0-9.-]*\z")]
+    private static partial Regex PetSetName();
+}
