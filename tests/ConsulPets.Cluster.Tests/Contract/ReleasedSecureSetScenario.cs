@@ -79,7 +79,7 @@ public sealed class ReleasedSecureSetScenario
         const string Budget = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Budget";
         using var ns = new TestNamespace(cluster, "released");
         using Shell shell = ns.OperatorShell();
-        new StoredSituation("0.1", "scripts").Load(ns);
+        new StoredSituation("0.1", "secure").Load(ns);
         shell.Ok("Restart-ConsulPetSet consul @kube");
         shell.Ok("New-ConsulPetSet consul -Secure @kube");
         Assert.Contains("Before each drain", shell.One(Budget).Text("Detail"), StringComparison.Ordinal);

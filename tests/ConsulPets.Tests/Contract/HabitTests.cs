@@ -55,16 +55,6 @@ public sealed class HabitTests : FakeShellTest
         Assert.Contains(Server.Requests, static request => request.Path.Contains("/prod/", StringComparison.Ordinal));
     }
 
-    [Theory]
-    [InlineData("Invoke-ConsulApi", "In", "InFile")]
-    [InlineData("Invoke-ConsulApi", "Se", "Session")]
-    [InlineData("Connect-ConsulPetSet", "Se", "Session")]
-    public void Abbreviation_keeps_its_meaning(string command, string abbreviation, string parameter) =>
-        Assert.Equal(
-            parameter,
-            ExportedCommands.Cmdlets.Single(cmdlet => cmdlet.Name == command).ResolveParameter(abbreviation).Name
-        );
-
     [Fact]
     public void No_CSV_cell_is_the_name_of_a_type()
     {

@@ -1,3 +1,0 @@
-# Since 0.3, as operator
-Restart-ConsulPetSet consul
-"succeeded: $?"
