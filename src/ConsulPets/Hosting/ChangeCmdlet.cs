@@ -7,7 +7,6 @@ namespace ConsulPets.Hosting;
 public abstract class ChangeCmdlet(int timeoutSeconds = 300) : OnePetSetCmdlet
 {
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = timeoutSeconds;
 

@@ -58,9 +58,7 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
         set => Resolver.Token = value;
     }
 
-    // The alias keeps an abbreviation that -Server and -SetEnvironment would make ambiguous.
     [Parameter]
-    [Alias("Se")]
     [ValidateGateArgument]
     public ConsulSession? Session
     {

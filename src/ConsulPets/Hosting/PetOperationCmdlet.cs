@@ -34,7 +34,6 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
     public SwitchParameter Force { get; set; }
 
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 300;
 

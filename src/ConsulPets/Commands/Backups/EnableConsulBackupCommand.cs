@@ -60,7 +60,6 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
     public SwitchParameter RunNow { get; set; }
 
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 600;
 

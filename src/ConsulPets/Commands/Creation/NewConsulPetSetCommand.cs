@@ -148,7 +148,6 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     public SwitchParameter Wait { get; set; }
 
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 300;
 

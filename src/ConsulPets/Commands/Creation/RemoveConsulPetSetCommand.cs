@@ -32,7 +32,6 @@ public sealed class RemoveConsulPetSetCommand : ClusterCmdlet
     public SwitchParameter Wait { get; set; }
 
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 300;
 

@@ -18,7 +18,6 @@ public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
     public WaitCondition For { get; set; }
 
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 300;
 

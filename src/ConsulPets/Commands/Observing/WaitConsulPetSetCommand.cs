@@ -12,7 +12,6 @@ public sealed class WaitConsulPetSetCommand : OnePetSetCmdlet
     public WaitCondition For { get; set; } = WaitCondition.Stable;
 
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 300;
 

@@ -19,7 +19,6 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
     public string? StopAfter { get; set; }
 
     [Parameter]
-    [Alias("SickFirst")]
     public SwitchParameter UnhealthyFirst { get; set; }
 
     [Parameter]

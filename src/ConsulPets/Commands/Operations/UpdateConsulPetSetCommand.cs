@@ -77,7 +77,6 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
     public SwitchParameter ReadyWhenVoting { get; set; }
 
     [Parameter(ParameterSetName = TemplateSet)]
-    [Alias("SickFirst")]
     public SwitchParameter UnhealthyFirst { get; set; }
 
     [Parameter(ParameterSetName = TemplateSet)]

@@ -38,7 +38,6 @@ public sealed partial class TestConsulServiceCommand : ClusterCmdlet
     public string? Pod { get; set; }
 
     [Parameter(ValueFromPipelineByPropertyName = true)]
-    [Alias("F", "Fr", "Fro")]
     [ArgumentCompleter(typeof(ServiceCompleter))]
     public string? From { get; set; }
 

@@ -29,9 +29,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     [ValidateNotNull]
     public object? Body { get; set; }
 
-    // The aliases keep abbreviations that -InputObject would make ambiguous.
     [Parameter]
-    [Alias("I", "In")]
     [ValidateNotNullOrEmpty]
     public string? InFile { get; set; }
 

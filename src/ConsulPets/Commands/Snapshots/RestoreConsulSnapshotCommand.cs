@@ -53,7 +53,6 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
     public SwitchParameter Force { get; set; }
 
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(60, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 300;
 

@@ -43,7 +43,6 @@ public sealed class TestConsulSnapshotCommand : ClusterCmdlet
     public SwitchParameter Quiet { get; set; }
 
     [Parameter]
-    [Alias("Timeout")]
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 120;
 
