@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace ConsulPets.Sandbox.Faults;
 
-/// <summary>The administrator's paths below <c>/sandbox/</c>, described in docs/sandbox-faults.md.</summary>
+/// <summary>The administrator's paths below <c>/sandbox/</c>, described in docs/sandbox.md.</summary>
 internal sealed class FaultRoutes(FaultRules rules, INodeFaults nodes)
 {
     /// <summary>Answers a request. Returns false for an unknown path.</summary>

@@ -166,6 +166,22 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
+    public void Pages_that_the_code_names_exist()
+    {
+        string[] pages =
+        [
+            .. Directory
+                .EnumerateFiles(Repository.PathOf("src"), "*.cs", SearchOption.AllDirectories)
+                .SelectMany(static file => PagePath().Matches(File.ReadAllText(file)))
+                .Select(static match => match.Value)
+                .Distinct(),
+        ];
+
+        Assert.NotEmpty(pages);
+        Assert.All(pages, static page => Assert.True(File.Exists(Repository.PathOf(page)), $"{page} does not exist"));
+    }
+
+    [Fact]
     public void Index_links_to_each_guide_and_runbook()
     {
         string index = File.ReadAllText(Repository.PathOf("docs", "README.md"));
@@ -214,6 +230,9 @@ public sealed partial class DocumentTests
         RegexOptions.CultureInvariant
     )]
     private static partial Regex RepositoryPath();
+
+    [GeneratedRegex(@"(?<![\w/])docs/[\w/-]+\.md", RegexOptions.CultureInvariant)]
+    private static partial Regex PagePath();
 
     [GeneratedRegex(
         @"^\| \[([A-Za-z]+-[A-Za-z]+)\]\(cmdlets/\1\.md\) \|",

@@ -81,7 +81,8 @@ internal static class BackupChecks
             lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
             $"The CronJob '{backups.CronJob}' is from an earlier version of ConsulPets. "
                 + "Each run can replace the signing certificate of the service mesh in Vault, so that new "
-                + $"certificates are rejected. {remedy} Then follow docs/runbooks/vault-ca.md. {lastRun.Detail}",
+                + $"certificates are rejected. {remedy} "
+                + $"Then follow 'Proxies reject new certificates' in docs/runbooks/mesh-ca.md. {lastRun.Detail}",
             backups.Controller is null ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name}") : null,
             []
         );
